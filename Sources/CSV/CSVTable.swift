@@ -97,7 +97,7 @@ package struct CSVTable: Sendable {
     package let names: [String]
     /// The rows below the header that are not empty.
     package let rows: [Row]
-    /// The first number of each column, by name, in which nothing says whether points are decimal ones, as they are taken, or part thousands.
+    /// The first number of each column, by name, in which nothing says whether its mark is a decimal one, as it is taken, or parts thousands.
     package let unclearNumbers: [String: String]
 
     /// Reads a file that has at least the columns of one of `headers`, in any order and among others.
@@ -154,40 +154,53 @@ package struct CSVTable: Sendable {
         _ rows: [[Substring]], isSeparator: Bool
     ) -> (marks: [Int: Marks], unclear: [Int: String]) {
         var (commas, thousands, points): (Set<Int>, Set<Int>, Set<Int>) = ([], [], [])
-        var (unclearPoints, unclearCommas): ([Int: String], Set<Int>) = ([:], [])
-        var (small, large): (Set<Int>, Set<Int>) = ([], [])
+        var (unclearPoints, unclearCommas): ([Int: String], [Int: String]) = ([:], [:])
+        var largest: [Int: Double] = [:]
         for row in rows {
             for (column, text) in row.lazy.map(Row.ungrouped).enumerated() where Row.isNumeric(text) {
                 guard let comma = text.lastIndex(of: ",") else {
                     if !text.contains(".") {
-                        let whole = abs(Double(text) ?? 0)
-                        if whole >= 1_000 { large.insert(column) } else if whole > 0 { small.insert(column) }
-                    } else if Row.hasThousands(text, ".") {
+                        largest[column] = max(largest[column] ?? 0, abs(Double(text) ?? 0))
+                    } else if !Row.hasThousands(text, ".") {
+                        points.insert(column)
+                    } else if text.firstIndex(of: ".") == text.lastIndex(of: ".") {
                         unclearPoints[column] = unclearPoints[column] ?? String(text)
                     } else {
-                        points.insert(column)
+                        commas.insert(column)
                     }
                     continue
                 }
                 if text[comma...].contains(".") || text.firstIndex(of: ",") != comma {
                     thousands.insert(column)
-                } else if isSeparator, Row.hasThousands(text, ",") {
-                    unclearCommas.insert(column)
+                } else if Row.hasThousands(text, ",") {
+                    unclearCommas[column] = unclearCommas[column] ?? String(text)
                 } else {
                     commas.insert(column)
                 }
             }
         }
-        // `990` and then `1.000`: fractions of three digits would be there in the smaller numbers, too.
-        let countsUp = small.subtracting(large).subtracting(commas)
-        if points.isEmpty { commas.formUnion(countsUp.intersection(unclearPoints.keys)) }
-        thousands.formUnion(countsUp.intersection(unclearCommas))
-        if !commas.isEmpty, points.isSubset(of: commas) { commas.formUnion(unclearPoints.keys) }
-        if commas.isEmpty, !points.isEmpty || !thousands.isEmpty { thousands.formUnion(unclearCommas) }
+        // `990` and then `1.005`: a number that counts up does not fall to one.
+        let countsUp = largest.filter { (100..<1_000).contains($0.value) }.keys
+        if commas.isEmpty, thousands.isEmpty, points.isEmpty {
+            thousands.formUnion(unclearCommas.keys.filter(countsUp.contains))
+            if !isSeparator { commas.formUnion(unclearPoints.keys.filter(countsUp.contains)) }
+        }
+        var unclear: [Int: String] = [:]
+        if !commas.isEmpty {
+            if points.isSubset(of: commas) { commas.formUnion(unclearPoints.keys) }
+            commas.formUnion(unclearCommas.keys.filter { !thousands.contains($0) })
+        } else if !points.isEmpty || !thousands.isEmpty {
+            thousands.formUnion(unclearCommas.keys)
+        } else {
+            if !isSeparator {
+                commas.formUnion(unclearCommas.keys)
+                unclear = unclearCommas
+            }
+            unclear.merge(unclearPoints.filter { largest[$0.key] ?? 0 < 1_000 }) { first, _ in first }
+        }
         var marks: [Int: Marks] = [:]
         for column in thousands { marks[column] = .thousandsCommas }
         for column in commas { marks[column] = .decimalCommas }
-        let unclear = points.isEmpty ? unclearPoints.filter { marks[$0.key] == nil && !large.contains($0.key) } : [:]
         return (marks, unclear)
     }
 

@@ -76,6 +76,13 @@ struct CSVTableTests {
         // Whole numbers of that size would have a point, too; a fraction elsewhere shows what it is.
         #expect(try read("v;w\n230;2000\n230;2.125\n").numbers == [2_000, 2.125])
         #expect(try read("v;w\n230.5;1\n231.25;1.125\n").numbers == [1, 1.125])
+        #expect(try read("v;w\n230;998\n230;1,005\n").numbers == [998, 1_005])
+        #expect(try read("v;w\n230;1.234.567\n230;1.234\n").numbers == [1_234_567, 1_234])
+        // Small ones may well have fractions of three digits.
+        #expect(try read("v,w\n230,2\n230,1.005\n230,3\n").numbers == [2, 1.005, 3])
+        #expect(try read("v;w\n230;5\n230;1.125\n").numbers == [5, 1.125])
+        #expect(try read("v;w\n230;12,345\n").numbers == [12.345])
+        #expect(try read("v;w\n230;12,345\n").unclear == ["w": "12,345"])
         // Nothing says it, and that is said.
         let open = try read("v;w\n230;12.345\n230;12.350\n")
         #expect(open.numbers == [12.345, 12.35] && open.unclear == ["w": "12.345"])

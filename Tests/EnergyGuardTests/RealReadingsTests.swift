@@ -17,6 +17,15 @@ import Testing
         #expect(probe.read(20 * 900 + 21_600, kw: 2, kwh: 181.5).story == ["dkwh_over began"])
     }
 
+    @Test func aFloorThatMayDrawMoreUsesMoreInAnOutage() {
+        var probe = EngineProbe()
+        probe.rules.thresholds.standard.kw = 20
+        // A steady 15 kW, a reading every five seconds, and none for 75.
+        let alerts = [0, 5, 10, 85, 90].flatMap { probe.read($0, kw: 15, kwh: 100 + Double($0) * 15 / 3_600) }
+        #expect(alerts.isEmpty, "\(alerts.story)")
+        #expect(probe.read(165, kw: 15, kwh: 101).story == ["dkwh_over began"])
+    }
+
     @Test(arguments: [0.0, 9_999_999])
     func oneWrongValueOfTheRegisterIsNoConsumption(wrong: Double) {
         var probe = EngineProbe()

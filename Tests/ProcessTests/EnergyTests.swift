@@ -129,6 +129,29 @@ extension ProcessTests {
             }
         }
 
+        @Test func `who took care of an alert that was over hears when it comes back`() async throws {
+            try await with([["detector", "--suppress", "2s"]]) { _, processes, http in
+                let alerts = try await EventStream(http, "/anomalies/stream")
+                func wait(_ state: String, revision least: Double, kw: Double) async throws -> JSON {
+                    var found: JSON?
+                    try await eventually("floor 1 is \(state) with \(kw) kW", processes) {
+                        try await post(http, floor: 1, kw: kw)
+                        found = try alerts.events.map { try JSON(Array($0.data.utf8)) }.last {
+                            $0["type"].text == "kw_over" && $0["state"].text == state
+                                && $0["revision"].number ?? 0 >= least
+                        }
+                        return found != nil
+                    }
+                    return try #require(found)
+                }
+                let id = try #require(try await wait("firing", revision: 1, kw: 18)["id"].text)
+                #expect(try await http.call("POST", "/notifications/\(id)/acknowledge").status == 200)
+                let end = try await wait("resolved", revision: 2, kw: 3)
+                let again = try await wait("firing", revision: (end["revision"].number ?? 0) + 1, kw: 18)
+                #expect(again["acknowledged_by"].text == nil)
+            }
+        }
+
         @Test func `a meter's file is imported and its consumption is exact`() async throws {
             try await with([["ingestor"], ["detector"]]) { cluster, processes, http in
                 // Ten days of a steady kilowatt, a line in a quarter of an hour, up to this one.
@@ -151,6 +174,11 @@ extension ProcessTests {
                     toFile: american, atomically: true, encoding: .utf8)
                 let refused = try await cluster.command("energy import \(american) --floor 8 \(columns)")
                 #expect(refused.code == 78 && refused.output.contains("nothing was published: line 3: "), "\(refused)")
+                // Removed at once, and brought in again: nothing is left of the first time.
+                let again = try await cluster.command("energy import \(path) --floor 9 \(columns)")
+                #expect(again.code == 2)
+                #expect(try await http.call("DELETE", "/floors/9").status == 204)
+                #expect(try await http.call("GET", "/floors/9/consumption?by=day").text.contains(#""kwh":24"#) == false)
                 try await eventually("eight whole days have 24 kWh each", processes) {
                     let days = try await http.call("GET", "/floors/7/consumption?by=day")
                     return days.text.components(separatedBy: #""kwh":24,"complete":true"#).count > 8

@@ -8,7 +8,8 @@ struct EnergyBackfillCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "backfill", abstract: "Fill the past of floors, so that what is usual is known at once.",
         discussion: """
-            The readings are synthetic, or those of a meter file, moved so that the last one is now. Floors that report already only get \
+            The readings are synthetic, or those of a meter file, moved so that the last one is now and the days of the week are the same: \
+            of a file of ten days a week is taken. Floors that report already only get \
             their history: what is usual on them is learned in the order of time.
 
               stormo energy backfill --floors 1-3 --days 60

@@ -213,7 +213,7 @@ struct EnergyImportCommand: AsyncParsableCommand {
         if let startMs = ends.compactMap({ $0 }).min() { progress.begin(tableAtMs: startMs) }
         for (name, example) in table.unclearNumbers where meter.numberColumns.contains(name) {
             progress.say(
-                "\(name) has numbers such as \(example), taken as \(example.prefix { $0 != "." }) and a fraction: give the column a unit a thousand times as large if they are thousands"
+                "\(name) has numbers such as \(example), taken as \(example.prefix { !".,".contains($0) }) and a fraction: give the column a unit a thousand times as large if they are thousands"
             )
         }
         for row in isNewestFirst ? table.rows.reversed() : table.rows {

@@ -335,7 +335,8 @@ extension AlertDocument {
     /// Takes over what people have done with the alert since it was stored. Whoever has read it reads it again when it has become
     /// worse, or still lasts and nobody takes care of it.
     fileprivate mutating func follow(_ present: AlertDocument) {
-        acknowledgedBy = present.acknowledgedBy
+        // Who took care of it has heard that it was over.
+        acknowledgedBy = cause == .reopened ? nil : present.acknowledgedBy
         isSilenced = cause == .silenced
         switch cause {
         case .escalated: read = false

@@ -1,6 +1,7 @@
 import EnergyGuardRules
 package import StormoClient
 import Wire
+import WireTransport
 
 /// A floor of the list.
 package struct ListedFloor: Equatable, Sendable {
@@ -74,6 +75,7 @@ extension EnergyStore {
     /// when there is no such floor. It comes back with its next reading.
     package func removeFloor(_ floor: Int) async throws(ClientError) -> Bool {
         guard try await client.get(EnergyKeys.floor(floor)) != nil else { return false }
+        await letAgentsTakeIn()
         try await client.forEachPage(prefix: EnergyKeys.floorPrefix(floor), keysOnly: true) {
             items throws(ClientError) in
             _ = try await pipelined(items.map(\.key), inFlightMax: settings.inFlightMax) { key throws(ClientError) in
@@ -88,5 +90,23 @@ extension EnergyStore {
         let alerts = try await notifications(limit: settings.listMax, lasting)
         _ = try await report(alerts.map { $0.resolved(atMs: EnergyTime.nowMs()) })
         return true
+    }
+
+    /// Waits until agents have taken in the readings that are there now: from those that they still have before them a removed floor would
+    /// come back in part. Without agents, or when they stand still, it goes on after a while.
+    private func letAgentsTakeIn() async {
+        let deadlineMs = SystemClock.monotonicMs + settings.catchUpMs
+        for name in [IngestorConfiguration().group, DetectorConfiguration().group] {
+            var ends: [UInt32: Offset]?
+            while SystemClock.monotonicMs < deadlineMs, let group = try? await client.group(name),
+                !group.members.isEmpty
+            {
+                let known =
+                    ends ?? Dictionary(uniqueKeysWithValues: group.partitions.map { ($0.partition, $0.end ?? 0) })
+                ends = known
+                let isBehind = group.partitions.contains { $0.committed ?? 0 < known[$0.partition] ?? 0 }
+                guard isBehind, (try? await Task.sleep(for: .milliseconds(50))) != nil else { break }
+            }
+        }
     }
 }

@@ -96,8 +96,10 @@ package struct ImportedMeter: Sendable {
         [floor == nil ? floorColumn : nil, energy, power].compactMap { $0?.name } + timeColumns
     }
 
-    /// The columns with numbers that would be wrong by a thousand if their points were read wrongly.
-    package var numberColumns: Set<String> { Set([energy, power].compactMap { $0?.name }) }
+    /// The columns with numbers that would be wrong by a thousand if their marks were read wrongly. Who names a larger unit has seen to it.
+    package var numberColumns: Set<String> {
+        Set([energy, power].compactMap { $0.flatMap { $0.divisor < 1 ? nil : $0.name } })
+    }
 
     /// The columns that make up the time.
     package var timeColumns: [String] { time?.name.split(separator: "+").map(String.init) ?? [] }

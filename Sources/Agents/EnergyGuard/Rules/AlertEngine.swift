@@ -255,7 +255,9 @@ package struct AlertEngine: Sendable {
             case .dkwhOver:
                 guard let step else { return (type, .undecided) }
                 value = step.kwh
-                limits.dkwh *= max(1, Double(step.elapsedMs) / Double(settings.detector.energyLimitMs))
+                let times = Double(step.elapsedMs) / Double(settings.detector.energyLimitMs)
+                // Over a longer time it is power, of which the floor may have a higher limit.
+                if times > 1 { limits.dkwh = max(limits.dkwh * times, limits.kw * Double(step.elapsedMs) / 3_600_000) }
             default: value = reading.kw
             }
             let bound = ThresholdBound(type: type, limit: limits, settings: settings.detector)
