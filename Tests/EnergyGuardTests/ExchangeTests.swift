@@ -100,8 +100,13 @@ import Testing
         #expect(plain.host == "10.0.0.5" && plain.port == 8_080 && plain.path == "/a?b=c" && !plain.isSecure)
         let secure = try #require(WebhookURL("https://example.org"))
         #expect(secure.port == 443 && secure.path == "/" && secure.isSecure)
+        let six = try #require(WebhookURL("https://[::1]:8443/hook/s3cret#top"))
+        #expect(six.host == "::1" && six.port == 8_443 && six.path == "/hook/s3cret")
+        #expect("\(six)" == "https://[::1]:8443/…")
+        #expect([plain, secure, six].map(\.serverName) == [nil, "example.org", nil])
         for text in [
-            "", "example.org", "ftp://x", "https://", "http://a:b/", "http://a:70000", "http://me@x/", "http://a b/",
+            "http://[::1", "http://[::1]80", "http://[]/", "", "example.org", "ftp://x", "https://", "http://a:b/",
+            "http://a:70000", "http://me@x/", "http://a b/",
         ] {
             #expect(WebhookURL(text) == nil, "\(text)")
         }

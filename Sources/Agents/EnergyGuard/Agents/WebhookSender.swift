@@ -28,36 +28,6 @@ package struct WebhookConfiguration: Sendable {
     }
 }
 
-/// An address that alerts are posted to.
-package struct WebhookURL: Hashable, Sendable, CustomStringConvertible {
-    let isSecure: Bool
-    let host: String
-    let port: Int
-    let path: String
-    /// As it was given.
-    package let description: String
-
-    /// Reads `http://host:port/path` or `https://…`; nil for anything else.
-    package init?(_ text: String) {
-        let schemes = [("https://", true, 443), ("http://", false, 80)]
-        guard let (scheme, isSecure, usualPort) = schemes.first(where: { text.hasPrefix($0.0) }) else { return nil }
-        let rest = text.dropFirst(scheme.count)
-        let end = rest.firstIndex { $0 == "/" || $0 == "?" } ?? rest.endIndex
-        let authority = rest[..<end]
-        guard !authority.isEmpty, !authority.contains("@"), text.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F }) else {
-            return nil
-        }
-        let parts = authority.split(separator: ":", omittingEmptySubsequences: false)
-        guard parts.count <= 2, let host = parts.first, !host.isEmpty else { return nil }
-        guard let port = parts.count == 2 ? Int(parts[1]) : usualPort, (1...65_535).contains(port) else { return nil }
-        self.isSecure = isSecure
-        self.host = String(host)
-        self.port = port
-        path = rest[end...].hasPrefix("/") ? String(rest[end...]) : "/" + rest[end...]
-        description = text
-    }
-}
-
 /// Posts every change of an alert to each webhook, in the order of a floor's alerts, until it is taken (any 2xx). One that the receiver
 /// calls wrong is put aside at once, so that the others need not wait for it.
 ///
@@ -81,6 +51,7 @@ package struct WebhookSender: Service {
             try await untilReachable(store.settings, logger) { () throws(ClientError) in try await store.makeTopics() }
             try await withThrowingTaskGroup(of: Void.self) { group in
                 for url in configuration.urls {
+                    let call = try WebhookCall(url: url, timeoutMs: configuration.timeoutMs)
                     group.addTask {
                         let consumer = GroupConsumer(
                             client: store.client, topic: EnergyTopics.alerts, group: Self.group(of: url),
@@ -90,7 +61,7 @@ package struct WebhookSender: Service {
                             // Who takes over does not send again what was taken.
                             partMax: 1, isStaticMember: true, logger: logger)
                         try await consumer.run { records in
-                            for record in records { try await send(record, to: url) }
+                            for record in records { try await send(record, by: call) }
                         }
                     }
                 }
@@ -101,7 +72,7 @@ package struct WebhookSender: Service {
 
     /// The consumer group of an address. Another address begins with the alerts to come.
     static func group(of url: WebhookURL) -> String {
-        "energyguard-webhook-" + Hex.text(Digests.sha256(Array(url.description.utf8)).prefix(6))
+        "energyguard-webhook-" + Hex.text(Digests.sha256(Array(url.text.utf8)).prefix(6))
     }
 
     /// The header that proves a body: `t=SECONDS,v1=HMAC-SHA-256 of "SECONDS.BODY"` in hexadecimal digits.
@@ -110,11 +81,11 @@ package struct WebhookSender: Service {
         return "t=\(seconds),v1=\(Hex.text(code))"
     }
 
-    private func send(_ record: PositionedRecord, to url: WebhookURL) async throws {
-        do { try await post(record.record.value, to: url) } catch let refusal as WebhookRefusal where refusal.isOfEvent
+    private func send(_ record: PositionedRecord, by call: WebhookCall) async throws {
+        do { try await post(record.record.value, by: call) } catch let refusal as WebhookRefusal where refusal.isOfEvent
         {
             let letter = DeadLetter(
-                topic: EnergyTopics.alerts, position: record.position, group: Self.group(of: url), attempts: 1,
+                topic: EnergyTopics.alerts, position: record.position, group: Self.group(of: call.url), attempts: 1,
                 reason: "\(refusal)"
             ).record(of: record.record)
             try await store.client.publish(EnergyTopics.deadWebhooks, [letter])
@@ -122,9 +93,10 @@ package struct WebhookSender: Service {
         }
     }
 
-    private func post(_ body: [UInt8], to url: WebhookURL) async throws {
+    private func post(_ body: [UInt8], by call: WebhookCall) async throws {
+        let url = call.url
         var headers: HTTPHeaders = [
-            "Host": url.port == (url.isSecure ? 443 : 80) ? url.host : "\(url.host):\(url.port)",
+            "Host": url.authority,
             "Content-Type": "application/json", "Content-Length": "\(body.count)", "User-Agent": "stormo",
             "Connection": "close",
         ]
@@ -132,7 +104,7 @@ package struct WebhookSender: Service {
             let seconds = EnergyTime.nowMs() / 1_000
             headers.add(name: "Stormo-Signature", value: Self.signature(of: body, secret: secret, atSeconds: seconds))
         }
-        let status = try await WebhookCall(url: url, timeoutMs: configuration.timeoutMs).post(body, headers: headers)
+        let status = try await call.post(body, headers: headers)
         guard (200..<300).contains(status) else {
             throw WebhookRefusal(url: url, reason: "it answered \(status)", status: status)
         }
@@ -153,10 +125,18 @@ struct WebhookRefusal: Error, CustomStringConvertible {
     var description: String { "\(url) did not take an alert: \(reason)" }
 }
 
-/// One call of one webhook, over a connection of its own: alerts are rare.
+/// Calls one webhook, each time over a new connection: alerts are rare.
 private struct WebhookCall {
     let url: WebhookURL
-    let timeoutMs: Int64
+    private let timeoutMs: Int64
+    /// Made once: it reads all of the system's certificates.
+    private let security: NIOSSLContext?
+
+    init(url: WebhookURL, timeoutMs: Int64) throws {
+        self.url = url
+        self.timeoutMs = timeoutMs
+        security = url.isSecure ? try NIOSSLContext(configuration: .makeClientConfiguration()) : nil
+    }
 
     typealias Connection = NIOAsyncChannel<HTTPClientResponsePart, HTTPClientRequestPart>
 
@@ -175,14 +155,12 @@ private struct WebhookCall {
     }
 
     private func exchange(_ body: [UInt8], _ headers: HTTPHeaders) async throws -> Int {
-        let security = url.isSecure ? try NIOSSLContext(configuration: .makeClientConfiguration()) : nil
-        let (host, path) = (url.host, url.path)
         let connection: Connection = try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
             .connectTimeout(.milliseconds(timeoutMs))
             .connect(host: url.host, port: url.port) { channel in
                 channel.eventLoop.makeCompletedFuture {
                     if let security {
-                        let handler = try NIOSSLClientHandler(context: security, serverHostname: host)
+                        let handler = try NIOSSLClientHandler(context: security, serverHostname: url.serverName)
                         try channel.pipeline.syncOperations.addHandler(handler)
                     }
                     try channel.pipeline.syncOperations.addHTTPClientHandlers()
@@ -190,7 +168,7 @@ private struct WebhookCall {
                 }
             }
         return try await connection.executeThenClose { answers, requests in
-            let head = HTTPRequestHead(version: .http1_1, method: .POST, uri: path, headers: headers)
+            let head = HTTPRequestHead(version: .http1_1, method: .POST, uri: url.path, headers: headers)
             try await requests.write(.head(head))
             try await requests.write(.body(.byteBuffer(ByteBuffer(bytes: body))))
             try await requests.write(.end(nil))
