@@ -1,86 +1,94 @@
 import EnergyGuardRules
 import Testing
+import Wire
 
 @testable import EnergyGuardAgents
 
-/// What is unusual on a floor whose days are known.
+/// What is unusual in an office that is evaluated and learned over three months, as a detector does it.
 @Suite struct PatternTests {
-    /// 2024-05-13T00:00:00Z, a Monday.
-    private static let monday: Int64 = 1_715_558_400_000
-    private static let days = 42
+    /// 2024-02-12T00:00:00Z, a Monday. Clocks in Europe change on day 48.
+    private static let monday: Int64 = 1_707_696_000_000
+    private static let intervals = [5, 15, 60]
 
-    /// An office: 6 kW from eight to six on weekdays, 1 kW otherwise, with a little noise.
-    private static func power(day: Int, minute: Int) -> Double {
-        let isOpen = day % 7 < 5 && (480..<1_080).contains(minute)
-        return (isOpen ? 6 : 1) * (1 + 0.05 * Double((day * 31 + minute * 7) % 21 - 10) / 10)
-    }
-
-    private static func reading(day: Int, minute: Int, kw: Double? = nil) -> Reading {
-        let power = kw ?? power(day: day, minute: minute)
-        return Reading(
-            piano: 1, kwh: Double(day * 1_440 + minute) / 100, kw: power, amp: power * 3,
-            volt: 230 + Double(minute % 3),
-            timestampMs: monday + Int64(day * 1_440 + minute) * 60_000)
-    }
-
-    /// What the floor has shown in six weeks of readings every ten minutes.
-    private static let learned: LearnedBaseline? = {
-        var engine = AlertEngine()
-        var observations: [Observation] = []
-        for day in 0..<days {
-            for minute in stride(from: 0, to: 1_440, by: 10) {
-                let reading = reading(day: day, minute: minute)
-                let seen = engine.handle(reading, rules: BuildingRules(), nowMs: reading.timestampMs)
-                if let observation = seen.observation { observations.append(observation) }
+    /// The changes of alerts about patterns. The office draws 6 kW from eight to six on weekdays and 1 kW otherwise, with noise; `change`
+    /// gets the day, with its fraction, and that power.
+    private func alerts(
+        everyMinutes: Int, zone: CivilZone = .utc, _ change: (_ day: Double, _ kw: Double) -> Double
+    ) throws -> [Alert] {
+        var settings = EnergyAgentSettings()
+        settings.rules.baseline.zone = zone
+        var memory = DetectorMemory(settings: settings)
+        var learned: LearnedBaseline?
+        var random = SplitMix64(seed: 1)
+        var (alerts, kwh) = ([Alert](), 0.0)
+        for minute in stride(from: 0, to: 90 * 1_440, by: everyMinutes) {
+            let atMs = Self.monday + Int64(minute) * 60_000
+            let place = Baseline.Place(ms: atMs, zone: zone)
+            let isOpen = place.weekday < 5 && (16..<36).contains(place.slot)
+            let kw = change(Double(minute) / 1_440, (isOpen ? 6 : 1) * Double.random(in: 0.92...1.08, using: &random))
+            kwh += kw * Double(everyMinutes) / 60
+            if !memory.engine.knowsPatterns(floor: 1, atMs: atMs) {
+                learned = LearnedBaseline.learning(
+                    memory.waiting(floor: 1), stored: learned, partition: 0, offset: 0, settings: settings.rules)
+                _ = learned?.takeConsumption()
+                memory.learned(floor: 1)
+                memory.load(floor: 1, learned: learned, atMs: atMs)
             }
-        }
-        return LearnedBaseline.learning(observations, stored: nil, partition: 0, offset: 0, settings: EnergySettings())
-    }()
-
-    /// The alerts of a day behind the six weeks, with what each reading shows.
-    private func alerts(day: Int, _ kw: (Int) -> Double?) -> [Alert] {
-        var engine = AlertEngine()
-        var alerts: [Alert] = []
-        for minute in stride(from: 0, to: 1_440, by: 10) {
-            let reading = Self.reading(day: Self.days + day, minute: minute, kw: kw(minute))
-            if !engine.knowsPatterns(floor: 1, atMs: reading.timestampMs) {
-                engine.restore(
-                    FloorPatterns(
-                        baseline: Self.learned?.baseline, series: Self.learned?.series, atMs: reading.timestampMs,
-                        zone: .utc), floor: 1)
+            if minute.isMultiple(of: 1_440), let series = learned?.series {
+                #expect(try EnergyJSON.decode(LearnedSeries.self, EnergyJSON.encode(series)) == series)
             }
-            alerts += engine.handle(reading, rules: BuildingRules(), nowMs: reading.timestampMs).alerts
+            let reading = Reading(piano: 1, kwh: kwh, kw: kw, amp: kw * 3, volt: 230, timestampMs: atMs)
+            alerts += memory.handle(reading, receivedMs: atMs, rules: BuildingRules(), nowMs: atMs).alerts
         }
-        return alerts
+        return alerts.filter { $0.finding.score != nil && [.began, .resolved].contains($0.cause) }
     }
 
-    @Test func aUsualDayIsQuiet() {
-        #expect(alerts(day: 1) { _ in nil }.story == [])
-        #expect(alerts(day: 5) { _ in nil }.story == [])
+    private func day(of alert: Alert) -> Int { Int((alert.timestampMs - Self.monday) / 86_400_000) }
+
+    @Test(arguments: intervals) func usualWeeksAreQuietAcrossDaylightSaving(minutes: Int) throws {
+        #expect(try alerts(everyMinutes: minutes, zone: ZoneFile.zone(named: "Europe/Rome")) { $1 }.story == [])
     }
 
-    @Test func anEmptyOfficeOnAHolidayIsUsual() {
-        #expect(alerts(day: 2) { _ in 1.0 }.story == [])
+    @Test(arguments: intervals, [44.0..<45, 42..<56, 42..<63])
+    func holidaysAndTheReturnFromThemAreUsual(minutes: Int, days: Range<Double>) throws {
+        #expect(try alerts(everyMinutes: minutes) { days.contains($0) && $1 > 3 ? $1 / 6 : $1 }.story == [])
     }
 
     @Test func whatRunsAtNightIsUnusualAndSaysWhy() throws {
-        let night = alerts(day: 1) { (120..<240).contains($0) ? 5.5 : nil }
+        let night = try alerts(everyMinutes: 10) { (43.1..<43.2).contains($0) ? $1 + 4.5 : $1 }
         #expect(night.story == ["pattern_outlier_kw began", "pattern_outlier_kw resolved"])
         let finding = try #require(night.first).finding
         let expected = try #require(finding.expected)
-        #expect(expected.contains(1) && !expected.contains(5.5) && finding.value == 5.5)
+        #expect(expected.contains(1) && !expected.contains(finding.value) && finding.anomaly == .outlier)
         #expect(try #require(finding.score) > PatternSettings().alertScore && finding.readings?.count == 1)
     }
 
-    @Test func aFloorThatIsNotKnownIsNotJudged() {
-        var engine = AlertEngine()
-        var count = 0
-        for day in 0..<13 {
-            for minute in stride(from: 0, to: 1_440, by: 30) {
-                let reading = Self.reading(day: day, minute: minute, kw: day == 12 ? 9 : nil)
-                count += engine.handle(reading, rules: BuildingRules(), nowMs: reading.timestampMs).alerts.count
-            }
+    @Test(arguments: [5, 15]) func anOutlierDoesNotHideThatOfTheNextWeek(minutes: Int) throws {
+        let found = try alerts(everyMinutes: minutes) {
+            (43.1..<43.2).contains($0) || (50.1..<50.2).contains($0) ? $1 * 4 : $1
         }
-        #expect(count == 0)
+        #expect(found.map(day) == [43, 43, 50, 50])
+    }
+
+    @Test(arguments: intervals, [0.7, 1.3]) func aLevelShiftIsFoundOnItsFirstDay(minutes: Int, factor: Double) throws {
+        let found = try alerts(everyMinutes: minutes) { $0 >= 44 ? $1 * factor : $1 }
+        #expect(found.first.map(day) == 44 && found.first?.finding.anomaly == .levelShift)
+        #expect(found.count { $0.cause == .began } <= 6 && found.allSatisfy { day(of: $0) < 58 })
+    }
+
+    @Test(arguments: intervals) func aMeterThatIsStuckAtAUsualValueIsFound(minutes: Int) throws {
+        let found = try alerts(everyMinutes: minutes) { (47..<49).contains($0) ? 1 : $1 }
+        #expect(found.map(day) == [47, 47] && found.first?.finding.anomaly == .flatLine)
+    }
+
+    @Test(arguments: intervals) func aDriftOfOnePercentADayIsFound(minutes: Int) throws {
+        let found = try alerts(everyMinutes: minutes) { $1 * (1 + max(0, $0 - 42) / 100) }
+        let drift = try #require(found.first { $0.finding.anomaly == .drift })
+        #expect(day(of: drift) < 70 && drift.finding.expected?.contains(drift.finding.value) == false)
+        #expect(found.count { $0.cause == .began } <= 6)
+    }
+
+    @Test func aFloorThatIsNotKnownIsNotJudged() throws {
+        #expect(try alerts(everyMinutes: 5) { (12..<13).contains($0) ? $1 * 9 : $1 }.allSatisfy { day(of: $0) >= 14 })
     }
 }

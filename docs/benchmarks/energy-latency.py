@@ -18,6 +18,7 @@ parser.add_argument("--interval", type=float, default=30, help="seconds between 
 parser.add_argument("--seconds", type=float, default=120)
 parser.add_argument("--warm-up", type=float, default=30, help="seconds that are not measured")
 parser.add_argument("--batches", type=float, default=10, help="a second, in which the readings come")
+parser.add_argument("--outage", type=float, default=0, help="seconds at the end of the warm-up in which no meter reports")
 parser.add_argument("--token", default=os.environ.get("TOKEN"))
 options = parser.parse_args()
 address = urllib.parse.urlparse(options.gateway)
@@ -37,6 +38,8 @@ def post(connection, readings):
     body = answer.read()
     if answer.status != 202: raise SystemExit(f"{answer.status}: {body[:300]}")
 
+def is_outage(second): return 0 < options.warm_up - second <= options.outage
+
 def send(report):
     """All floors report at an even rate."""
     connection = connect()
@@ -46,7 +49,8 @@ def send(report):
     late = sent = number = 0
     while time.monotonic() < begin + options.warm_up + options.seconds:
         first = number % batches * size
-        post(connection, [reading(1 + first + index, 5.0) for index in range(min(size, options.floors - first))])
+        if is_outage(time.monotonic() - begin): connection.close()
+        else: post(connection, [reading(1 + first + index, 5.0) for index in range(min(size, options.floors - first))])
         sent += size
         number += 1
         pause = begin + number * options.interval / batches - time.monotonic()

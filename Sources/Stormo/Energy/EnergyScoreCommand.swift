@@ -131,8 +131,7 @@ private struct LabelledSeries {
         let settings = PatternSettings()
         return values.indices.filter { row in
             let halfHour = Baseline.Place(ms: times[row], zone: .utc).index
-            let score = model.handle(values[row], halfHour: halfHour).score
-            return episode.begins(score: score, step: row, settings: settings)
+            return episode.begins(model.handle(values[row], halfHour: halfHour), step: row, settings: settings)
         }
     }
 

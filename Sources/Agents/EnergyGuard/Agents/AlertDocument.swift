@@ -43,6 +43,8 @@ package struct AlertDocument: Equatable, Sendable, Codable {
     package var expected: Expected?
     /// How far from the pattern, in its own measure.
     package var score: Double?
+    /// In what way the value is unusual; only for patterns.
+    package var anomaly: AnomalyKind?
     /// How bad.
     package var severity: AlertSeverity
     /// Time of the reading, ms since 1970; RFC 3339 in JSON.
@@ -88,6 +90,7 @@ package struct AlertDocument: Equatable, Sendable, Codable {
         threshold = alert.finding.threshold
         expected = alert.finding.expected.map { Expected(low: $0.lowerBound, high: $0.upperBound) }
         score = alert.finding.score
+        anomaly = alert.finding.anomaly
         readings = alert.finding.readings?.map {
             Reading(timestamp: EnergyTime.text($0.timestampMs), value: $0.value)
         }
@@ -102,7 +105,7 @@ package struct AlertDocument: Equatable, Sendable, Codable {
 
     enum CodingKeys: String, CodingKey {
         case id, piano, type, metric, value, threshold, expected, score, severity, timestamp, read, state, readings
-        case revision, cause
+        case anomaly, revision, cause
         case resolvedAt = "resolved_at"
         case acknowledgedBy = "acknowledged_by"
         case isSilenced = "silenced"
@@ -133,6 +136,7 @@ package struct AlertDocument: Equatable, Sendable, Codable {
         try container.encodeIfPresent(threshold, forKey: .threshold)
         try container.encodeIfPresent(expected, forKey: .expected)
         try container.encodeIfPresent(score, forKey: .score)
+        try container.encodeIfPresent(anomaly, forKey: .anomaly)
         try container.encode(severity, forKey: .severity)
         try container.encode(EnergyTime.text(timestampMs), forKey: .timestamp)
         try container.encode(read, forKey: .read)
@@ -166,6 +170,7 @@ package struct AlertDocument: Equatable, Sendable, Codable {
         read = flag("read")
         acknowledgedBy = fields.has("acknowledged_by") ? fields.string("acknowledged_by") : nil
         state = fields.has("state") ? fields.word("state", State.self) : nil
+        anomaly = fields.has("anomaly") ? fields.word("anomaly", AnomalyKind.self) : nil
         resolvedMs = fields.has("resolved_at") ? fields.timestamp("resolved_at") : nil
         revision = fields.has("revision") ? fields.integer("revision") ?? 0 : 0
         cause = fields.has("cause") ? fields.word("cause", Alert.Cause.self) ?? .began : .began

@@ -88,7 +88,8 @@ struct LearnedBaseline: Equatable, Sendable {
 
 extension LearnedBaseline: Codable {
     enum CodingKeys: String, CodingKey {
-        case partition, offset, series, meter, consumption
+        case partition, offset, meter, consumption
+        case series = "power_series"
         case sinceMs = "since_ms"
         case throughMs = "through_ms"
         case zone = "time_zone"

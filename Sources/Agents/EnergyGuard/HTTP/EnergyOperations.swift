@@ -54,7 +54,7 @@ extension Schema {
         .required("timestamp", moment), .required("read", flag), .optional("acknowledged_by", text),
         .optional("state", words(AlertDocument.State.self)), .optional("resolved_at", moment),
         .optional("readings", list(object([.required("timestamp", moment), .required("value", number)]))),
-        .optional("silenced", flag),
+        .optional("anomaly", words(AnomalyKind.self), "In what way it is unusual."), .optional("silenced", flag),
     ]).named("Alert")
 
     fileprivate static func silence(_ rules: EnergySettings) -> [Member] {

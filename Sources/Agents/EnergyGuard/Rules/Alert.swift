@@ -50,6 +50,8 @@ package struct Alert: Equatable, Sendable {
         package var expected: ClosedRange<Double>?
         /// How rare such a deviation is: the negative decimal logarithm of its share among all readings.
         package var score: Double?
+        /// In what way it is unusual; only for patterns.
+        package var anomaly: AnomalyKind?
         /// The readings that show it, oldest first; only for patterns.
         package var readings: [Evidence]?
         /// How bad.
@@ -58,12 +60,13 @@ package struct Alert: Equatable, Sendable {
         /// A finding with these values.
         package init(
             value: Double, threshold: Double? = nil, expected: ClosedRange<Double>? = nil, score: Double? = nil,
-            readings: [Evidence]? = nil, severity: AlertSeverity
+            anomaly: AnomalyKind? = nil, readings: [Evidence]? = nil, severity: AlertSeverity
         ) {
             self.value = value
             self.threshold = threshold
             self.expected = expected
             self.score = score
+            self.anomaly = anomaly
             self.readings = readings
             self.severity = severity
         }

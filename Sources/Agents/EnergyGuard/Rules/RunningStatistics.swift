@@ -42,13 +42,15 @@ package struct RunningStatistics: Equatable, Sendable {
     /// Takes a value in as if it were no further from the mean than four times the spread, once that is known: an outlier that
     /// was alerted of must not become usual at once, and a lasting change does after a while.
     package mutating func addBounded(_ value: Double) {
-        guard count >= Self.knownFrom, squaredDistances > 0 else { return add(value) }
-        let most = 4 * standardDeviation
+        let most = 4 * max(standardDeviation, Self.leastSpread * abs(mean))
+        guard count >= Self.knownFrom, most > 0 else { return add(value) }
         add(min(max(value, mean - most), mean + most))
     }
 
     /// Values from which on the spread is known well enough to bound others.
-    private static let knownFrom = 30
+    private static let knownFrom = 8
+    /// The least spread that bounds values, as a share of the mean: a few values may be close together by chance.
+    private static let leastSpread = 0.1
 
     /// Standard deviation of the sample (n − 1 in the denominator), in the values' unit; 0 for fewer than two values.
     package var standardDeviation: Double {

@@ -193,14 +193,25 @@ function alertRow(alert, isFresh, name, silence) {
         actions.length > 0 ? el("div", { class: "line actions" }, ...actions) : null);
 }
 
+const anomalies = {
+    outlier: "unusual for this time of the week",
+    jump: "a sudden change",
+    level_shift: "a lasting change",
+    variability: "varies much more or less than usual",
+    flat_line: "does not change: is the meter stuck?",
+    drift: "the day's mean has drifted over weeks",
+};
+
 /** The value with what it was held against. */
-function measured({ type, value, threshold, expected }) {
+function measured({ type, value, threshold, expected, score, anomaly }) {
     const { unit } = alertType(type);
     if (typeof value !== "number") return "";
     const parts = [`${number(value, 3)} ${unit}`.trim()];
     if (typeof threshold === "number") parts.push(`limit ${number(threshold, 3)}`);
-    if (typeof expected?.low === "number" && typeof expected?.high === "number") {
+    if (anomalies[anomaly]) parts.push(anomalies[anomaly]);
+    if (anomaly !== "flat_line" && typeof expected?.low === "number" && typeof expected?.high === "number") {
         parts.push(`expected ${number(expected.low, 2)} to ${number(expected.high, 2)}`);
     }
+    if (typeof score === "number") parts.push(`score ${number(score, 1)}`);
     return parts.join(", ");
 }

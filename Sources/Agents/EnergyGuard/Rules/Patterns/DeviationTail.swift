@@ -29,7 +29,7 @@ struct DeviationTail: Equatable, Sendable {
     private var largest = [-100.0, -100.0, -100.0]
     private var mean = 0.0
 
-    /// Takes in a deviation and says how rare it is: the negative natural logarithm of its probability, 0 for a usual one.
+    /// Takes in a deviation and says how rare it is: the negative decimal logarithm of its probability, 0 for a usual one.
     /// Deviations below `floor` count as that much.
     mutating func score(_ deviation: Double, floor: Double) -> Double {
         let size = log(max(abs(deviation), floor, 1e-9))
@@ -48,13 +48,11 @@ struct DeviationTail: Equatable, Sendable {
         excesses += 1
         excess += (min(over, max(excess, Self.leastExcess) * Self.mostExcess) - excess) / min(excesses, Self.memory)
         threshold += step * Self.quantile
-        return score
+        return score / log(10)
     }
 
-    /// The deviation that would have a score.
-    func deviation(score: Double) -> Double {
-        exp(threshold + max(0, score + log(1 - Self.quantile)) * max(excess, Self.leastExcess))
-    }
+    /// The largest deviation that is usual: the quantile.
+    var usual: Double { exp(threshold) }
 
     private mutating func learn(_ size: Double) {
         mean += (size - mean) / count
@@ -72,26 +70,14 @@ struct DeviationTail: Equatable, Sendable {
     }
 }
 
-// One of many in a stored document: an array of its numbers.
-extension DeviationTail: Codable {
-    init(from decoder: any Decoder) throws {
-        var numbers = try decoder.unkeyedContainer()
-        count = try numbers.decode(Double.self)
-        threshold = try numbers.decode(Double.self)
-        excess = try numbers.decode(Double.self)
-        excesses = try numbers.decode(Double.self)
-        spread = try numbers.decode(Double.self)
-        mean = try numbers.decode(Double.self)
-        largest = []
-        while !numbers.isAtEnd { largest.append(try numbers.decode(Double.self)) }
-        if count < Self.learned, largest.count != 3 {
-            throw DecodingError.dataCorruptedError(
-                in: numbers, debugDescription: "a tail that is learning needs 9 numbers")
-        }
-    }
+extension DeviationTail {
+    /// Its numbers, in the order in which they are stored.
+    var fields: [Double?] { [count, threshold, excess, excesses, spread, mean] + largest }
 
-    func encode(to encoder: any Encoder) throws {
-        var numbers = encoder.unkeyedContainer()
-        for number in [count, threshold, excess, excesses, spread, mean] + largest { try numbers.encode(number) }
+    /// Reads ``fields``.
+    init(_ fields: inout PackedFields) throws {
+        (count, threshold, excess) = (try fields.nextKnown(), try fields.nextKnown(), try fields.nextKnown())
+        (excesses, spread, mean) = (try fields.nextKnown(), try fields.nextKnown(), try fields.nextKnown())
+        largest = count < Self.learned ? try largest.map { _ in try fields.nextKnown() } : []
     }
 }

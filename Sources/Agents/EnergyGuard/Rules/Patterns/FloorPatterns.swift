@@ -5,6 +5,8 @@
 package struct FloorPatterns: Equatable, Sendable {
     /// Half hours ahead that are held: the baseline is read again before they are over.
     private static let ahead = 4
+    /// Smaller differences are none, in the unit of any metric.
+    private static let leastSpread = 1e-3
 
     private var buckets: [Int: Baseline.Bucket] = [:]
     private let first: Baseline.Place
@@ -51,8 +53,10 @@ package struct FloorPatterns: Equatable, Sendable {
             else { continue }
             var judgement = judge(value, metric, at: place, observation.timestampMs, settings.patterns)
             if metric == .kw {
-                if case .beyond = judgement {} else if let finding = series.finding { judgement = .beyond(finding) }
-                if case .beyond = judgement { isPowerUnusual = true }
+                if !judgement.isBeyond, let finding = series.finding {
+                    judgement = isNews(finding, settings) ? .beyond(finding) : .undecided
+                }
+                isPowerUnusual = judgement.isBeyond
             } else if metric != .volt, isPowerUnusual, case .beyond = judgement {
                 // Current and energy follow from power: one event is one alert.
                 judgement = .undecided
@@ -60,6 +64,36 @@ package struct FloorPatterns: Equatable, Sendable {
             judgements.append((.outlier(of: metric), judgement))
         }
         return judgements
+    }
+
+    /// Whether a finding of the series is recent, and the calendar does not explain it. The series knows nothing of holidays, nor that
+    /// the first day of work after them is an ordinary one.
+    private func isNews(_ finding: Alert.Finding, _ settings: EnergySettings) -> Bool {
+        guard let atMs = finding.readings?.last?.timestampMs else { return false }
+        let place = Baseline.Place(ms: atMs, zone: settings.baseline.zone)
+        guard let own = buckets[place.index]?[.kw] else { return false }
+        let distance = abs(finding.value - own.mean)
+        switch finding.anomaly {
+        case .drift: return true
+        case .flatLine:
+            guard let sunday = buckets[place.onSunday.index]?[.kw] else { return true }
+            return abs(finding.value - sunday.mean) + sunday.standardDeviation > Self.leastSpread
+        case .levelShift:
+            guard finding.expected?.contains(finding.value) == false, distance > own.standardDeviation else {
+                return false
+            }
+        case .jump, .variability, .outlier, nil:
+            guard distance > 3 * own.standardDeviation else { return false }
+        }
+        guard distance > settings.patterns.loadSpread * abs(own.mean) else { return false }
+        return !Self.places(like: place, isLow: finding.value < own.mean).contains { other in
+            buckets[other.index].map { abs(finding.value - $0[.kw].mean) < distance / 2 } ?? false
+        }
+    }
+
+    /// Other half hours whose values are usual at a place, too.
+    private static func places(like place: Baseline.Place, isLow: Bool) -> [Baseline.Place] {
+        [place.advanced(by: -1), place.advanced(by: 1)] + (isLow ? [place.onSunday] : [])
     }
 
     /// Whether energy was used in about the time in which that was learned on the floor: a meter may report more often since.
@@ -77,8 +111,7 @@ package struct FloorPatterns: Equatable, Sendable {
         _ value: Double, _ metric: Metric, at place: Baseline.Place, _ atMs: Int64, _ settings: PatternSettings
     ) -> AlertCondition.Judgement {
         guard let usual = usual(metric, at: place, atMs, settings) else { return .undecided }
-        var near = [place.advanced(by: -1), place.advanced(by: 1)]
-        if value < usual.mean { near.append(place.onSunday) }
+        let near = Self.places(like: place, isLow: value < usual.mean)
         let others = near.compactMap { self.usual(metric, at: $0, atMs, settings) }
         let distance = ([usual] + others).map { abs(value - $0.mean) / $0.spread }.min() ?? 0
         let score = distance * settings.alertScore / settings.deviations
@@ -86,7 +119,7 @@ package struct FloorPatterns: Equatable, Sendable {
         let width = usual.spread * settings.deviations
         return .beyond(
             Alert.Finding(
-                value: value, expected: usual.mean - width...usual.mean + width, score: score,
+                value: value, expected: usual.mean - width...usual.mean + width, score: score, anomaly: .outlier,
                 readings: [Alert.Evidence(timestampMs: atMs, value: value)], severity: settings.severity(score: score)))
     }
 
@@ -99,7 +132,7 @@ package struct FloorPatterns: Equatable, Sendable {
         // The readings of one half hour are alike: how much the weeks differ is known from as many weeks.
         let weeks = max(2, Double(atMs - sinceMs) / Double(7 * CivilTime.dayMs))
         let least = metric == .volt ? settings.voltageSpread : settings.loadSpread
-        let spread = max(statistics.standardDeviation * (1 + 2 / weeks), least * abs(statistics.mean), 1e-3)
+        let spread = max(statistics.standardDeviation * (1 + 2 / weeks), least * abs(statistics.mean), Self.leastSpread)
         return (statistics.mean, spread)
     }
 }

@@ -40,11 +40,12 @@ package struct LearnedSeries: Equatable, Codable, Sendable {
         (sum, readings, stepFromMs) = (0, 0, nil)
         recent = recent.suffix(Self.evidenceMax - 1) + [Alert.Evidence(timestampMs: atMs, value: mean)]
         let surprise = model.handle(mean, halfHour: halfHour)
-        let begins = episode.begins(score: surprise.score, step: steps, settings: settings)
+        let begins = episode.begins(surprise, step: steps, settings: settings)
         steps += 1
         if begins {
             finding = Alert.Finding(
-                value: mean, expected: surprise.expected, score: surprise.score, readings: recent,
+                value: surprise.value, expected: surprise.expected, score: surprise.score, anomaly: surprise.kind,
+                readings: recent,
                 severity: settings.severity(score: surprise.score))
         } else if !episode.isActive {
             finding = nil

@@ -2,7 +2,7 @@
 package struct PatternSettings: Equatable, Sendable {
     /// Scores from here on are alerts: the negative decimal logarithm of the share of readings that deviate as far, here one in
     /// 3,200. The threshold is the same for all series.
-    package var alertScore = 3.5
+    package var alertScore = SeriesModel.rareScore
 
     /// A building is known after this time, ms: every weekday has come twice.
     package var learningMs: Int64 = 14 * 86_400_000

@@ -1,0 +1,18 @@
+/// In what way a value is unusual.
+package enum AnomalyKind: String, CaseIterable, Codable, Sendable {
+    /// One reading is far from the mean of its half hour of the week.
+    case outlier
+    /// The value has changed more than it ever does within such a time.
+    case jump
+    /// The value stays above or below that of the same time on previous days or weeks.
+    case levelShift = "level_shift"
+    /// The value varies much more, or much less, than before.
+    case variability
+    /// The value has not changed at all for much longer than usual, as with a meter that is stuck.
+    case flatLine = "flat_line"
+    /// Each day of a week was above, or each below, the same day some weeks earlier.
+    case drift
+
+    /// Whether it scores high as long as it lasts, not only when it begins.
+    var isLasting: Bool { self == .flatLine || self == .drift }
+}
