@@ -18,6 +18,7 @@ struct EngineProbe {
     var engine: AlertEngine
     var rules = BuildingRules()
     var kwh = 100.0
+    var defersReturn = false
 
     init(settings: EnergySettings = EnergySettings()) { engine = AlertEngine(settings: settings) }
 
@@ -32,7 +33,7 @@ struct EngineProbe {
         return engine.handle(
             Reading(
                 piano: piano, kwh: self.kwh, kw: kw, amp: amp, volt: volt, timestampMs: Self.start + second * 1_000),
-            receivedMs: now, isHistory: isHistory, rules: rules, nowMs: now
+            receivedMs: now, isHistory: isHistory, defersReturn: defersReturn, rules: rules, nowMs: now
         ).alerts
     }
 

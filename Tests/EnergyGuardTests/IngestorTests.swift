@@ -193,6 +193,9 @@ import Wire
         let all = NotificationList.newest([over] + silent + lasting, kept: 2, lasting: 24)
         #expect(all.first?.id == "8:99:kw_over" && all.count == 26)
         #expect(all.count { $0.type == "no_data" } == 5)
+        // Meters that are back do not push out the overloads from before the outage.
+        let ended = (silent + lasting.prefix(3)).map { $0.resolved(atMs: 60_000) }
+        #expect(NotificationList.newest(ended, kept: 5).map(\.piano) == [10, 11, 20, 21, 22])
     }
 
     @Test func theNewestAreFoundPageByPage() {

@@ -26,6 +26,27 @@ import Testing
         #expect(probe.read(165, kw: 15, kwh: 101).story == ["dkwh_over began"])
     }
 
+    @Test func aLowLimitOfEnergyHoldsBelowThatOfPower() {
+        var probe = EngineProbe()
+        probe.rules.thresholds.standard.dkwh = 0.05
+        #expect(probe.read(0, kw: 2, kwh: 100) + probe.read(900, kw: 2, kwh: 100.5) == [])
+        #expect(probe.read(1_800, kw: 6, kwh: 102).story == ["dkwh_over began"])
+    }
+
+    @Test func anOverloadAfterAnOutageIsReportedBeforeTheReturnOfItsMeter() {
+        var probe = EngineProbe()
+        probe.defersReturn = true
+        for second: Int64 in [0, 10, 20] { _ = probe.read(second) }
+        #expect(probe.wait(100).story == ["no_data began"])
+        #expect(probe.read(200, kw: 18).story == ["kw_over began"])
+        #expect(probe.read(210, kw: 18) == [])
+        #expect(probe.engine.state(floor: 1)?.nextLook(settings: EnergySettings()) == .returned)
+        let end = probe.wait(215)
+        #expect(end.story == ["no_data resolved"] && end.first?.resolvedMs == EngineProbe.start + 200_000)
+        #expect(probe.wait(216) == [])
+        #expect(probe.wait(300).story == ["no_data began"])
+    }
+
     @Test(arguments: [0.0, 9_999_999])
     func oneWrongValueOfTheRegisterIsNoConsumption(wrong: Double) {
         var probe = EngineProbe()

@@ -64,7 +64,6 @@ package final class Detector: Service, Sendable {
         /// What has been written beside the evaluation, and the memory does not know yet.
         var written: [UInt32: Result<DetectorWrites.Done, ClientError>] = [:]
         var watch = MeterWatch()
-        var watched: WatchedTime?
         var counters = Counters()
     }
 
@@ -300,6 +299,7 @@ package final class Detector: Service, Sendable {
 
     private func lookAtSilentMeters() async throws {
         var isListed = false
+        var watched: WatchedTime?
         while true {
             try await Task.sleep(for: .milliseconds(store.settings.silenceCheckMs))
             do throws(ClientError) {
@@ -307,8 +307,12 @@ package final class Detector: Service, Sendable {
                 if !isListed, state.withLock({ $0.loading > 0 }) { continue }
                 if !isListed { try await listMeters() }
                 isListed = true
-                let watchedSinceMs = try await watchedSinceMs()
-                let due = state.withLock { $0.watch.due(atMs: EnergyTime.nowMs(), watchedSinceMs: watchedSinceMs) }
+                let watchedSinceMs = try await store.extendWatch(&watched)
+                let due = state.withLock {
+                    $0.watch.due(
+                        atMs: EnergyTime.nowMs(), watchedSinceMs: watchedSinceMs,
+                        returnedMax: store.settings.returnedTogetherMax)
+                }
                 for (partition, floors) in due {
                     for start in stride(from: 0, to: floors.count, by: store.settings.silentTogetherMax) {
                         let some = Array(floors[start...].prefix(store.settings.silentTogetherMax))
@@ -341,25 +345,6 @@ package final class Detector: Service, Sendable {
                     settings: store.settings.rules)
             }
         }
-    }
-
-    /// Since when somebody has watched the meters, ms since 1970. Noted in the cluster: while that is out of reach, nobody does.
-    private func watchedSinceMs() async throws(ClientError) -> Int64 {
-        let nowMs = EnergyTime.nowMs()
-        let key = EnergyKeys.detectorWatched
-        let known = state.withLock { $0.watched }
-        if let known, nowMs - known.untilMs < store.settings.watchedEveryMs { return known.sinceMs }
-        var watched: WatchedTime
-        if let known {
-            watched = known
-        } else {
-            let stored = store.decode(WatchedTime.self, try await store.client.get(key)?.value, key)
-            watched = stored ?? WatchedTime(nowMs: nowMs)
-        }
-        watched.extend(nowMs: nowMs, breakMaxMs: store.settings.watchBreakMaxMs)
-        if let value = store.bytes(of: watched) { try await store.client.put(key, value) }
-        state.withLock { [watched] in $0.watched = watched }
-        return watched.sinceMs
     }
 
     private func lookAt(

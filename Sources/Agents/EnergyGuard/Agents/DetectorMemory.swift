@@ -61,8 +61,10 @@ struct DetectorMemory: Sendable {
     mutating func handle(
         _ reading: Reading, receivedMs: Int64, isHistory: Bool = false, rules: BuildingRules, nowMs: Int64
     ) -> AlertEngine.Evaluation {
+        // After an outage thousands of meters return at once. Overloads must not wait until the end of each alert is stored.
         let evaluation = engine.handle(
-            reading, receivedMs: receivedMs, isHistory: isHistory, rules: rules, nowMs: nowMs)
+            reading, receivedMs: receivedMs, isHistory: isHistory, defersReturn: !storesAtOnce, rules: rules,
+            nowMs: nowMs)
         if let observation = evaluation.observation { waiting[reading.piano, default: []].append(observation) }
         return evaluation
     }

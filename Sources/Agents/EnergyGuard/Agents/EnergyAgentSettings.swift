@@ -62,6 +62,9 @@ package struct EnergyAgentSettings: Sendable {
     /// and the limits of the others must not wait for all of them.
     package var silentTogetherMax = 64
 
+    /// `no_data` alerts that are resolved in one look at silent meters; the others wait for the next.
+    package var returnedTogetherMax = 1_000
+
     /// Observations of a floor that wait before its baseline learns them: between half of this and the whole, another
     /// number for each floor, so that floors which report together are not written together. The 9 KiB of a weekday are
     /// then written every 15 to 30 minutes of readings each 30 s, and a detector's state carries at most 4 KiB of

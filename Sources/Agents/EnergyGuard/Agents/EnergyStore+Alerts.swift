@@ -15,8 +15,8 @@ package struct RaisedAlerts: Equatable, Sendable {
     /// Alerts that had been raised and published before.
     package var repeated = 0
 
-    /// Alerts that this call has added to the store.
-    var stored: Int { published.count { $0.cause == .began } + silenced }
+    /// Alerts that this call may have added to the store. One that was removed for lack of room is stored again with its next change.
+    var stored: Int { published.count + silenced }
 
     mutating func add(_ other: RaisedAlerts) {
         published += other.published
@@ -335,7 +335,7 @@ extension AlertDocument {
     /// Takes over what people have done with the alert since it was stored. Whoever has read it reads it again when it has become
     /// worse, or still lasts and nobody takes care of it.
     fileprivate mutating func follow(_ present: AlertDocument) {
-        // Who took care of it has heard that it was over.
+        // The user who acknowledged it was notified of its end, and must be notified of its return.
         acknowledgedBy = cause == .reopened ? nil : present.acknowledgedBy
         isSilenced = cause == .silenced
         switch cause {

@@ -75,7 +75,7 @@ extension EnergyStore {
     /// when there is no such floor. It comes back with its next reading.
     package func removeFloor(_ floor: Int) async throws(ClientError) -> Bool {
         guard try await client.get(EnergyKeys.floor(floor)) != nil else { return false }
-        await letAgentsTakeIn()
+        await waitForAgents()
         try await client.forEachPage(prefix: EnergyKeys.floorPrefix(floor), keysOnly: true) {
             items throws(ClientError) in
             _ = try await pipelined(items.map(\.key), inFlightMax: settings.inFlightMax) { key throws(ClientError) in
@@ -92,9 +92,9 @@ extension EnergyStore {
         return true
     }
 
-    /// Waits until agents have taken in the readings that are there now: from those that they still have before them a removed floor would
-    /// come back in part. Without agents, or when they stand still, it goes on after a while.
-    private func letAgentsTakeIn() async {
+    /// Waits until the agents have consumed the readings published so far, which would otherwise bring back parts of a removed floor.
+    /// Gives up after `catchUpMs`.
+    private func waitForAgents() async {
         let deadlineMs = SystemClock.monotonicMs + settings.catchUpMs
         for name in [IngestorConfiguration().group, DetectorConfiguration().group] {
             var ends: [UInt32: Offset]?

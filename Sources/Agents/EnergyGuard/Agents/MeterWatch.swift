@@ -23,11 +23,17 @@ struct MeterWatch {
         }
     }
 
-    /// The floors to look at now, by partition, when somebody has waited for meters since `watchedSinceMs`.
-    func due(atMs nowMs: Int64, watchedSinceMs: Int64) -> [UInt32: [Int]] {
+    /// The floors to look at now, by partition, when somebody has waited for meters since `watchedSinceMs`. Of meters that
+    /// have only returned there are at most `returnedMax`.
+    func due(atMs nowMs: Int64, watchedSinceMs: Int64, returnedMax: Int) -> [UInt32: [Int]] {
         var due: [UInt32: [Int]] = [:]
+        var returned = 0
         for (floor, meter) in meters
         where meter.hasWaitingAlerts || meter.nextLook?.isDue(atMs: nowMs, watchedSinceMs: watchedSinceMs) == true {
+            if meter.nextLook == .returned, !meter.hasWaitingAlerts {
+                returned += 1
+                if returned > returnedMax { continue }
+            }
             due[meter.partition, default: []].append(floor)
         }
         return due

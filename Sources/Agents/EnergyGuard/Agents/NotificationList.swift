@@ -27,7 +27,7 @@ package struct NotificationFilter: Sendable {
 }
 
 /// What the stored alerts look like from outside: newest first. Silent meters, which an outage makes by the thousand, leave room for all
-/// else.
+/// else, also when they are back.
 package enum NotificationList {
     /// The alerts that are kept, newest first.
     static func newest(_ alerts: [AlertDocument], kept: Int, lasting: Int = 0) -> [AlertDocument] {
@@ -51,16 +51,18 @@ package enum NotificationList {
         guard sorted.count > kept else { return (sorted, []) }
         var room = kept
         var isKept = [Bool](repeating: false, count: sorted.count)
-        func keep(_ fits: (AlertDocument) -> Bool) {
-            for index in sorted.indices where room > 0 && !isKept[index] && fits(sorted[index]) {
+        func keep(most: Int = .max, _ fits: (AlertDocument) -> Bool) {
+            for index in sorted.indices.filter({ !isKept[$0] && fits(sorted[$0]) }).prefix(min(most, room)) {
                 isKept[index] = true
                 room -= 1
             }
         }
+        keep(most: kept / 4) { isSilentMeter($0) && $0.state != .firing }
         keep { !isSilentMeter($0) }
+        keep { $0.state != .firing }
         room += lasting
         keep { $0.state == .firing && !isSilentMeter($0) }
-        keep(isSilentMeter)
+        keep { $0.state == .firing }
         return (
             sorted.indices.filter { isKept[$0] }.map { sorted[$0] },
             sorted.indices.filter { !isKept[$0] }.map { sorted[$0] }
@@ -68,7 +70,7 @@ package enum NotificationList {
     }
 
     private static func isSilentMeter(_ alert: AlertDocument) -> Bool {
-        alert.state == .firing && alert.type == AlertType.noData.rawValue
+        alert.type == AlertType.noData.rawValue
     }
 
     private static func isNewer(_ aMs: Int64, _ aID: String, _ bMs: Int64, _ bID: String) -> Bool {

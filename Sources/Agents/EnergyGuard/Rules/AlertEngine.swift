@@ -88,8 +88,10 @@ package struct AlertEngine: Sendable {
 
     /// Evaluates one reading that was received at `receivedMs`, by the rules in force at `nowMs` (both ms since 1970). The alerts of
     /// `isHistory` are kept, and nobody is notified, unless the floor's readings come as time passes: then its clock is wrong.
+    /// With `defersReturn` the end of a `no_data` alert is left to ``handleSilence(floor:rules:nowMs:watchedSinceMs:)``.
     package mutating func handle(
-        _ reading: Reading, receivedMs: Int64? = nil, isHistory: Bool = false, rules: BuildingRules, nowMs: Int64
+        _ reading: Reading, receivedMs: Int64? = nil, isHistory: Bool = false, defersReturn: Bool = false,
+        rules: BuildingRules, nowMs: Int64
     ) -> Evaluation {
         guard reading.problems(nowMs: nowMs, limits: settings.reading).isEmpty else {
             counters.invalid += 1
@@ -136,8 +138,13 @@ package struct AlertEngine: Sendable {
         let energyMs = step.map { min($0.elapsedMs, usualMs ?? $0.elapsedMs) }
         var judgements = limitJudgements(reading, step, rules.thresholds.effective(floor: reading.piano), state)
         judgements += patterns[reading.piano]?.handle(observation, energyMs: energyMs, settings: settings) ?? []
-        judgements.append((.noData, .cleared))
-        let alerts = apply(judgements, piano: reading.piano, atMs: atMs, rules: rules, nowMs: nowMs, &state)
+        if state[.noData].isFiring {
+            state.returnedMs = state.returnedMs ?? atMs
+        } else {
+            judgements.append((.noData, .cleared))
+        }
+        var alerts = apply(judgements, piano: reading.piano, atMs: atMs, rules: rules, nowMs: nowMs, &state)
+        if !defersReturn { alerts += reportReturn(piano: reading.piano, rules: rules, nowMs: nowMs, &state) }
         state.tidy(atMs: atMs, settings: settings.notifications)
         floors[reading.piano] = state
         return Evaluation(observation: observation, alerts: lateAlerts + alerts)
@@ -200,6 +207,7 @@ package struct AlertEngine: Sendable {
         // Time goes on for the meter's clock, too.
         var alerts = apply(
             known, piano: floor, atMs: lastMs + max(0, nowMs - receivedMs), rules: rules, nowMs: nowMs, &state)
+        alerts += reportReturn(piano: floor, rules: rules, nowMs: nowMs, &state)
         if let patienceMs = state.clock.patienceMs(leastMs: settings.silentMeterMs),
             nowMs >= (state[.noData].isFiring ? receivedMs : max(receivedMs, watchedSinceMs)) + patienceMs
         {
@@ -211,6 +219,12 @@ package struct AlertEngine: Sendable {
         }
         floors[floor] = state
         return alerts
+    }
+
+    /// Ends the `no_data` alert of a meter that has reported again.
+    private func reportReturn(piano: Int, rules: BuildingRules, nowMs: Int64, _ state: inout FloorState) -> [Alert] {
+        guard let atMs = state.returnedMs.take() else { return [] }
+        return apply([(.noData, .cleared)], piano: piano, atMs: atMs, rules: rules, nowMs: nowMs, &state)
     }
 
     private func apply(
@@ -243,6 +257,14 @@ package struct AlertEngine: Sendable {
         return step
     }
 
+    /// The energy that a floor may use between two readings, kWh. Each reading that is missing between them adds its allowance, as far as
+    /// the limit of power permits.
+    private func energyLimit(_ limits: FloorThresholds, elapsedMs: Int64, usualMs: Int64?) -> Double {
+        let byTime = limits.dkwh * max(1, Double(elapsedMs) / Double(settings.detector.energyLimitMs))
+        let byReadings = limits.dkwh * (Double(elapsedMs) / Double(max(1, usualMs ?? elapsedMs))).rounded()
+        return max(byTime, min(byReadings, limits.kw * Double(elapsedMs) / 3_600_000))
+    }
+
     private func limitJudgements(
         _ reading: Reading, _ step: EnergyRegister.Step?, _ limits: FloorThresholds, _ state: FloorState
     ) -> [(AlertType, AlertCondition.Judgement)] {
@@ -255,9 +277,7 @@ package struct AlertEngine: Sendable {
             case .dkwhOver:
                 guard let step else { return (type, .undecided) }
                 value = step.kwh
-                let times = Double(step.elapsedMs) / Double(settings.detector.energyLimitMs)
-                // Over a longer time it is power, of which the floor may have a higher limit.
-                if times > 1 { limits.dkwh = max(limits.dkwh * times, limits.kw * Double(step.elapsedMs) / 3_600_000) }
+                limits.dkwh = energyLimit(limits, elapsedMs: step.elapsedMs, usualMs: state.clock.intervalMs)
             default: value = reading.kw
             }
             let bound = ThresholdBound(type: type, limit: limits, settings: settings.detector)

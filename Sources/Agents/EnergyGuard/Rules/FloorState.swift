@@ -18,6 +18,9 @@ package struct FloorState: Equatable, Codable, Sendable {
     /// Alerts of readings that came late; nil when there were none lately.
     var late: LateAlerts?
 
+    /// When a silent meter reported again, ms since 1970, until the end of its alert is reported.
+    var returnedMs: Int64?
+
     /// The alerts that are going on, or that people were notified of shortly before.
     private var conditions: [AlertType: AlertCondition] = [:]
 
@@ -48,12 +51,15 @@ package struct FloorState: Equatable, Codable, Sendable {
         case silence(fromMs: Int64, patienceMs: Int64)
         /// People are reminded that it is silent, at this time, ms since 1970.
         case reminder(atMs: Int64)
+        /// It is back, and the end of its alert is to be reported.
+        case returned
 
         /// Whether the time has come, when somebody has waited since `watchedSinceMs`; both ms since 1970.
         package func isDue(atMs nowMs: Int64, watchedSinceMs: Int64) -> Bool {
             switch self {
             case .silence(let fromMs, let patienceMs): nowMs >= max(fromMs, watchedSinceMs) + patienceMs
             case .reminder(let atMs): nowMs >= atMs
+            case .returned: true
             }
         }
     }
@@ -61,6 +67,7 @@ package struct FloorState: Equatable, Codable, Sendable {
     /// When the floor must be looked at; nil for not at all.
     package func nextLook(settings: EnergySettings) -> NextLook? {
         guard let lastMs = clock.lastMs, let receivedMs = clock.receivedMs else { return nil }
+        if returnedMs != nil { return .returned }
         let noData = self[.noData]
         if noData.isFiring {
             return noData.remindAtMs(settings: settings.notifications).map { .reminder(atMs: receivedMs + $0 - lastMs) }

@@ -289,7 +289,7 @@ class FloorCard {
         const limits = thresholdsOf(this.#floor, this.#floors.thresholds);
         const readings = this.#readings.length > 0 ? this.#readings : this.#latest ? [this.#latest] : [];
         const newest = readings[0];
-        const found = newest ? breaches(newest, readings[1], limits) : [];
+        const found = newest ? breaches(newest, readings[1], limits, usualPause(readings)) : [];
         this.isBreached = found.length > 0;
         this.#renderState(newest, found, readings);
         if (!this.#isVisible) {
@@ -333,7 +333,7 @@ class FloorCard {
         this.rows = shown.length;
         this.#parts.rows.replaceChildren(...shown.map((reading, index) => {
             const before = readings[index + 1];
-            const found = breaches(reading, before, limits);
+            const found = breaches(reading, before, limits, usualPause(readings));
             const time = el("time");
             setTime(time, reading.timestamp);
             return el("tr", {}, el("td", {}, time), ...columns.map((name) => {

@@ -26,20 +26,24 @@ export function thresholdsOf(floor, thresholds) {
     return { ...thresholds?.default, ...thresholds?.per_floor?.[String(floor)] };
 }
 
-/** The energy between a reading and the one before it, or NaN: a meter that went back has been changed. */
+/** The energy between a reading and the one before it, or NaN: the register went back, or further than the floor can have drawn. */
 export function energyStep(reading, before) {
-    const step = before ? reading[measures.kwh.field] - before[measures.kwh.field] : NaN;
-    return step >= 0 ? step : NaN;
+    if (!before) return NaN;
+    const step = reading[measures.kwh.field] - before[measures.kwh.field];
+    const mostKw = Math.max(300, ...[reading, before].map((one) => 10 * Math.abs(one[measures.kw.field])));
+    return step >= 0 && step <= mostKw * Math.max(30_000, pause(reading, before)) / 3_600_000 ? step : NaN;
 }
 
-/** The energy limit between two readings: over more than a minute it grows with the time. */
-function energyLimit(reading, before, limits) {
-    const elapsed = Date.parse(reading.timestamp) - Date.parse(before?.timestamp);
-    return limits.dkwh * Math.max(1, elapsed / 60_000 || 1);
+const pause = (reading, before) => Date.parse(reading.timestamp) - Date.parse(before?.timestamp);
+
+/** The energy limit between two readings, as the detector has it: it grows over more than a minute, and with missing readings. */
+function energyLimit(elapsed, usual, limits) {
+    const byReadings = Math.min(limits.dkwh * Math.round(elapsed / usual), limits.kw * elapsed / 3_600_000);
+    return Math.max(limits.dkwh * Math.max(1, elapsed / 60_000 || 1), byReadings || 0);
 }
 
 /** Which measures of a reading are out of bounds: a list of `{measure, value, limit, side}`, side "over" or "under". */
-export function breaches(reading, before, limits) {
+export function breaches(reading, before, limits, usual) {
     const found = [];
     const check = (measure, value, limit, side) => {
         if (!Number.isFinite(value) || !Number.isFinite(limit)) return;
@@ -49,15 +53,14 @@ export function breaches(reading, before, limits) {
     check("amp", reading[measures.amp.field], limits.amp, "over");
     check("volt", reading[measures.volt.field], limits.volt_max, "over");
     check("volt", reading[measures.volt.field], limits.volt_min, "under");
-    check("dkwh", energyStep(reading, before), energyLimit(reading, before, limits), "over");
+    check("dkwh", energyStep(reading, before), energyLimit(pause(reading, before), usual, limits), "over");
     return found;
 }
 
 /** The usual time between readings in ms (the median), or NaN for fewer than two. Newest first. */
 export function usualPause(readings) {
-    const pauses = readings.slice(0, 12).map((reading, index, list) => (
-        index + 1 < list.length ? Date.parse(reading.timestamp) - Date.parse(list[index + 1].timestamp) : NaN));
-    const known = pauses.filter((pause) => pause > 0).sort((a, b) => a - b);
+    const pauses = readings.slice(0, 12).map((reading, index, list) => pause(reading, list[index + 1]));
+    const known = pauses.filter((ms) => ms > 0).sort((a, b) => a - b);
     return known.length === 0 ? NaN : known[Math.floor(known.length / 2)];
 }
 
