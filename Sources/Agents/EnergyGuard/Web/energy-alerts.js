@@ -9,6 +9,8 @@ import { alertType } from "./energy-rules.js";
 /** Alerts listed; and those marked by one press of "mark all" (what the gateway keeps). */
 const ALERTS_MAX = 60;
 const MARKED_MAX = 1_000;
+/** Firing alerts that are read to mark and order the cards: one page of the list. */
+const FIRING_MAX = 1_000;
 /** How long the page's button silences. */
 const SILENCE_MS = 3_600_000;
 /** News are read out at most this often, in milliseconds. */
@@ -19,6 +21,7 @@ const tones = { info: "info", warning: "warn", critical: "bad" };
 /** The list and its count of unread. `onStale()` asks for both to be read again soon, `nameOf(floor)` gives a floor's name. */
 export class Alerts {
     #alerts = new Map();
+    #firing = new Map();
     #fresh = new Set();
     #announced = 0;
     #isLoaded = false;
@@ -52,6 +55,16 @@ export class Alerts {
         session.addEventListener("change", () => this.#render());
     }
 
+    /** The floors of the listed alerts. */
+    get floors() {
+        return [...new Set(this.#shown().map(({ piano }) => piano))];
+    }
+
+    /** The types of a floor's firing alerts, whether they are listed or not. */
+    firingOn(floor) {
+        return this.#firing.get(floor) ?? [];
+    }
+
     /** Draws the list again soon. */
     redraw() {
         this.#render();
@@ -74,9 +87,14 @@ export class Alerts {
         const filter = this.#unreadOnly.checked;
         const path = `/notifications?limit=${ALERTS_MAX}${filter ? "&unread=true" : ""}`;
         // Those that last may have begun long before the newest.
-        const [newest, lasting] = await Promise.all([get(path), get(`${path}&state=firing`)]);
+        const [newest, lasting] = await Promise.all([get(path), get(`/notifications?limit=${FIRING_MAX}&state=firing`)]);
+        this.#firing = new Map();
+        for (const { piano, type } of lasting.items) this.#firing.set(piano, [...this.firingOn(piano), type]);
         if (filter !== this.#unreadOnly.checked) return;
-        for (const alert of [...lasting.items, ...newest.items]) this.#alerts.set(alert.id, alert);
+        for (const alert of [...lasting.items, ...newest.items]) {
+            if (!filter || isUnread(alert)) this.#alerts.set(alert.id, alert);
+            else this.#alerts.delete(alert.id);
+        }
         this.#isLoaded = true;
         this.#render();
     }
@@ -182,7 +200,7 @@ function alertRow(alert, isFresh, name, silence) {
             el("span", { class: `chip ${tones[alert.severity] ?? ""}` }, String(alert.severity ?? "alert")),
             el("strong", {}, name),
             isOver ? el("span", { class: "chip good" }, "resolved") : null,
-            alert.silenced ? el("span", { class: "chip" }, "silenced") : null,
+            alert.silenced ? el("span", { class: "chip", title: "A silence covered it, or it was imported from the past" }, "not notified") : null,
             timeElement(alert.timestamp)),
         el(
             "div", { class: "line" },
@@ -198,7 +216,7 @@ const anomalies = {
     jump: "a sudden change",
     level_shift: "a lasting change",
     variability: "varies much more or less than usual",
-    flat_line: "does not change: is the meter stuck?",
+    flat_line: "does not change (the meter may be stuck)",
     drift: "the day's mean has drifted over weeks",
 };
 
@@ -206,6 +224,7 @@ const anomalies = {
 function measured({ type, value, threshold, expected, score, anomaly }) {
     const { unit } = alertType(type);
     if (typeof value !== "number") return "";
+    if (type === "no_data") return `for ${number(value)} s or longer`;
     const parts = [`${number(value, 3)} ${unit}`.trim()];
     if (typeof threshold === "number") parts.push(`limit ${number(threshold, 3)}`);
     if (anomalies[anomaly]) parts.push(anomalies[anomaly]);

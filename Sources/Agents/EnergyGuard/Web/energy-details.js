@@ -95,6 +95,9 @@ function heatMap(baseline) {
             map.append(cell);
         }
     });
+    map.append(el("span"));
+    for (let hour = 0; hour < 24; hour += 3) map.append(el("span", { class: "hour" }, `${hour}:00`));
+    map.append(el("span", { class: "legend" }, `Faint is 0 kW, full colour ${fixed(most, 2)} kW, grey unknown.`));
     return map;
 }
 

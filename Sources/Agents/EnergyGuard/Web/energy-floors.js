@@ -7,7 +7,8 @@ import { get, serverNow } from "./api.js";
 import { report, resolved } from "./problems.js";
 import { PowerChart } from "./energy-chart.js";
 import { openDetails } from "./energy-details.js";
-import { breaches, energyStep, joinReadings, measures, thresholdsOf, usualPause, withoutPast } from "./energy-rules.js";
+import { floorsByNumber, orders, urgencyOf } from "./energy-ranking.js";
+import { alertType, breaches, energyStep, joinReadings, measures, thresholdsOf, usualPause, withoutPast } from "./energy-rules.js";
 
 /** Readings kept of a floor on the screen: the chart's length. */
 const HISTORY_MAX = 240;
@@ -33,6 +34,8 @@ export class Floors {
     thresholds = null;
     Chart = null;
     #cards = new Map();
+    /** Names of floors that have alerts and no card. */
+    #names = new Map();
     #queue = new Set();
     #calls = 0;
     #isLoaded = false;
@@ -47,14 +50,22 @@ export class Floors {
         }
     }, { rootMargin: "150px" });
 
-    constructor(silences) {
+    /** `firingOn(floor)` gives the types of a floor's firing alerts. */
+    constructor(silences, firingOn) {
+        this.firingOn = firingOn;
         this.#silences = silences;
     }
 
     /** What people call a floor. */
     nameOf(floor) {
-        const name = this.#cards.get(Number(floor))?.name;
+        const name = (this.#cards.get(Number(floor)) ?? this.#names.get(Number(floor)))?.name;
         return name ? `${name} (${floor})` : `Floor ${floor}`;
+    }
+
+    /** Reads the names of those of some floors that have no card. */
+    async loadNames(numbers) {
+        const items = await floorsByNumber(numbers.filter((floor) => !this.#cards.has(floor)));
+        this.#names = new Map(items.map((item) => [item.piano, item]));
     }
 
     /** The numbers of the floors that have a card. */
@@ -65,7 +76,7 @@ export class Floors {
     /** Takes in the floors with their latest readings, as `GET /floors` has them. */
     show(items) {
         this.#isLoaded = true;
-        const known = this.#cards.size;
+        const isGrown = items.some(({ piano }) => !this.#cards.has(piano));
         for (const { piano, latest, name, hidden } of items) {
             const card = this.card(piano);
             card.setLatest(latest ?? null);
@@ -76,7 +87,6 @@ export class Floors {
         const listed = new Set(items.map(({ piano }) => piano));
         for (const [floor, card] of this.#cards) if (!listed.has(floor)) this.#remove(floor, card);
         const hidden = items.filter(({ hidden }) => hidden).length;
-        const isGrown = this.#cards.size > known;
         if (this.#order !== "number" && (isGrown || Date.now() - this.#arrangedAt > ARRANGE_EVERY_MS)) this.arrange(this.#order);
         byId("hidden-floors").hidden = hidden === 0;
         setText(byId("hidden-floors").querySelector("span"), `${number(hidden)} hidden`);
@@ -93,15 +103,8 @@ export class Floors {
     arrange(order) {
         this.#order = order;
         this.#arrangedAt = Date.now();
-        const cards = [...this.#cards.entries()];
-        const byNumber = ([a], [b]) => a - b;
-        const compare = {
-            number: byNumber,
-            power: (a, b) => b[1].power - a[1].power || byNumber(a, b),
-            state: (a, b) => b[1].urgency - a[1].urgency || b[1].power - a[1].power || byNumber(a, b),
-            name: (a, b) => (a[1].name ?? "\uffff").localeCompare(b[1].name ?? "\uffff") || byNumber(a, b),
-        }[order];
-        this.#place.replaceChildren(...cards.sort(compare).map(([, card]) => card.node));
+        this.render();
+        this.#place.replaceChildren(...[...this.#cards.values()].sort(orders[order]).map((card) => card.node));
     }
 
     /** The card of a floor; a new one takes its place by number. */
@@ -236,6 +239,11 @@ class FloorCard {
         setText(this.#parts.title, name ? `${name} (${this.#floor})` : `Floor ${this.#floor}`);
     }
 
+    /** The floor's number. */
+    get piano() {
+        return this.#floor;
+    }
+
     /** The latest power, kW; nothing of a meter that is silent. */
     get power() {
         return this.isSilent ? 0 : this.#latest?.[measures.kw.field] ?? 0;
@@ -243,7 +251,7 @@ class FloorCard {
 
     /** The more somebody should look at it, the higher. */
     get urgency() {
-        return this.isBreached ? 2 : this.isSilent ? 1 : 0;
+        return Math.max(this.isBreached ? 3 : this.isSilent ? 2 : 0, urgencyOf(this.#floors.firingOn(this.#floor)));
     }
 
     setVisible(isVisible) {
@@ -287,7 +295,9 @@ class FloorCard {
 
     render() {
         const limits = thresholdsOf(this.#floor, this.#floors.thresholds);
-        const readings = this.#readings.length > 0 ? this.#readings : this.#latest ? [this.#latest] : [];
+        // The history of a card that has left the screen is not kept up.
+        const lacksLatest = this.#latest && this.#isBehind && (!this.#isVisible || this.#readings.length === 0);
+        const readings = lacksLatest ? [this.#latest, ...this.#readings] : this.#readings;
         const newest = readings[0];
         const found = newest ? breaches(newest, readings[1], limits, usualPause(readings)) : [];
         this.isBreached = found.length > 0;
@@ -314,14 +324,17 @@ class FloorCard {
         // Somebody may bring in old readings; those of a clock that is a little behind count as new.
         const isNew = Date.now() - this.#changedAt <= patience && sinceReading < NEW_MAX_MS;
         const isSilent = newest !== undefined && sinceReading > patience && !isNew;
-        this.isSilent = isSilent && (this.#isRead || sinceReading > UNREAD_SILENT_MS);
+        const firing = this.#floors.firingOn(this.#floor);
+        const other = firing.find((type) => type !== "no_data");
+        this.isSilent = isSilent && (this.#isRead || firing.includes("no_data") || sinceReading > UNREAD_SILENT_MS);
         let [text, tone] = ["normal", "good"];
         if (!newest) [text, tone] = ["no readings yet", ""];
         else if (isSilent) [text, tone] = this.isSilent ? ["silent", "warn"] : [`${age(sinceReading)} ago`, ""];
         else if (found.length > 0) {
             text = found.map(({ measure, side }) => `${measures[measure].label.toLowerCase()} ${side}`).join(", ");
             tone = "bad";
-        } else if (!this.#floors.thresholds) [text, tone] = ["thresholds unknown", ""];
+        } else if (other) [text, tone] = [other.startsWith("pattern_") ? alertType(other).text.toLowerCase() : "alert lasts", "warn"];
+        else if (!this.#floors.thresholds) [text, tone] = ["thresholds unknown", ""];
         setText(state, text);
         state.className = `chip ${tone}`;
         power.classList.toggle("over", found.some(({ measure }) => measure === "kw"));

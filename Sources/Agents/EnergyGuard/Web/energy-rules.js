@@ -90,7 +90,7 @@ const alertTypes = {
     pattern_outlier_kw: { text: "Unusual power", unit: "kW" },
     pattern_outlier_amp: { text: "Unusual current", unit: "A" },
     pattern_outlier_volt: { text: "Unusual voltage", unit: "V" },
-    pattern_outlier_dkwh: { text: "Unusual energy since the last reading", unit: "kWh" },
+    pattern_outlier_dkwh: { text: "Unusual energy", unit: "kWh" },
     no_data: { text: "No data", unit: "s" },
 };
 

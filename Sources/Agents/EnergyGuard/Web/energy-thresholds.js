@@ -89,8 +89,8 @@ export class Thresholds {
     }
 
     #showForm() {
-        this.#form.hidden = !session.isSignedIn;
-        byId("thresholds-sign-in").hidden = session.isSignedIn;
+        this.#form.hidden = session.role !== "admin";
+        byId("thresholds-sign-in").hidden = !this.#form.hidden;
         this.#say("");
         this.#fill();
     }
@@ -114,7 +114,7 @@ export class Thresholds {
         for (const [name, { input, problem }] of this.#inputs) {
             values[name] = decimal(input.value);
             if (Number.isFinite(values[name])) continue;
-            problem.textContent = "A number is needed, such as 3.5 or 3,5.";
+            problem.textContent = "A number is needed, such as 3.5, 3,5 or 1000.";
             input.focus();
             return;
         }
@@ -194,5 +194,6 @@ export class Thresholds {
 /** A number as people type it, with a point or a comma before its decimals; NaN for anything else, and for a thousands separator. */
 function decimal(text) {
     const plain = text.trim();
+    if (/^[1-9]\d{0,2},\d{3}$/.test(plain)) return NaN;
     return /^\d+([.,]\d+)?$/.test(plain) ? Number(plain.replace(",", ".")) : NaN;
 }

@@ -10,6 +10,7 @@ import { setUpHealth } from "./health.js";
 import { loadLibrary } from "./library.js";
 import { Floors } from "./energy-floors.js";
 import { Alerts } from "./energy-alerts.js";
+import { Ranking } from "./energy-ranking.js";
 import { Silences } from "./energy-silences.js";
 import { Thresholds } from "./energy-thresholds.js";
 
@@ -34,7 +35,9 @@ let floorsWanted = FLOORS_STEP;
 let floorsSought = "";
 
 const silences = new Silences({ onChange: () => alerts.redraw() });
-const floors = new Floors(silences);
+const firingOn = (floor) => alerts.firingOn(floor);
+const floors = new Floors(silences, firingOn);
+const ranking = new Ranking(firingOn);
 const thresholds = new Thresholds({
     onChange: () => {
         floors.thresholds = thresholds.value;
@@ -55,14 +58,15 @@ setUpHealth();
 
 const floorsPoll = poll("floors", FLOORS_EVERY_MS, async () => {
     const began = connection;
-    const query = new URLSearchParams({ limit: floorsWanted, ...(floorsSought ? { find: floorsSought } : {}) });
-    const { items, next_cursor: next } = await get(`/floors?${query}`);
-    if (query.get("find") !== (floorsSought || null)) return;
+    const [order, sought] = [byId("floor-order").value, floorsSought];
+    const { items, hasMore } = await ranking.first(order, sought, floorsWanted);
+    if (sought !== floorsSought || order !== byId("floor-order").value) return;
+    byId("floors-sorting").hidden = true;
     floors.show(items);
     thresholds.offer(floors.numbers, (floor) => floors.nameOf(floor));
-    byId("more-floors").hidden = !next || floorsWanted >= FLOORS_MAX;
+    byId("more-floors").hidden = !hasMore || floorsWanted >= FLOORS_MAX;
     // What is said of them all is said of these.
-    byId("floors-first").hidden = !next;
+    byId("floors-first").hidden = !hasMore;
     setText(byId("served-by"), gateway.name ? `Served by ${gateway.name}` : "");
     setText(byId("floors-empty"), floorsSought
         ? `No floor has the number or name “${floorsSought}”.`
@@ -72,6 +76,8 @@ const floorsPoll = poll("floors", FLOORS_EVERY_MS, async () => {
 const alertsPoll = poll("alerts", ALERTS_EVERY_MS, async () => {
     const began = connection;
     await alerts.load();
+    await floors.loadNames(alerts.floors);
+    alerts.redraw();
     alertsAsOf = began;
 });
 const unreadPoll = poll("unread alerts", UNREAD_EVERY_MS, () => alerts.loadUnread());
@@ -129,9 +135,7 @@ byId("floor").addEventListener("input", () => {
 });
 byId("floor-order").addEventListener("change", (event) => {
     floors.arrange(event.target.value);
-    // The first of all are not the first of some.
-    if (event.target.value === "number" || floorsWanted === FLOORS_MAX) return;
-    floorsWanted = FLOORS_MAX;
+    byId("floors-sorting").hidden = false;
     floorsPoll.now();
 });
 byId("hidden-floors").querySelector("input").addEventListener("change", (event) => floors.showHidden(event.target.checked));
