@@ -95,6 +95,12 @@ import Testing
         #expect(throws: ImportedMeter.Problem.self) { try ImportedMeter.document(Array("{".utf8)) }
     }
 
+    @Test func phasesAreChosenAndAdded() throws {
+        let document = try ImportedMeter.document(Array(#"{"E":{"P":[1,2,4]},"A+":9}"#.utf8))
+        let paths = ["e.p.1", "e.p.0+e.p.1+e.p.2", "e.p.0+e.p.3", "a+"]
+        #expect(paths.map { ImportedMeter.text($0, in: document) } == ["2", "7.0", "", "9"])
+    }
+
     @Test func addressesOfWebhooksAreReadOrRefused() throws {
         let plain = try #require(WebhookURL("http://10.0.0.5:8080/a?b=c"))
         #expect(plain.host == "10.0.0.5" && plain.port == 8_080 && plain.path == "/a?b=c" && !plain.isSecure)

@@ -13,53 +13,56 @@ import Wire
     /// The changes of alerts about patterns. The office draws 6 kW from eight to six on weekdays and 1 kW otherwise, with noise; `change`
     /// gets the day, with its fraction, and that power.
     private func alerts(
-        everyMinutes: Int, zone: CivilZone = .utc, _ change: (_ day: Double, _ kw: Double) -> Double
-    ) throws -> [Alert] {
+        everyMinutes: Int, batchMax: Int = 1, zone: CivilZone = .utc, _ change: (_ day: Double, _ kw: Double) -> Double
+    ) throws -> [AlertDocument] {
         var settings = EnergyAgentSettings()
         settings.rules.baseline.zone = zone
         var memory = DetectorMemory(settings: settings)
         var learned: LearnedBaseline?
+        var batch: [DetectorMemory.Received] = []
         var random = SplitMix64(seed: 1)
-        var (alerts, kwh) = ([Alert](), 0.0)
+        var (alerts, kwh) = ([AlertDocument](), 0.0)
         for minute in stride(from: 0, to: 90 * 1_440, by: everyMinutes) {
             let atMs = Self.monday + Int64(minute) * 60_000
             let place = Baseline.Place(ms: atMs, zone: zone)
             let isOpen = place.weekday < 5 && (16..<36).contains(place.slot)
             let kw = change(Double(minute) / 1_440, (isOpen ? 6 : 1) * Double.random(in: 0.92...1.08, using: &random))
             kwh += kw * Double(everyMinutes) / 60
-            if !memory.engine.knowsPatterns(floor: 1, atMs: atMs) {
-                learned = LearnedBaseline.learning(
-                    memory.waiting(floor: 1), stored: learned, partition: 0, offset: 0, settings: settings.rules)
-                _ = learned?.takeConsumption()
-                memory.learned(floor: 1)
-                memory.load(floor: 1, learned: learned, atMs: atMs)
-            }
             if minute.isMultiple(of: 1_440), let series = learned?.series {
                 #expect(try EnergyJSON.decode(LearnedSeries.self, EnergyJSON.encode(series)) == series)
             }
             let reading = Reading(piano: 1, kwh: kwh, kw: kw, amp: kw * 3, volt: 230, timestampMs: atMs)
-            alerts += memory.handle(reading, receivedMs: atMs, rules: BuildingRules(), nowMs: atMs).alerts
+            batch.append((reading, atMs, false))
+            guard batch.count == batchMax else { continue }
+            let baselines = memory.missingWeekdays(for: batch).mapValues { _ in learned }
+            alerts += memory.judge(batch, by: BuildingRules(), baselines: baselines, nowMs: atMs).allAlerts
+            batch = []
+            guard memory.floorsToLearn(of: [1]) == [1] else { continue }
+            learned = LearnedBaseline.learning(
+                memory.waiting(floor: 1), stored: learned, partition: 0, offset: 0, settings: settings.rules)
+            _ = learned?.takeConsumption()
+            memory.learned(floor: 1)
         }
-        return alerts.filter { $0.finding.score != nil && [.began, .resolved].contains($0.cause) }
+        return alerts.filter { $0.score != nil && [.began, .resolved].contains($0.cause) }
     }
 
-    private func day(of alert: Alert) -> Int { Int((alert.timestampMs - Self.monday) / 86_400_000) }
+    private func day(of alert: AlertDocument) -> Int { Int((alert.timestampMs - Self.monday) / 86_400_000) }
 
     @Test(arguments: intervals) func usualWeeksAreQuietAcrossDaylightSaving(minutes: Int) throws {
-        #expect(try alerts(everyMinutes: minutes, zone: ZoneFile.zone(named: "Europe/Rome")) { $1 }.story == [])
+        #expect(try alerts(everyMinutes: minutes, zone: ZoneFile.zone(named: "Europe/Rome")) { $1 }.map(\.id) == [])
     }
 
     @Test(arguments: intervals, [44.0..<45, 42..<56, 42..<63])
     func holidaysAndTheReturnFromThemAreUsual(minutes: Int, days: Range<Double>) throws {
-        #expect(try alerts(everyMinutes: minutes) { days.contains($0) && $1 > 3 ? $1 / 6 : $1 }.story == [])
+        #expect(try alerts(everyMinutes: minutes) { days.contains($0) && $1 > 3 ? $1 / 6 : $1 }.map(\.id) == [])
     }
 
     @Test func whatRunsAtNightIsUnusualAndSaysWhy() throws {
         let night = try alerts(everyMinutes: 10) { (43.1..<43.2).contains($0) ? $1 + 4.5 : $1 }
-        #expect(night.story == ["pattern_outlier_kw began", "pattern_outlier_kw resolved"])
-        let finding = try #require(night.first).finding
+        #expect(night.map(\.cause) == [.began, .resolved] && night.allSatisfy { $0.type == "pattern_outlier_kw" })
+        let finding = try #require(night.first)
         let expected = try #require(finding.expected)
-        #expect(expected.contains(1) && !expected.contains(finding.value) && finding.anomaly == .outlier)
+        #expect(expected.low < 1 && (1..<finding.value).contains(expected.high) && finding.anomaly == .outlier)
         #expect(try #require(finding.score) > PatternSettings().alertScore && finding.readings?.count == 1)
     }
 
@@ -72,20 +75,26 @@ import Wire
 
     @Test(arguments: intervals, [0.7, 1.3]) func aLevelShiftIsFoundOnItsFirstDay(minutes: Int, factor: Double) throws {
         let found = try alerts(everyMinutes: minutes) { $0 >= 44 ? $1 * factor : $1 }
-        #expect(found.first.map(day) == 44 && found.first?.finding.anomaly == .levelShift)
+        #expect(found.first.map(day) == 44 && found.first?.anomaly == .levelShift)
         #expect(found.count { $0.cause == .began } <= 6 && found.allSatisfy { day(of: $0) < 58 })
     }
 
     @Test(arguments: intervals) func aMeterThatIsStuckAtAUsualValueIsFound(minutes: Int) throws {
         let found = try alerts(everyMinutes: minutes) { (47..<49).contains($0) ? 1 : $1 }
-        #expect(found.map(day) == [47, 47] && found.first?.finding.anomaly == .flatLine)
+        #expect(found.map(day) == [47, 47] && found.first?.anomaly == .flatLine)
     }
 
     @Test(arguments: intervals) func aDriftOfOnePercentADayIsFound(minutes: Int) throws {
         let found = try alerts(everyMinutes: minutes) { $1 * (1 + max(0, $0 - 42) / 100) }
-        let drift = try #require(found.first { $0.finding.anomaly == .drift })
-        #expect(day(of: drift) < 70 && drift.finding.expected?.contains(drift.finding.value) == false)
+        let drift = try #require(found.first { $0.anomaly == .drift })
+        #expect(day(of: drift) < 70 && drift.value > drift.expected?.high ?? .infinity)
         #expect(found.count { $0.cause == .began } <= 6)
+    }
+
+    @Test(arguments: intervals) func readingsInBulkGiveTheSameAlertsAsSingleOnes(minutes: Int) throws {
+        func night(day: Double, kw: Double) -> Double { (43.1..<43.2).contains(day) ? kw * 4 : kw }
+        let single = try alerts(everyMinutes: minutes, night)
+        #expect(try single.count == 2 && alerts(everyMinutes: minutes, batchMax: 100, night) == single)
     }
 
     @Test func aFloorThatIsNotKnownIsNotJudged() throws {

@@ -47,6 +47,42 @@ import Testing
         #expect(probe.wait(300).story == ["no_data began"])
     }
 
+    @Test func aWrongPowerDoesNotLendItsValueToTheNextOverload() {
+        var probe = EngineProbe()
+        let alerts = [(0, 65_535), (3, 2), (6, 45), (63, 44)].flatMap { probe.read($0, kw: $1) }
+        #expect(alerts.filter { $0.cause == .began }.map(\.finding.value) == [65_535, 45])
+    }
+
+    @Test func aCriticalOverloadThatDoublesIsNotifiedAgain() {
+        var probe = EngineProbe()
+        let alerts = [(0, 16), (3, 30), (6, 90), (9, 95)].flatMap { probe.read($0, kw: $1) }
+        #expect(alerts.map(\.finding.value) == [16, 90] && alerts.last?.cause == .escalated)
+    }
+
+    @Test func anOverloadBehindAClockSetBackFiresWithItsThirdReading() {
+        var probe = EngineProbe()
+        for second: Int64 in [0, 3, 6] { _ = probe.read(second) }
+        let alerts = [9, 12, 15].flatMap { probe.read($0 - 300, kw: 50, receivedAt: $0) }
+        #expect(alerts.last?.cause == .began && alerts.last?.resolvedMs == nil)
+    }
+
+    @Test func anErrorCodeOfTheRegisterDoesNotHideThePower() {
+        var probe = EngineProbe()
+        #expect((probe.read(0) + probe.read(30, kw: 50, kwh: 4_294_967_295)).story == ["kw_over began"])
+    }
+
+    @Test func theFirstStepOfARegisterOfWholeKwhIsNoAlert() {
+        var probe = EngineProbe()
+        #expect([(0, 500), (30, 500), (60, 500), (90, 501)].flatMap { probe.read($0, kw: 2, kwh: $1) } == [])
+    }
+
+    @Test func readingsOfARemovedFloorThatAreReadAgainRaiseNothing() {
+        var probe = EngineProbe()
+        probe.engine.restore(FloorState(removedMs: EngineProbe.start + 20_000), floor: 1)
+        #expect(probe.read(0, kw: 20) + probe.read(10, kw: 20) + probe.wait(200) == [])
+        #expect(probe.read(300, kw: 20).story == ["kw_over began"])
+    }
+
     @Test(arguments: [0.0, 9_999_999])
     func oneWrongValueOfTheRegisterIsNoConsumption(wrong: Double) {
         var probe = EngineProbe()

@@ -152,6 +152,28 @@ extension ProcessTests {
             }
         }
 
+        @Test func `a backfill teaches a floor that reports already, and leaves its readings alone`() async throws {
+            try await with([["ingestor"], ["detector"]]) { cluster, processes, http in
+                try await post(http, floor: 5, kw: 4.25, secondsAgo: 20)
+                try await eventually("the floor is known", processes) {
+                    try await http.call("GET", "/floors/5/baseline").text.contains("4.25")
+                }
+                #expect(try await cluster.command("energy backfill --floors 4-6").code == 0)
+                try await eventually("each half hour of its week is known", processes) {
+                    try await http.call("GET", "/floors/5/baseline").text.components(separatedBy: #""slot""#).count
+                        == 337
+                }
+                try await eventually("its own reading is the newest", processes) {
+                    let listed = try await http.call("GET", "/floors?floors=5,99").text
+                    return listed.contains(#""count":1,"#) && listed.contains(#""sensore2_kw":4.25,"#)
+                }
+                try await eventually("an unusual power is an alert", processes) {
+                    try await post(http, floor: 5, kw: 90)
+                    return try await http.call("GET", "/notifications?piano=5").text.contains("pattern_outlier_kw")
+                }
+            }
+        }
+
         @Test func `a meter's file is imported and its consumption is exact`() async throws {
             try await with([["ingestor"], ["detector"]]) { cluster, processes, http in
                 // Ten days of a steady kilowatt, a line in a quarter of an hour, up to this one.

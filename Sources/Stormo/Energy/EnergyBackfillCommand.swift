@@ -9,8 +9,8 @@ struct EnergyBackfillCommand: AsyncParsableCommand {
         commandName: "backfill", abstract: "Fill the past of floors, so that what is usual is known at once.",
         discussion: """
             The readings are synthetic, or those of a meter file, moved so that the last one is now and the days of the week are the same: \
-            of a file of ten days a week is taken. Floors that report already only get \
-            their history: what is usual on them is learned in the order of time.
+            of a file of ten days a week is taken. Floors that have readings are filled \
+            up to their first one.
 
               stormo energy backfill --floors 1-3 --days 60
             """)
@@ -51,10 +51,14 @@ struct EnergyBackfillCommand: AsyncParsableCommand {
             var line = LiveLine(isPatient: true)
             defer { line.clear() }
             var report = Report(readings: 0, floors: numbers.count)
+            let firstMs = try await store.firstReadingsMs(floors: numbers)
             while let batch = source.next() {
-                try await store.publishPatiently(batch)
+                // Readings that are made up must not be mixed with those of a meter.
+                let missing = batch.filter { $0.timestampMs < firstMs[$0.piano] ?? .max }
+                if missing.isEmpty { continue }
+                try await store.publishPatiently(missing)
                 try await store.letDetectorsCatchUp()
-                report.readings += batch.count
+                report.readings += missing.count
                 let doneMs = (batch.last?.timestampMs ?? nowMs) - (nowMs - spanMs)
                 let percent = min(100, max(0, 100 * doneMs / spanMs))
                 let bar =

@@ -164,7 +164,6 @@ package final class Detector: Service, Sendable {
         let nowMs = EnergyTime.nowMs()
         let readings = readable(records, nowMs: nowMs)
         let left = try await load(readings.map(\.reading.piano), into: &memory, end)
-        try await loadPatterns(memory.floorsWithoutPatterns(in: readings.map(\.reading)), into: &memory)
         // Before the states that have them are stored again.
         if !configuration.isDryRun { try await reporter.report(left) }
         let before = memory.engine.counters
@@ -181,9 +180,7 @@ package final class Detector: Service, Sendable {
                 // The next readings need not wait: who takes over begins where the checkpoint says.
                 try await reporter.report(alerts, from: first)
             }
-            _ = try await pipelined(Array(found.pastEnergy), inFlightMax: store.settings.inFlightMax) {
-                floor, quarters throws(ClientError) in try await self.store.add(quarters, floor: floor)
-            }
+            try await storePast(of: found, &memory, end)
             if memory.storesAtOnce { try await keep(memory.floorsToStore(nowMs: nowMs), [:], of: &memory, end) }
             // The first one must be there before the group commits what no state has; the others have time.
             if memory.checkpoint == nil { try await storeCheckpoint(of: &memory, end) }
@@ -215,8 +212,9 @@ package final class Detector: Service, Sendable {
         async let reading = rules.read()
         let known: RulesInForce.Found
         if let last = rules.known { known = last } else { known = try await reading.get() }
+        let baselines = try await store.baselines(weekdays: memory.missingWeekdays(for: readings))
         let earlier = memory.snapshot(of: Set(readings.map(\.reading.piano)))
-        var found = memory.judge(readings, by: known.rules, nowMs: nowMs)
+        var found = memory.judge(readings, by: known.rules, baselines: baselines, nowMs: nowMs)
         if !configuration.isDryRun {
             memory.noteUnsaved(found.floors, from: offset)
             let early = try await learn(memory.floorsOverfull(of: found.floors), of: &memory, end)
@@ -227,7 +225,7 @@ package final class Detector: Service, Sendable {
         if present.isSame(as: known) { return found }
         memory.rollBack(to: earlier)
         let stored = found.floorsWithAlerts
-        found = memory.judge(readings, by: present.rules, nowMs: nowMs)
+        found = memory.judge(readings, by: present.rules, baselines: baselines, nowMs: nowMs)
         if !configuration.isDryRun {
             try await keep(Set(stored + found.floorsWithAlerts).sorted(), found.alerts, of: &memory, end)
         }
@@ -466,21 +464,6 @@ package final class Detector: Service, Sendable {
         return readings
     }
 
-    /// Reads what is usual on floors at the times of their readings.
-    private func loadPatterns(_ floors: [Int: Int64], into memory: inout DetectorMemory) async throws(ClientError) {
-        guard !floors.isEmpty else { return }
-        let numbers = floors.keys.sorted()
-        let stored = try await pipelined(numbers, inFlightMax: store.settings.inFlightMax) {
-            floor throws(ClientError) in
-            let weekdays = FloorPatterns.weekdays(
-                atMs: floors[floor] ?? 0, zone: self.store.settings.rules.baseline.zone)
-            return try await self.store.learned(floor: floor, weekdays: weekdays.sorted())
-        }
-        for (floor, learned) in zip(numbers, stored) {
-            memory.load(floor: floor, learned: learned.baseline, atMs: floors[floor] ?? 0)
-        }
-    }
-
     /// Loads the states of those floors that are not in memory, and gives the alerts that may not have been raised yet.
     private func load(
         _ floors: [Int], into memory: inout DetectorMemory, _ end: RecordPosition
@@ -548,6 +531,21 @@ package final class Detector: Service, Sendable {
         var writes = DetectorWrites(end: end, inFlightMax: store.settings.inFlightMax)
         writes.lessons = lessons(of: floors, memory)
         return try take(try await writes.run(on: store).get().lessons, &memory)
+    }
+
+    /// Adds late readings to the consumption, and those from before a floor's first one to its baseline.
+    private func storePast(of found: DetectorMemory.Findings, _ memory: inout DetectorMemory, _ end: RecordPosition)
+        async throws(ClientError)
+    {
+        guard !found.pastEnergy.isEmpty || !found.past.isEmpty else { return }
+        let floors = Set(found.pastEnergy.keys).union(found.past.keys).sorted()
+        try await settle(Array(found.past.keys), of: &memory, end.partition)
+        _ = try await pipelined(floors, inFlightMax: store.settings.inFlightMax) { floor throws(ClientError) in
+            try await self.store.add(found.pastEnergy[floor] ?? [], floor: floor)
+            guard let past = found.past[floor] else { return }
+            guard try await self.store.learn(past: past, floor: floor) else { throw self.overtaken(floor: floor) }
+        }
+        for floor in found.past.keys { memory.forgetPatterns(floor: floor) }
     }
 
     private func lessons(of floors: [Int], _ memory: DetectorMemory) -> [DetectorWrites.Lesson] {

@@ -82,6 +82,8 @@ struct DetectorMemory: Sendable {
         fileprivate var late: Set<String> = []
         /// Energy used before what was known, by floor.
         fileprivate(set) var pastEnergy: [Int: [QuarterEnergy]] = [:]
+        /// Observations from before a floor's first reading, by floor.
+        fileprivate(set) var past: [Int: [Observation]] = [:]
 
         var floorsWithAlerts: [Int] { floors.filter { alerts[$0]?.isEmpty == false } }
         var allAlerts: [AlertDocument] { floors.flatMap { alerts[$0] ?? [] } }
@@ -92,14 +94,23 @@ struct DetectorMemory: Sendable {
         }
     }
 
-    /// Evaluates readings by the rules in force at `nowMs`.
-    mutating func judge(_ readings: [Received], by rules: BuildingRules, nowMs: Int64) -> Findings {
+    /// Evaluates readings by the rules in force at `nowMs`. `baselines` are the stored ones of ``missingWeekdays(for:)``, nil for a floor
+    /// that has none: the engine holds two hours of a baseline, and a batch may span days.
+    mutating func judge(
+        _ readings: [Received], by rules: BuildingRules, baselines: [Int: LearnedBaseline?], nowMs: Int64
+    ) -> Findings {
         var findings = Findings()
-        for (reading, receivedMs, isHistory) in readings {
+        var baselines = baselines
+        for received in readings {
+            let (reading, receivedMs, isHistory) = received
+            if let learned = baselines[reading.piano], let atMs = timeWithoutPatterns(of: received) {
+                baselines.updateValue(load(floor: reading.piano, learned: learned, atMs: atMs), forKey: reading.piano)
+            }
             if findings.alerts[reading.piano] == nil { findings.floors.append(reading.piano) }
             let found = handle(reading, receivedMs: receivedMs, isHistory: isHistory, rules: rules, nowMs: nowMs)
             findings.alerts[reading.piano, default: []] += found.alerts.map { AlertDocument($0) }
             if found.isLate { findings.late.formUnion(found.alerts.map(\.id)) }
+            if let past = found.past { findings.past[reading.piano, default: []].append(past) }
             if !found.pastEnergy.isEmpty { findings.pastEnergy[reading.piano, default: []] += found.pastEnergy }
         }
         for floor in findings.pastEnergy.keys {
@@ -239,17 +250,31 @@ struct DetectorMemory: Sendable {
         return floors.filter { versions[$0] == nil && seen.insert($0).inserted }
     }
 
-    /// Floors of a batch of which it must be read what is usual at the time of their readings, with that time in ms since 1970.
-    func floorsWithoutPatterns(in readings: [Reading]) -> [Int: Int64] {
-        var floors: [Int: Int64] = [:]
-        for reading in readings where floors.count < settings.patternsLoadedMax {
-            guard floors[reading.piano] == nil,
-                !engine.knowsPatterns(floor: reading.piano, atMs: reading.timestampMs)
+    /// The weekdays of floors' baselines that must be read to evaluate a batch. Beyond `patternsLoadedMax` floors, history and meters that
+    /// will soon report again are left out: limits must not wait for the patterns of all floors after a restart.
+    func missingWeekdays(for readings: [Received]) -> [Int: Set<Int>] {
+        var missing: [Int: Set<Int>] = [:]
+        for received in readings {
+            guard let atMs = timeWithoutPatterns(of: received) else { continue }
+            let floor = received.reading.piano
+            let isRare = engine.state(floor: floor)?.clock.intervalMs ?? 0 >= settings.rules.patterns.stepMs
+            guard missing[floor] != nil || missing.count < settings.patternsLoadedMax || isRare && !received.isHistory
             else { continue }
-            floors[reading.piano] = reading.timestampMs
+            missing[floor, default: []].formUnion(
+                FloorPatterns.weekdays(atMs: atMs, zone: settings.rules.baseline.zone))
         }
-        return floors
+        return missing
     }
+
+    /// The time of a reading, ms since 1970, unless it is late or the engine knows what is usual then.
+    private func timeWithoutPatterns(of received: Received) -> Int64? {
+        let (floor, atMs) = (received.reading.piano, min(received.reading.timestampMs, received.receivedMs))
+        guard !engine.knowsPatterns(floor: floor, atMs: atMs) else { return nil }
+        return atMs > engine.state(floor: floor)?.clock.lastMs ?? .min ? atMs : nil
+    }
+
+    /// Has a floor's baseline read again with its next reading.
+    mutating func forgetPatterns(floor: Int) { engine.forgetPatterns(floor: floor) }
 
     /// Weekdays of which it should be read what is usual on a floor when something is learned at `atMs`, ms since 1970: what is known must
     /// not run out before the next time, or a reading would have to wait for it. Empty when enough is known.
@@ -265,8 +290,9 @@ struct DetectorMemory: Sendable {
         engine.restore(state, floor: floor)
     }
 
-    /// Takes over what has been learned of a floor, for readings from `atMs` on; what still waits is added to it.
-    mutating func load(floor: Int, learned: LearnedBaseline?, atMs: Int64) {
+    /// Takes over what has been learned of a floor, for readings from `atMs` on; what still waits is added to it, and the sum returned.
+    @discardableResult
+    mutating func load(floor: Int, learned: LearnedBaseline?, atMs: Int64) -> LearnedBaseline? {
         let whole =
             LearnedBaseline.learning(
                 waiting(floor: floor), stored: learned, partition: 0, offset: 0, settings: settings.rules) ?? learned
@@ -274,6 +300,7 @@ struct DetectorMemory: Sendable {
             FloorPatterns(
                 baseline: whole?.baseline, series: whole?.series, atMs: atMs, zone: settings.rules.baseline.zone),
             floor: floor)
+        return whole
     }
 
     /// What must hold of a floor's document for its state to be written.

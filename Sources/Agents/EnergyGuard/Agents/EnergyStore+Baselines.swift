@@ -51,6 +51,24 @@ extension EnergyStore {
         return StoredBaseline(baseline: baseline, versions: Dictionary(uniqueKeysWithValues: versions))
     }
 
+    /// The stored baselines of floors, each with the half hours of some weekdays; nil for a floor that has none.
+    func baselines(weekdays: [Int: Set<Int>]) async throws(ClientError) -> [Int: LearnedBaseline?] {
+        guard !weekdays.isEmpty else { return [:] }
+        let wanted = Array(weekdays)
+        let stored = try await pipelined(wanted, inFlightMax: settings.inFlightMax) { floor, days throws(ClientError) in
+            try await learned(floor: floor, weekdays: days.sorted())
+        }
+        return Dictionary(uniqueKeysWithValues: zip(wanted.map(\.key), stored.map(\.baseline)))
+    }
+
+    /// The time of the first evaluated reading of those floors that have one, ms since 1970.
+    package func firstReadingsMs(floors: [Int]) async throws(ClientError) -> [Int: Int64] {
+        let times = try await pipelined(floors, inFlightMax: settings.inFlightMax) { floor throws(ClientError) in
+            try await detectorDocument(floor: floor)?.state.firstMs
+        }
+        return Dictionary(zip(floors, times)) { first, _ in first }.compactMapValues { $0 }
+    }
+
     /// Learns observations of a floor: all that are newer than what its baseline has learned. `offset` is the one behind the last of the
     /// floor's readings evaluated. False when somebody else has changed the baseline meanwhile; then nothing is learned that would be
     /// learned again. Also gives the baseline, with the weekdays asked for.
@@ -70,11 +88,29 @@ extension EnergyStore {
         guard var learned else { return (true, stored.baseline) }
         // First, since they may be added twice, and what the baseline has learned does not come again.
         try await add(learned.takeConsumption(), floor: floor)
+        let isStored = try await replace(stored, by: learned, floor: floor)
+        return (isStored, learned)
+    }
+
+    /// Learns observations from before a floor's first reading, oldest first. False when the baseline was changed meanwhile.
+    func learn(past observations: [Observation], floor: Int) async throws(ClientError) -> Bool {
+        let zone = settings.rules.baseline.zone
+        let weekdays = Set(observations.map { Baseline.Place(ms: $0.timestampMs, zone: zone).weekday })
+        let stored = try await learned(floor: floor, weekdays: weekdays.sorted())
+        var learned = LearnedBaseline.continuing(stored.baseline, zone: zone)
+        for observation in observations { learned.baseline.learn(past: observation, zone: zone) }
+        return learned == stored.baseline ? true : try await replace(stored, by: learned, floor: floor)
+    }
+
+    private func replace(_ stored: StoredBaseline, by learned: LearnedBaseline, floor: Int) async throws(ClientError)
+        -> Bool
+    {
         for day in learned.days(changedSince: stored.baseline) {
             let key = EnergyKeys.baseline(floor: floor, weekday: day.weekday)
-            guard try await store(day, key, if: stored.condition(key)) else { return (false, learned) }
+            guard try await store(day, key, if: stored.condition(key)) else { return false }
         }
-        return (try await store(learned, key, if: stored.condition(key)), learned)
+        let key = EnergyKeys.baseline(floor: floor)
+        return try await store(learned, key, if: stored.condition(key))
     }
 
     /// Numbers that are no JSON cannot come of validated readings; what cannot be written is not tried for ever.

@@ -5,13 +5,16 @@ import WireTransport
 
 /// A floor of the list.
 package struct ListedFloor: Equatable, Sendable {
+    /// Floors that one call may ask for by number: they fit a request line of 2 KiB.
+    package static let namedMax = 200
+
     /// Its number.
     package var piano: Int
     /// Its name, and whether it is hidden.
     package var document: FloorDocument
 
     /// Whether a text is its number, or part of its name in any letters.
-    func isCalled(_ text: String) -> Bool {
+    package func isCalled(_ text: String) -> Bool {
         let number = text.lowercased().hasPrefix("floor ") ? text.dropFirst("floor ".count) : text[...]
         return Int(number) == piano || document.name?.lowercased().contains(text.lowercased()) == true
     }
@@ -38,6 +41,18 @@ extension EnergyStore {
             after = page.resumeAfter
         }
         return Array(found.prefix(limit))
+    }
+
+    /// Those of some floors that have reported, in the given order.
+    package func floors(numbers: [Int]) async throws(ClientError) -> [ListedFloor] {
+        let found = try await pipelined(numbers, inFlightMax: settings.inFlightMax) { floor throws(ClientError) in
+            try await client.get(EnergyKeys.floor(floor))
+        }
+        return zip(numbers, found).compactMap { piano, stored in
+            guard let stored else { return nil }
+            let document = decode(FloorDocument.self, stored.value, EnergyKeys.floor(piano))
+            return ListedFloor(piano: piano, document: document ?? FloorDocument())
+        }
     }
 
     /// The numbers of all floors that have reported, ascending.
@@ -76,9 +91,14 @@ extension EnergyStore {
     package func removeFloor(_ floor: Int) async throws(ClientError) -> Bool {
         guard try await client.get(EnergyKeys.floor(floor)) != nil else { return false }
         await waitForAgents()
+        // In place of the state, so that a detector neither stores the one that it has in memory nor rebuilds it from the topic.
+        let stateKey = EnergyKeys.detector(floor: floor)
+        let tombstone = DetectorDocument(partition: 0, offset: 0, state: FloorState(removedMs: EnergyTime.nowMs()))
+        if let value = bytes(of: tombstone) { try await client.put(stateKey, value) }
         try await client.forEachPage(prefix: EnergyKeys.floorPrefix(floor), keysOnly: true) {
             items throws(ClientError) in
-            _ = try await pipelined(items.map(\.key), inFlightMax: settings.inFlightMax) { key throws(ClientError) in
+            let keys = items.map(\.key).filter { $0 != stateKey }
+            _ = try await pipelined(keys, inFlightMax: settings.inFlightMax) { key throws(ClientError) in
                 try await client.delete(key)
             }
         }

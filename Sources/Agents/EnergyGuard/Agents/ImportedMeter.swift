@@ -213,20 +213,33 @@ package struct ImportedMeter: Sendable {
         do { return try JSONValue(parsing: bytes) } catch { throw Problem(description: "is no JSON: \(error)") }
     }
 
-    /// The text of a JSON document's member, which may lie deeper: `energy.total`. Numbers are as they are written.
+    /// The text of a JSON document's member, which may lie deeper: `energy.total`, or `power.0` in an array. Numbers are as they are
+    /// written; `a+b` is a sum, as of phases.
     package static func text(_ path: String, in document: JSONValue) -> String {
-        guard case .object(let object) = document else { return "" }
-        for found in object.members {
-            let name = found.name.lowercased()
+        let whole = member(path, in: document)
+        guard whole.isEmpty, path.contains("+") else { return whole }
+        let terms = path.split(separator: "+").map { Double(member(String($0), in: document)) }
+        return terms.contains(nil) ? "" : "\(terms.reduce(0) { $0 + ($1 ?? 0) })"
+    }
+
+    private static func member(_ path: String, in document: JSONValue) -> String {
+        let members: [(name: String, value: JSONValue)]
+        switch document {
+        case .object(let object): members = object.members.map { ($0.name.lowercased(), $0.value) }
+        case .array(let elements): members = elements.enumerated().map { (String($0), $1) }
+        default: return ""
+        }
+        for (name, value) in members {
             if name == path {
-                switch found.value {
+                switch value {
                 case .string(let text): return text
                 case .number(let number): return number.text
+                case .array: return "an array: name its first element with .0"
                 default: return ""
                 }
             }
             guard path.hasPrefix(name + ".") else { continue }
-            let deeper = text(String(path.dropFirst(name.count + 1)), in: found.value)
+            let deeper = member(String(path.dropFirst(name.count + 1)), in: value)
             if !deeper.isEmpty { return deeper }
         }
         return ""

@@ -20,18 +20,13 @@ struct LearnedBaseline: Equatable, Sendable {
     private(set) var consumption = ConsumptionQuarters()
 
     /// What is to be stored once `observations` are learned, given what is stored (nil for nothing); nil when there is
-    /// nothing new among them. A baseline that was learned by another clock is started again: its buckets are other half
-    /// hours.
+    /// nothing new among them.
     static func learning(
         _ observations: [Observation], stored: LearnedBaseline?, partition: UInt32, offset: UInt64,
         settings: EnergySettings
     ) -> LearnedBaseline? {
         let zone = settings.baseline.zone
-        var learned =
-            stored ?? LearnedBaseline(partition: partition, offset: offset, baseline: Baseline(zoneName: zone.name))
-        if learned.baseline.zoneName != zone.name {
-            learned.baseline = Baseline(zoneName: zone.name, throughMs: learned.baseline.throughMs)
-        }
+        var learned = continuing(stored, zone: zone)
         var isNew = false
         for observation in observations where learned.baseline.learn(observation, zone: zone) {
             isNew = true
@@ -42,6 +37,15 @@ struct LearnedBaseline: Equatable, Sendable {
         guard isNew else { return nil }
         learned.partition = partition
         learned.offset = offset
+        return learned
+    }
+
+    /// The baseline to go on with. One that was learned by another clock is started again: its buckets are other half hours.
+    static func continuing(_ stored: LearnedBaseline?, zone: CivilZone) -> LearnedBaseline {
+        var learned = stored ?? LearnedBaseline(partition: 0, offset: 0, baseline: Baseline(zoneName: zone.name))
+        if learned.baseline.zoneName != zone.name {
+            learned.baseline = Baseline(zoneName: zone.name, throughMs: learned.baseline.throughMs)
+        }
         return learned
     }
 

@@ -18,6 +18,7 @@ extension LearnedDay: Codable {
     private enum CodingKeys: String, CodingKey {
         case weekday, buckets
         case throughMs = "through_ms"
+        case pastThroughMs = "past_through_ms"
         case zone = "time_zone"
     }
 
@@ -26,6 +27,7 @@ extension LearnedDay: Codable {
         try container.encode(weekday, forKey: .weekday)
         try container.encode(zoneName, forKey: .zone)
         try container.encodeIfPresent(day.throughMs, forKey: .throughMs)
+        try container.encodeIfPresent(day.pastThroughMs, forKey: .pastThroughMs)
         var numbers: [Double] = []
         for slot in 0..<Baseline.slotsPerDay {
             guard let bucket = day[slot] else { continue }
@@ -41,7 +43,9 @@ extension LearnedDay: Codable {
         let container = try decoder.container(keyedBy: CodingKeys.self)
         weekday = try container.decode(Int.self, forKey: .weekday)
         zoneName = try container.decode(String.self, forKey: .zone)
-        var day = Baseline.Day(throughMs: try container.decodeIfPresent(Int64.self, forKey: .throughMs))
+        var day = Baseline.Day(
+            throughMs: try container.decodeIfPresent(Int64.self, forKey: .throughMs),
+            pastThroughMs: try container.decodeIfPresent(Int64.self, forKey: .pastThroughMs))
         var numbers = try container.decode(PackedNumbers<Double>.self, forKey: .buckets).values.makeIterator()
         func damaged(_ what: String) -> DecodingError {
             .dataCorruptedError(forKey: .buckets, in: container, debugDescription: what)

@@ -20,11 +20,17 @@ package struct WebhookConfiguration: Sendable {
     package var timeoutMs: Int64 = 10_000
     /// How often an event is tried before it is put aside. With pauses of up to five seconds that is a day.
     package var attemptsMax = 17_000
+    fileprivate var security = TLSConfiguration.makeClientConfiguration()
 
     /// Sends to these addresses.
     package init(urls: [WebhookURL], secret: String?) {
         self.urls = urls
         self.secret = secret
+    }
+
+    /// Trusts the certificate authorities in a PEM file, too. Throws when it cannot be read.
+    package mutating func trust(authoritiesIn path: String) throws {
+        security.additionalTrustRoots = [.certificates(try NIOSSLCertificate.fromPEMFile(path))]
     }
 }
 
@@ -51,7 +57,7 @@ package struct WebhookSender: Service {
             try await untilReachable(store.settings, logger) { () throws(ClientError) in try await store.makeTopics() }
             try await withThrowingTaskGroup(of: Void.self) { group in
                 for url in configuration.urls {
-                    let call = try WebhookCall(url: url, timeoutMs: configuration.timeoutMs)
+                    let call = try WebhookCall(url: url, configuration)
                     group.addTask {
                         let consumer = GroupConsumer(
                             client: store.client, topic: EnergyTopics.alerts, group: Self.group(of: url),
@@ -104,7 +110,14 @@ package struct WebhookSender: Service {
             let seconds = EnergyTime.nowMs() / 1_000
             headers.add(name: "Stormo-Signature", value: Self.signature(of: body, secret: secret, atSeconds: seconds))
         }
-        let status = try await call.post(body, headers: headers)
+        let status: Int
+        do { status = try await call.post(body, headers: headers) } catch {
+            if error is WebhookRefusal || error is CancellationError { throw error }
+            let isOfTLS = error is NIOSSLError || error is NIOSSLExtraError
+            let advice =
+                "TLS failed; its certificate must name \(url.host), and a private authority belongs in --webhook-ca: "
+            throw WebhookRefusal(url: url, reason: (isOfTLS ? advice : "") + "\(error)")
+        }
         guard (200..<300).contains(status) else {
             throw WebhookRefusal(url: url, reason: "it answered \(status)", status: status)
         }
@@ -132,10 +145,10 @@ private struct WebhookCall {
     /// Made once: it reads all of the system's certificates.
     private let security: NIOSSLContext?
 
-    init(url: WebhookURL, timeoutMs: Int64) throws {
+    init(url: WebhookURL, _ configuration: WebhookConfiguration) throws {
         self.url = url
-        self.timeoutMs = timeoutMs
-        security = url.isSecure ? try NIOSSLContext(configuration: .makeClientConfiguration()) : nil
+        timeoutMs = configuration.timeoutMs
+        security = url.isSecure ? try NIOSSLContext(configuration: configuration.security) : nil
     }
 
     typealias Connection = NIOAsyncChannel<HTTPClientResponsePart, HTTPClientRequestPart>

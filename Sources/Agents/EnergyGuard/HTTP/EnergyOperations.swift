@@ -100,7 +100,12 @@ extension Operation {
     static func listFloors(_ rules: EnergySettings, _ limits: GatewayLimits) -> Operation {
         Operation(
             "listFloors", .meters, "Lists floors by number, with their last readings.",
-            parameters: [.limit(limits), .cursor, .query("find", .text, "A number, or a part of a name.")],
+            parameters: [
+                .limit(limits), .cursor, .query("find", .text, "A number, or a part of a name."),
+                .query(
+                    "floors", .text(matching: "^[0-9]{1,7}(,[0-9]{1,7}){0,\(ListedFloor.namedMax - 1)}$"),
+                    "Only these floors, as in `1,2,7`."),
+            ],
             answers: [
                 .json(
                     .page(

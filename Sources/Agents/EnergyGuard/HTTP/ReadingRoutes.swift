@@ -49,7 +49,20 @@ struct ReadingRoutes {
         let pageLimits = gateway.configuration.limits
         let limit = try call.query.integer("limit", in: 1...pageLimits.pageMax) ?? pageLimits.pageDefault
         let after = try PageCursor.place(.floors, in: call.query).flatMap { Int(String(decoding: $0, as: UTF8.self)) }
-        let page = try await energy.floors(after: after, limit: limit + 1, find: call.query["find"])
+        let find = call.query["find"]
+        let page: [ListedFloor]
+        if let text = call.query["floors"] {
+            let parts = text.split(separator: ",", omittingEmptySubsequences: false)
+            let numbers = parts.compactMap { $0.count <= 7 && $0.allSatisfy(\.isNumber) ? Int($0) : nil }
+            guard numbers.count == parts.count, numbers.count <= ListedFloor.namedMax else {
+                throw Problem.invalidParameter(
+                    "floors", "expected at most \(ListedFloor.namedMax) numbers, as in 1,2,7")
+            }
+            page = try await energy.floors(numbers: Set(numbers).filter { $0 > after ?? -1 }.sorted())
+                .filter { find.map($0.isCalled) ?? true }
+        } else {
+            page = try await energy.floors(after: after, limit: limit + 1, find: find)
+        }
         let shown = page.prefix(limit)
         let latest = try await energy.latest(floors: shown.map(\.piano))
         var items: [(floor: ListedFloor, latest: [UInt8]?)] = []

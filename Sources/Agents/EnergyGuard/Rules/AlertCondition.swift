@@ -79,7 +79,7 @@ package struct AlertCondition: Equatable, Sendable {
                 let known = ended(like: finding, atMs: atMs, isSilenced: isSilenced, settings: settings)
             {
                 episode = known
-                episode?.add(finding)
+                episode?.resume(with: finding)
                 return reopen(atMs: atMs, subject: subject)
             }
             if episode == nil { episode = AlertEpisode(startedMs: newStartMs(atMs: atMs), finding: finding) }
@@ -100,6 +100,9 @@ package struct AlertCondition: Equatable, Sendable {
     mutating func reopen(atMs: Int64, subject: (piano: Int, type: AlertType)) -> Alert? {
         isFiring ? episode?.report(.reopened, atMs: atMs, subject: subject) : nil
     }
+
+    /// Lets the next reading beyond the limit be notified at once.
+    mutating func endSuppression() { notifiedMs = nil }
 
     /// The alert that was over shortly before, when a new one would be equal to it and nobody is to be notified now.
     private func ended(
@@ -135,7 +138,7 @@ package struct AlertCondition: Equatable, Sendable {
     }
 
     private func cause(_ current: AlertEpisode, atMs: Int64, settings: NotificationSettings) -> Alert.Cause? {
-        if let known = current.notified, current.finding.severity > known { return .escalated }
+        if current.isWorseThanNotified { return .escalated }
         guard let knownMs = current.notifiedMs, !current.hasUnknownReturn else {
             return isKnown(current.finding, atMs: atMs, settings: settings) ? nil : .began
         }

@@ -46,6 +46,9 @@ package struct AlertEngine: Sendable {
         patterns[floor] = learned
     }
 
+    /// Forgets what is usual on a floor, whose baseline has changed.
+    package mutating func forgetPatterns(floor: Int) { patterns[floor] = nil }
+
     /// Whether what is usual on a floor at a moment (ms since 1970) is known here, or known to be unknown.
     package func knowsPatterns(floor: Int, atMs: Int64) -> Bool {
         patterns[floor]?.covers(atMs: atMs, zone: settings.baseline.zone) ?? false
@@ -84,6 +87,8 @@ package struct AlertEngine: Sendable {
         package var isLate = false
         /// What a late reading says about the energy that was used before.
         package var pastEnergy: [QuarterEnergy] = []
+        /// What a reading from before the floor's first one says for the baseline.
+        package var past: Observation?
     }
 
     /// Evaluates one reading that was received at `receivedMs`, by the rules in force at `nowMs` (both ms since 1970). The alerts of
@@ -99,6 +104,7 @@ package struct AlertEngine: Sendable {
         }
         var state = floors[reading.piano] ?? FloorState()
         let received = min(nowMs, receivedMs ?? nowMs)
+        guard received >= state.removedMs ?? .min else { return Evaluation() }
         let beforeMs = state.clock.lastMs
         guard
             case .next(let atMs, let elapsedMs) = state.clock.place(stampMs: reading.timestampMs, receivedMs: received)
@@ -117,6 +123,10 @@ package struct AlertEngine: Sendable {
                 if state.past == nil { state.past = PastReadings(reading) }
                 evaluation.pastEnergy = state.past?.take(reading) ?? []
                 evaluation.isLate = true
+                if reading.timestampMs < state.firstMs ?? .min {
+                    evaluation.past = Observation(
+                        reading, atMs: reading.timestampMs, step: nil, usualMs: nil, usedKwh: 0)
+                }
                 // What was received before the newest reading comes again from the topic.
                 if !isHistory, received > state.clock.receivedMs ?? .max {
                     evaluation.alerts = lateAlerts(
@@ -181,6 +191,8 @@ package struct AlertEngine: Sendable {
             for type in AlertType.limits where !state[type].isFiring {
                 guard var condition = late.take(type) else { continue }
                 if let change = condition.reopen(atMs: atMs, subject: (piano, type)) { alerts.append(change) }
+                // People have only heard that it is over.
+                condition.endSuppression()
                 state[type] = condition
             }
         }

@@ -9,6 +9,9 @@ struct AlertEpisode: Equatable, Codable, Sendable {
     /// The severity that people were notified of, and when; nil for not yet.
     private(set) var notified: AlertSeverity?
     private(set) var notifiedMs: Int64?
+    private var notifiedValue: Double?
+    /// The worst since it came back, until people are notified of that: what was found before may have been a wrong reading.
+    private var sinceReturn: Alert.Finding?
     /// Whether it was over, and people have not been notified that it is back. Absent for no.
     private var isReopened: Bool?
 
@@ -19,7 +22,13 @@ struct AlertEpisode: Equatable, Codable, Sendable {
     }
 
     /// Whether people know less than there is.
-    var isWaiting: Bool { hasUnknownReturn || notified.map { finding.severity > $0 } ?? true }
+    var isWaiting: Bool { hasUnknownReturn || notified == nil || isWorseThanNotified }
+
+    /// Whether it is more severe than people know, or critical and more than twice the value that they know.
+    var isWorseThanNotified: Bool {
+        guard let notified else { return false }
+        return finding.severity > notified || notified == .critical && finding.value > 2 * (notifiedValue ?? .infinity)
+    }
 
     /// See ``isReopened``.
     var hasUnknownReturn: Bool { isReopened == true }
@@ -27,6 +36,13 @@ struct AlertEpisode: Equatable, Codable, Sendable {
     /// Takes in another reading beyond the limit.
     mutating func add(_ found: Alert.Finding) {
         if Self.isWorse(found, than: finding) { finding = found }
+        if let known = sinceReturn, Self.isWorse(found, than: known) { sinceReturn = found }
+    }
+
+    /// Takes in the reading with which it comes back after its end.
+    mutating func resume(with found: Alert.Finding) {
+        sinceReturn = sinceReturn ?? found
+        add(found)
     }
 
     /// Notes a change that is reported, at a moment in ms since 1970.
@@ -35,7 +51,9 @@ struct AlertEpisode: Equatable, Codable, Sendable {
     ) -> Alert {
         revision += 1
         switch cause {
-        case .began, .escalated, .reminder: (notified, notifiedMs, isReopened) = (finding.severity, atMs, nil)
+        case .began, .escalated, .reminder:
+            finding = sinceReturn.take() ?? finding
+            (notified, notifiedValue, notifiedMs, isReopened) = (finding.severity, finding.value, atMs, nil)
         case .reopened: isReopened = true
         case .resolved, .silenced: break
         }

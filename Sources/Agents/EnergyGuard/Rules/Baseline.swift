@@ -80,10 +80,15 @@ package struct Baseline: Equatable, Sendable {
     package struct Day: Equatable, Sendable {
         /// Time of the newest observation learned, ms since 1970; nil for none.
         package private(set) var throughMs: Int64?
+        /// The same of observations from before the floor's first reading.
+        package private(set) var pastThroughMs: Int64?
         private var buckets: [Bucket?] = Array(repeating: nil, count: Baseline.slotsPerDay)
 
         /// A day of which nothing is known up to a moment.
-        package init(throughMs: Int64? = nil) { self.throughMs = throughMs }
+        package init(throughMs: Int64? = nil, pastThroughMs: Int64? = nil) {
+            self.throughMs = throughMs
+            self.pastThroughMs = pastThroughMs
+        }
 
         /// What is known of a half hour, 0 to 47; nil for nothing. Stored days are put together through it.
         package subscript(slot: Int) -> Bucket? {
@@ -94,6 +99,16 @@ package struct Baseline: Equatable, Sendable {
         fileprivate mutating func learn(_ observation: Observation, slot: Int) {
             if let throughMs, observation.timestampMs <= throughMs { return }
             throughMs = observation.timestampMs
+            add(observation, slot: slot)
+        }
+
+        fileprivate mutating func learn(past observation: Observation, slot: Int) {
+            if let pastThroughMs, observation.timestampMs <= pastThroughMs { return }
+            pastThroughMs = observation.timestampMs
+            add(observation, slot: slot)
+        }
+
+        private mutating func add(_ observation: Observation, slot: Int) {
             var bucket = buckets[slot] ?? Bucket()
             for metric in Metric.allCases {
                 if let value = observation[metric] { bucket[metric].addBounded(value) }
@@ -144,5 +159,14 @@ package struct Baseline: Equatable, Sendable {
         let place = Place(ms: observation.timestampMs, zone: zone)
         days[place.weekday].learn(observation, slot: place.slot)
         return true
+    }
+
+    /// Learns an observation from before the floor's first reading, as a backfill brings them. These have an order of their own: one that is
+    /// not newer than the last of them on its weekday is skipped.
+    package mutating func learn(past observation: Observation, zone: CivilZone) {
+        let place = Place(ms: observation.timestampMs, zone: zone)
+        days[place.weekday].learn(past: observation, slot: place.slot)
+        guard days[place.weekday].pastThroughMs == observation.timestampMs else { return }
+        sinceMs = min(sinceMs ?? .max, observation.timestampMs)
     }
 }

@@ -98,7 +98,10 @@ package struct EnergyRegister: Equatable, Sendable {
             defer { accept(kwh, atMs, step) }
             // A register of whole kWh stands still for many readings, and then shows at once what was used since it moved last.
             let isLeast = step > 0 && step < 1.5 * (leastStepKwh ?? step)
-            return Step(kwh: step, elapsedMs: atMs - (isLeast ? movedMs ?? last.atMs : last.atMs))
+            let sinceMs = isLeast ? movedMs ?? last.atMs : last.atMs
+            // Most of its first kWh may have been used before the first reading: only the power says how long that took.
+            let isFirstWhole = leastStepKwh == nil && step == 1 && last.atMs - sinceMs >= 2 * Self.leastMs
+            return Step(kwh: step, elapsedMs: max(atMs - sinceMs, isFirstWhole ? Int64(3_600_000 / max(1, peakKw)) : 0))
         }
         if let start = doubtful, canDraw(kwh - start.kwh, from: start, to: atMs) {
             // Up to the restart: what was left to the register's end, or what a register that began at 0 shows. Counters that begin at 0 each

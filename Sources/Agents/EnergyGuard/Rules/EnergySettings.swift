@@ -35,8 +35,8 @@ package struct ReadingLimits: Equatable, Sendable {
     /// Floor numbers. The ground floor is 0; a million meters is ten times the largest installation foreseen.
     package var floors = 0...1_000_000
 
-    /// kWh on the register. A mechanical or electronic register rolls over long before 10⁹ kWh.
-    package var kwh = 0.0...1e9
+    /// kWh on the register. Registers roll over long before; the error code 2³² − 1 must not keep the rest of its reading out.
+    package var kwh = 0.0...0x1p32
 
     /// kW of one floor, negative while it feeds into the grid. 100 MW is a steel works; a floor that reports more reports
     /// watts as kilowatts.

@@ -12,6 +12,9 @@ package struct FloorState: Equatable, Codable, Sendable {
     /// The first of its readings that was evaluated.
     var first: FirstReading?
 
+    /// The time of that reading, ms since 1970.
+    package var firstMs: Int64? { first?.atMs }
+
     /// Readings from before, when somebody has brought some in.
     var past: PastReadings?
 
@@ -21,11 +24,17 @@ package struct FloorState: Equatable, Codable, Sendable {
     /// When a silent meter reported again, ms since 1970, until the end of its alert is reported.
     var returnedMs: Int64?
 
+    /// Readings received before this time, ms since 1970, were removed with the floor. They are still in the topic.
+    private(set) var removedMs: Int64?
+
     /// The alerts that are going on, or that people were notified of shortly before.
     private var conditions: [AlertType: AlertCondition] = [:]
 
     /// A floor of which nothing is known.
     package init() {}
+
+    /// A floor that was removed at a moment, ms since 1970.
+    package init(removedMs: Int64) { self.removedMs = removedMs }
 
     /// The state of one alert type.
     package subscript(type: AlertType) -> AlertCondition {

@@ -100,12 +100,18 @@ extension WebhookSender {
         var urls: [WebhookURL] = []
         for part in text.split(separator: ",").map({ Text.trimmed($0) }) {
             guard let url = WebhookURL(String(part)) else {
-                throw .refused("energy.webhooks: expected https://HOST/PATH or http://HOST/PATH, found \(part)")
+                let found = part.contains("@") ? "credentials: put a token into the query instead" : part
+                throw .refused("energy.webhooks: expected https://HOST/PATH or http://HOST/PATH, found \(found)")
             }
             urls.append(url)
         }
-        let configuration = WebhookConfiguration(
+        var configuration = WebhookConfiguration(
             urls: urls, secret: try settings.optional(EnergyGuardSettings.webhookSecret))
+        if let path = try settings.optional(EnergyGuardSettings.webhookCA) {
+            do { try configuration.trust(authoritiesIn: path) } catch {
+                throw .refused("energy.webhook-ca: expected certificates in PEM format in \(path): \(error)")
+            }
+        }
         self.init(
             store: try EnergyStore(settings, client: client, logger: logger), configuration: configuration,
             logger: logger)

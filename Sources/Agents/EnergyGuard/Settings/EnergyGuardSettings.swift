@@ -80,6 +80,9 @@ enum EnergyGuardSettings {
     static let webhookSecret = Setting.text(
         .energy, "webhook-secret", channels: .secret,
         "Key of the signature in the header Stormo-Signature of those calls.")
+    static let webhookCA = Setting.path(
+        .energy, "webhook-ca",
+        "File with certificate authorities (PEM) that webhooks are verified with, beside those of the system.")
     static let dryRun = Setting.toggle(
         .energy, "dry-run",
         "Log the alerts that would be raised, and raise none.")
@@ -100,7 +103,7 @@ enum EnergyGuardSettings {
     /// Those of `detector` alone.
     static let detector: [SettingDefinition] = [
         cooldown.definition, remind.definition, thresholds.definition, webhooks.definition,
-        webhookSecret.definition, dryRun.definition,
+        webhookSecret.definition, webhookCA.definition, dryRun.definition,
     ]
     /// In the order of the reference.
     static let all = shared + gateway + sensorSim + ingestor + detector
