@@ -225,11 +225,12 @@ import Wire
 
     @Test func theSurplusIsRemovedAtFirstAndThenEveryFewAlerts() {
         let counter = RaisedCounter()
-        #expect(counter.add(1, every: 3, nowMs: 0))
-        #expect([1, 1, 1, 1].map { counter.add($0, every: 3, nowMs: 1_000) } == [false, false, true, false])
+        #expect(counter.add(1, every: 3, pauseMs: 1_000, nowMs: 0))
+        #expect(
+            [1, 1, 1, 1].map { counter.add($0, every: 3, pauseMs: 1_000, nowMs: 1_000) } == [false, false, true, false])
         // Many at once are removed together.
-        #expect([3, 1].map { counter.add($0, every: 3, nowMs: 1_999) } == [false, false])
-        #expect(counter.add(1, every: 3, nowMs: 2_000))
+        #expect([3, 1].map { counter.add($0, every: 3, pauseMs: 1_000, nowMs: 1_999) } == [false, false])
+        #expect(counter.add(1, every: 3, pauseMs: 1_000, nowMs: 2_000))
     }
 }
 

@@ -97,6 +97,12 @@ import Wire
         #expect(try single.count == 2 && alerts(everyMinutes: minutes, batchMax: 100, night) == single)
     }
 
+    @Test func anAlertFarBeyondTheRangeEndsWithinADay() throws {
+        let found = try alerts(everyMinutes: 15) { (43.4..<43.5).contains($0) ? $1 * 4 : $1 }
+        let end = try #require(found.last)
+        #expect(day(of: end) == 43 && (end.resolvedMs ?? .max) - end.timestampMs < 86_400_000)
+    }
+
     @Test func aFloorThatIsNotKnownIsNotJudged() throws {
         #expect(try alerts(everyMinutes: 5) { (12..<13).contains($0) ? $1 * 9 : $1 }.allSatisfy { day(of: $0) >= 14 })
     }

@@ -79,6 +79,10 @@ connection, number, before = connect(), 0, None
 begin = time.monotonic()
 while (now := time.monotonic()) < begin + options.warm_up + options.seconds:
     if before is None and now > begin + options.warm_up: before, delays[:] = (now, usage()), []
+    if is_outage(now - begin):
+        connection.close()
+        time.sleep(0.1)
+        continue
     # A floor has an overload, which its next reading ends; again after more than a minute, since what comes sooner is notified only then.
     # The first three have simulated meters.
     floor = 4 + number % 900 * (options.floors // 900)

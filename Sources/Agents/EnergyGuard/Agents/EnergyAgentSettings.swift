@@ -31,9 +31,10 @@ package struct EnergyAgentSettings: Sendable {
     /// where those leave room.
     package var lastingNotificationsMax = 9_000
 
-    /// New alerts after which the oldest beyond the bound are removed; between two cleanings the store holds at most
-    /// this many too many of each writer.
+    /// New alerts after which the oldest beyond the bound are removed.
     package var notificationsTrimEvery = 500
+    /// The least time between two such removals, ms: each reads all alerts, which takes seconds after an outage.
+    package var notificationsTrimPauseMs: UInt64 = 15_000
 
     /// Silences in force at once: each alert is compared with all of them, and they fit one value with their comments.
     package var silencesMax = 500

@@ -15,8 +15,8 @@ package struct RaisedAlerts: Equatable, Sendable {
     /// Alerts that had been raised and published before.
     package var repeated = 0
 
-    /// Alerts that this call may have added to the store. One that was removed for lack of room is stored again with its next change.
-    var stored: Int { published.count + silenced }
+    /// Alerts that this call may have added to the store. Those of silent meters are removed first, and stored again with their next change.
+    var stored: Int { published.count { $0.cause == .began || $0.type == AlertType.noData.rawValue } + silenced }
 
     mutating func add(_ other: RaisedAlerts) {
         published += other.published
@@ -306,7 +306,8 @@ extension EnergyStore {
     func trimNotifications(afterStoring stored: Int) async throws(ClientError) {
         guard stored > 0,
             raisedSinceTrim.add(
-                stored, every: settings.notificationsTrimEvery, nowMs: SystemClock.monotonicMs)
+                stored, every: settings.notificationsTrimEvery, pauseMs: settings.notificationsTrimPauseMs,
+                nowMs: SystemClock.monotonicMs)
         else { return }
         try await trimNotifications()
     }

@@ -209,15 +209,13 @@ package struct EnergyStore: Sendable {
 
 /// Counts the alerts that a writer has added since it last removed the surplus; the first one removes.
 final class RaisedCounter: Sendable {
-    /// The least time between two removals, ms: each looks at all alerts, and many may come at once.
-    private static let pauseMs: UInt64 = 1_000
     private let state = Mutex<(count: Int, removedMs: UInt64)?>(nil)
 
-    /// Adds to the count; true, and zero again, when it has reached `every` a while after the last time, or nothing was removed yet.
-    func add(_ raised: Int, every: Int, nowMs: UInt64) -> Bool {
+    /// Adds to the count; true, and zero again, when it has reached `every` and `pauseMs` have passed since the last time, or nothing was removed yet.
+    func add(_ raised: Int, every: Int, pauseMs: UInt64, nowMs: UInt64) -> Bool {
         state.withLock { state in
             let count = (state?.count ?? every) + raised
-            let isDue = count >= every && state.map { nowMs >= $0.removedMs + Self.pauseMs } ?? true
+            let isDue = count >= every && state.map { nowMs >= $0.removedMs + pauseMs } ?? true
             state = isDue ? (0, nowMs) : (count, state?.removedMs ?? nowMs)
             return isDue
         }

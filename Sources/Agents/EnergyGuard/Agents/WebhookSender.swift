@@ -113,7 +113,7 @@ package struct WebhookSender: Service {
         let status: Int
         do { status = try await call.post(body, headers: headers) } catch {
             if error is WebhookRefusal || error is CancellationError { throw error }
-            let isOfTLS = error is NIOSSLError || error is NIOSSLExtraError
+            let isOfTLS = if case .handshakeFailed? = error as? NIOSSLError { true } else { error is NIOSSLExtraError }
             let advice =
                 "TLS failed; its certificate must name \(url.host), and a private authority belongs in --webhook-ca: "
             throw WebhookRefusal(url: url, reason: (isOfTLS ? advice : "") + "\(error)")

@@ -6,7 +6,7 @@ export const measures = {
     amp: { field: "sensore3_corrente", label: "Current", unit: "A", digits: 1 },
     volt: { field: "sensore3_tensione", label: "Voltage", unit: "V", digits: 1 },
     kwh: { field: "sensore1_kwh", label: "Meter", unit: "kWh", digits: 2 },
-    dkwh: { field: null, label: "Energy since the last reading", heading: "kWh / reading", unit: "kWh", digits: 3 },
+    dkwh: { field: null, label: "Energy", heading: "kWh / reading", unit: "kWh", digits: 3 },
 };
 
 /** A chart ends at a longer time without readings (ms). */

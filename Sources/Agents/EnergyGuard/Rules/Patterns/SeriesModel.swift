@@ -26,7 +26,9 @@ package struct SeriesModel: Equatable, Sendable {
         var peak = DeviationPeak()
 
         mutating func score(_ deviation: Double, floor: Double, steps: Double) -> Double {
-            max(tail.score(deviation, floor: floor), peak.score(deviation, floor: floor, delay: steps))
+            let score = max(tail.score(deviation, floor: floor), peak.score(deviation, floor: floor, delay: steps))
+            // An anomaly that widens the range lifts the floor above the tail's quantile, and would seem to last for days.
+            return abs(deviation) > floor ? score : 0
         }
     }
 
