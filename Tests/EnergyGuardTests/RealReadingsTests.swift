@@ -269,4 +269,14 @@ import Testing
         var probe = EngineProbe()
         #expect(probe.read(0, kw: -1.8, amp: -7).isEmpty && probe.engine.counters.evaluated == 1)
     }
+
+    @Test(arguments: [-1, -9_999, -0x1p31])
+    func anErrorCodeInTheRegisterHidesNoOverloadAndIsNoEnergy(code: Double) {
+        var probe = EngineProbe()
+        #expect(probe.read(0, kwh: code) + probe.read(30, kwh: 0.5) == [])
+        #expect(probe.read(60, kw: 18, kwh: code).story == ["kw_over began"])
+        #expect(probe.read(90, kw: 18, kwh: code) == [])
+        #expect(probe.read(120, kwh: 0.625).story == ["kw_over resolved"])
+        #expect(probe.engine.state(floor: 1)?.register?.usedKwh == 0.125)
+    }
 }

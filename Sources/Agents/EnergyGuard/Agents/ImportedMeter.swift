@@ -143,6 +143,9 @@ package struct ImportedMeter: Sendable {
             piano: piano, kwh: energy == nil ? 0 : try needed(energy), kw: kw, amp: amp, volt: volt,
             // Several that come together were made one after the other.
             timestampMs: isMissing ? max(nowMs, (earlier[piano] ?? 0) + 1) : try moment(shown, after: earlier[piano]))
+        if showsUsage, reading.hasRegisterError {
+            throw Problem(description: "expected a usage of 0 kWh or more, found \(reading.kwh)")
+        }
         let problems = reading.problems(nowMs: nowMs, limits: limits)
         guard problems.isEmpty else {
             throw Problem(description: problems.map(\.description).joined(separator: "; "))

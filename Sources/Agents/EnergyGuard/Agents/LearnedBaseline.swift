@@ -75,6 +75,8 @@ struct LearnedBaseline: Equatable, Sendable {
     }
 
     private mutating func count(_ observation: Observation) {
+        // While the register is in doubt the consumption is unknown, not zero.
+        guard meter == nil || observation.dkwh != nil else { return }
         let (atMs, usedKwh) = (observation.timestampMs, observation.usedKwh)
         var present = meter ?? QuarterMeter(atMs: atMs, usedKwh: usedKwh)
         consumption.add(present.pass(atMs: atMs, usedKwh: usedKwh))

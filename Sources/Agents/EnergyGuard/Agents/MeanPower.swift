@@ -31,7 +31,7 @@ package struct MeanPower: Sendable {
         var open: [Int: [Int]] = [:]
         for (index, reading) in readings.enumerated() {
             open[reading.piano, default: []].append(index)
-            guard let kw = close(with: reading) else { continue }
+            guard !reading.hasRegisterError, let kw = close(with: reading) else { continue }
             for index in open.removeValue(forKey: reading.piano) ?? [] { filled[index].fill(kw: kw) }
         }
         for (floor, indices) in open {

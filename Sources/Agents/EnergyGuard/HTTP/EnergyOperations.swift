@@ -20,7 +20,7 @@ extension Schema {
         let limits = rules.reading
         return object([
             .required("piano", floor(rules), "The floor."),
-            .required("sensore1_kwh", number(limits.kwh), "The register, kilowatt-hours."),
+            .required("sensore1_kwh", number(limits.register), "The register, kilowatt-hours; below 0 an error code."),
             .required(
                 "sensore2_kw", number(limits.kw), "Power, kilowatts; negative while it feeds into the grid."),
             .required("sensore3_corrente", number(limits.amp), "Current, amperes."),

@@ -119,9 +119,7 @@ package struct AlertEngine: Sendable {
                     judgements, piano: reading.piano, atMs: reading.timestampMs, rules: rules, nowMs: nowMs, &state)
             } else {
                 counters.late += 1
-                if let first = state.first { state.first = state.past?.first(before: reading, first) ?? first }
-                if state.past == nil { state.past = PastReadings(reading) }
-                evaluation.pastEnergy = state.past?.take(reading) ?? []
+                evaluation.pastEnergy = pastEnergy(of: reading, &state)
                 evaluation.isLate = true
                 if reading.timestampMs < state.firstMs ?? .min {
                     evaluation.past = Observation(
@@ -148,11 +146,7 @@ package struct AlertEngine: Sendable {
         let energyMs = step.map { min($0.elapsedMs, usualMs ?? $0.elapsedMs) }
         var judgements = limitJudgements(reading, step, rules.thresholds.effective(floor: reading.piano), state)
         judgements += patterns[reading.piano]?.handle(observation, energyMs: energyMs, settings: settings) ?? []
-        if state[.noData].isFiring {
-            state.returnedMs = state.returnedMs ?? atMs
-        } else {
-            judgements.append((.noData, .cleared))
-        }
+        if state[.noData].isFiring { state.returnedMs = state.returnedMs ?? atMs }
         var alerts = apply(judgements, piano: reading.piano, atMs: atMs, rules: rules, nowMs: nowMs, &state)
         if !defersReturn { alerts += reportReturn(piano: reading.piano, rules: rules, nowMs: nowMs, &state) }
         state.tidy(atMs: atMs, settings: settings.notifications)
@@ -257,7 +251,18 @@ package struct AlertEngine: Sendable {
         return alerts
     }
 
+    private func pastEnergy(of reading: Reading, _ state: inout FloorState) -> [QuarterEnergy] {
+        guard !reading.hasRegisterError else { return [] }
+        if let first = state.first { state.first = state.past?.first(before: reading, first) ?? first }
+        if state.past == nil { state.past = PastReadings(reading) }
+        return state.past?.take(reading) ?? []
+    }
+
     private mutating func energy(of reading: Reading, atMs: Int64, _ state: inout FloorState) -> EnergyRegister.Step? {
+        guard !reading.hasRegisterError else {
+            counters.doubtfulRegisters += 1
+            return nil
+        }
         guard var register = state.register else {
             state.first = FirstReading(atMs: atMs, kwh: reading.kwh)
             state.register = EnergyRegister(kwh: reading.kwh, atMs: atMs)

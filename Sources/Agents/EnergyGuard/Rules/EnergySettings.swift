@@ -38,6 +38,9 @@ package struct ReadingLimits: Equatable, Sendable {
     /// kWh on the register. Registers roll over long before; the error code 2³² − 1 must not keep the rest of its reading out.
     package var kwh = 0.0...0x1p32
 
+    /// What a register may show: energy, or a negative error code such as −1 or −9999.
+    package var register: ClosedRange<Double> { -kwh.upperBound...kwh.upperBound }
+
     /// kW of one floor, negative while it feeds into the grid. 100 MW is a steel works; a floor that reports more reports
     /// watts as kilowatts.
     package var kw = -1e5...1e5

@@ -28,6 +28,9 @@ package struct Reading: Equatable, Sendable {
         self.timestampMs = timestampMs
     }
 
+    /// Whether the register shows an error code. The other values count all the same.
+    package var hasRegisterError: Bool { kwh < 0 }
+
     /// Every field that cannot be accepted, in the order of the document; empty when the reading is good.
     ///
     /// `nowMs` is the receiver's clock, ms since 1970.
@@ -38,7 +41,7 @@ package struct Reading: Equatable, Sendable {
             problems.append(FieldProblem(field: "piano", reason: "expected a floor from \(range), found \(piano)"))
         }
         let numbers = [
-            FieldProblem.ofNumber(kwh, in: limits.kwh, field: "sensore1_kwh", unit: "kWh"),
+            FieldProblem.ofNumber(kwh, in: limits.register, field: "sensore1_kwh", unit: "kWh"),
             FieldProblem.ofNumber(kw, in: limits.kw, field: "sensore2_kw", unit: "kW"),
             FieldProblem.ofNumber(amp, in: limits.amp, field: "sensore3_corrente", unit: "A"),
             FieldProblem.ofNumber(volt, in: limits.volt, field: "sensore3_tensione", unit: "V"),

@@ -28,7 +28,7 @@ export function thresholdsOf(floor, thresholds) {
 
 /** The energy between a reading and the one before it, or NaN: the register went back, or further than the floor can have drawn. */
 export function energyStep(reading, before) {
-    if (!before) return NaN;
+    if (!before || before[measures.kwh.field] < 0) return NaN;
     const step = reading[measures.kwh.field] - before[measures.kwh.field];
     const mostKw = Math.max(300, ...[reading, before].map((one) => 10 * Math.abs(one[measures.kw.field])));
     return step >= 0 && step <= mostKw * Math.max(30_000, pause(reading, before)) / 3_600_000 ? step : NaN;
