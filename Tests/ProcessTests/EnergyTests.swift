@@ -208,6 +208,21 @@ extension ProcessTests {
             }
         }
 
+        @Test func `the hour that comes twice is imported in order, however a file is sorted`() async throws {
+            let rows = ["01:30,1", "02:00,2", "02:30,3", "02:00,4", "02:30,5", "03:00,6"].map { "2025-10-26 \($0),2" }
+            let options = "--floor 1 --time t --energy e --power p --nominal-voltage 230 --time-zone Europe/Rome"
+            try await TestCluster.with { cluster, _ in
+                for order in [rows, rows.reversed(), rows.sorted(), rows.sorted(by: >)] {
+                    let path = cluster.directory.newPath("autumn.csv")
+                    try (["t,e,p"] + order).joined(separator: "\n").write(
+                        toFile: path, atomically: true, encoding: .utf8)
+                    let output = try await cluster.command("energy import \(path) --dry-run \(options)").output
+                    let registers = output.components(separatedBy: #""sensore1_kwh":"#).dropFirst().compactMap(\.first)
+                    #expect(String(registers) == "123456", "\(order)")
+                }
+            }
+        }
+
         /// Many floors are not stored with each of their readings: who takes over reads what is missing again.
         @Test func `a detector that dies leaves nothing out of what is learned`() async throws {
             try await with([["ingestor"], ["detector"]]) { cluster, processes, http in

@@ -236,6 +236,7 @@ struct EnergyImportCommand: AsyncParsableCommand {
         private(set) var problemOfWholeFile: String?
         private var waiting: [Reading] = []
         private var earlierMs: [Int: Int64] = [:]
+        private let zone: CivilZone
 
         /// For meters without a register.
         private var sum: PowerSum?
@@ -246,6 +247,7 @@ struct EnergyImportCommand: AsyncParsableCommand {
 
         init(store: EnergyStore?, _ meter: ImportedMeter, _ usage: UsageIntervals?) {
             self.store = store
+            zone = meter.zone
             sum = meter.energy == nil ? PowerSum() : nil
             self.usage = usage
             mean = meter.power == nil && usage == nil ? MeanPower() : nil
@@ -266,7 +268,10 @@ struct EnergyImportCommand: AsyncParsableCommand {
         ) {
             do throws(ImportedMeter.Problem) {
                 let reading = try read(EnergyTime.nowMs(), earlierMs)
-                earlierMs[reading.piano] = reading.timestampMs
+                // A file sorted by local time has the rows of the repeated hour in pairs, and each pair begins in the first hour.
+                if earlierMs[reading.piano].map(zone.localMs) != zone.localMs(atMs: reading.timestampMs) {
+                    earlierMs[reading.piano] = reading.timestampMs
+                }
                 waiting.append(reading)
             } catch {
                 if error.isOfWholeFile { problemOfWholeFile = "line \(number): \(error)" }
