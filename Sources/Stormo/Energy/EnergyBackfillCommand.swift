@@ -20,6 +20,8 @@ struct EnergyBackfillCommand: AsyncParsableCommand {
     @Option(help: "Days to fill.") var days = 60
     @Option(help: "Minutes between two readings.") var every = 30
     @Option(help: "Meter file (CSV) to take the readings from.") var file: String?
+    @Flag(help: "Also fill from each floor's newest reading to now, as after an interrupted backfill.") var resume =
+        false
     @OptionGroup var flags: SettingFlags<EnergyCommand.Scope>
     @OptionGroup var format: OutputOptions
 
@@ -46,15 +48,23 @@ struct EnergyBackfillCommand: AsyncParsableCommand {
             if let series {
                 source = try FileReadings(series, floors: numbers, nowMs: nowMs)
             } else {
-                source = SyntheticReadings(floors: numbers, fromMs: nowMs - spanMs, nowMs: nowMs, everyMs: everyMs)
+                // A second run has the same timestamps, so its readings do not fall between those of the first.
+                let fromMs = (nowMs - spanMs) / everyMs * everyMs
+                source = SyntheticReadings(floors: numbers, fromMs: fromMs, nowMs: nowMs, everyMs: everyMs)
             }
             var line = LiveLine(isPatient: true)
             defer { line.clear() }
             var report = Report(readings: 0, floors: numbers.count)
             let firstMs = try await store.firstReadingsMs(floors: numbers)
+            if !resume, !firstMs.isEmpty {
+                Console.error(
+                    "floors with readings (\(firstMs.count)) are filled up to their first one; --resume continues an interrupted backfill"
+                )
+            }
+            let newest = resume ? try await store.latest(floors: numbers) : []
+            var filter = BackfillFilter(firstMs: firstMs, resumingAfter: newest.compactMap { $0?.reading })
             while let batch = source.next() {
-                // Readings that are made up must not be mixed with those of a meter.
-                let missing = batch.filter { $0.timestampMs < firstMs[$0.piano] ?? .max }
+                let missing = filter.missing(of: batch)
                 if missing.isEmpty { continue }
                 try await store.publishPatiently(missing)
                 try await store.letDetectorsCatchUp()
