@@ -7,17 +7,21 @@ import Testing
 extension ProcessTests {
     /// A building's meters as its people have them: agents and a gateway of their own processes.
     @Suite struct EnergyTests {
-        /// Takes alerts like somebody's server: refuses the first two calls, and writes down the others.
+        /// Takes alerts like somebody's server: refuses the first two calls, exits when it is called too early, and writes down the others.
         private static let receiver = """
-            import http.server, sys
-            refused = 0
+            import http.server, sys, time
+            refused = not_before = 0
             class Receiver(http.server.BaseHTTPRequestHandler):
                 def do_POST(self):
-                    global refused
+                    global refused, not_before
+                    if time.monotonic() < not_before:
+                        sys.exit("called before Retry-After had passed")
                     body = self.rfile.read(int(self.headers["Content-Length"]))
                     refused += 1
                     if refused <= 2:
                         self.send_response(503)
+                        self.send_header("Retry-After", "1")
+                        not_before = time.monotonic() + 1
                     else:
                         with open(sys.argv[2], "ab") as file:
                             file.write((self.headers["Stormo-Signature"] or "-").encode() + b" " + body + b"\\n")

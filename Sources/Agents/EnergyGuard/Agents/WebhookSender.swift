@@ -20,6 +20,8 @@ package struct WebhookConfiguration: Sendable {
     package var timeoutMs: Int64 = 10_000
     /// How often an event is tried before it is put aside. With pauses of up to five seconds that is a day.
     package var attemptsMax = 17_000
+    /// The longest `Retry-After` that is honoured, seconds. Later alerts wait as long.
+    package var retryAfterSecondsMax: UInt64 = 120
     fileprivate var security = TLSConfiguration.makeClientConfiguration()
 
     /// Sends to these addresses.
@@ -110,17 +112,22 @@ package struct WebhookSender: Service {
             let seconds = EnergyTime.nowMs() / 1_000
             headers.add(name: "Stormo-Signature", value: Self.signature(of: body, secret: secret, atSeconds: seconds))
         }
-        let status: Int
-        do { status = try await call.post(body, headers: headers) } catch {
+        let answer: HTTPResponseHead
+        do { answer = try await call.post(body, headers: headers) } catch {
             if error is WebhookRefusal || error is CancellationError { throw error }
             let isOfTLS = if case .handshakeFailed? = error as? NIOSSLError { true } else { error is NIOSSLExtraError }
             let advice =
                 "TLS failed; its certificate must name \(url.host), and a private authority belongs in --webhook-ca: "
             throw WebhookRefusal(url: url, reason: (isOfTLS ? advice : "") + "\(error)")
         }
-        guard (200..<300).contains(status) else {
-            throw WebhookRefusal(url: url, reason: "it answered \(status)", status: status)
+        let status = Int(answer.status.code)
+        if (200..<300).contains(status) { return }
+        // Chat services limit their rate, and ban callers that do not wait (RFC 9110, section 10.2.3).
+        if [429, 503].contains(status), let seconds = answer.headers.first(name: "Retry-After").flatMap({ UInt64($0) })
+        {
+            try await Task.sleep(for: .seconds(min(seconds, configuration.retryAfterSecondsMax)))
         }
+        throw WebhookRefusal(url: url, reason: "it answered \(status)", status: status)
     }
 }
 
@@ -153,21 +160,21 @@ private struct WebhookCall {
 
     typealias Connection = NIOAsyncChannel<HTTPClientResponsePart, HTTPClientRequestPart>
 
-    /// Posts a body and gives the status of the answer.
-    func post(_ body: [UInt8], headers: HTTPHeaders) async throws -> Int {
-        try await withThrowingTaskGroup(of: Int.self) { group in
+    /// Posts a body and gives the head of the answer.
+    func post(_ body: [UInt8], headers: HTTPHeaders) async throws -> HTTPResponseHead {
+        try await withThrowingTaskGroup(of: HTTPResponseHead.self) { group in
             defer { group.cancelAll() }
             group.addTask { try await exchange(body, headers) }
             group.addTask {
                 try await Task.sleep(for: .milliseconds(timeoutMs))
                 throw WebhookRefusal(url: url, reason: "no answer within \(timeoutMs) ms")
             }
-            guard let status = try await group.next() else { throw CancellationError() }
-            return status
+            guard let head = try await group.next() else { throw CancellationError() }
+            return head
         }
     }
 
-    private func exchange(_ body: [UInt8], _ headers: HTTPHeaders) async throws -> Int {
+    private func exchange(_ body: [UInt8], _ headers: HTTPHeaders) async throws -> HTTPResponseHead {
         let connection: Connection = try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
             .connectTimeout(.milliseconds(timeoutMs))
             .connect(host: url.host, port: url.port) { channel in
@@ -186,7 +193,7 @@ private struct WebhookCall {
             try await requests.write(.body(.byteBuffer(ByteBuffer(bytes: body))))
             try await requests.write(.end(nil))
             for try await part in answers {
-                if case .head(let head) = part { return Int(head.status.code) }
+                if case .head(let head) = part { return head }
             }
             throw WebhookRefusal(url: url, reason: "it closed the connection without an answer")
         }
