@@ -193,4 +193,11 @@ import Wire
         #expect(AlertID("3:noon:kw_over") == nil)
         #expect(AlertID("nonsense") == nil)
     }
+
+    @Test func aFloorIsFoundWithoutItsAccents() {
+        var floor = ListedFloor(piano: 3, document: FloorDocument())
+        floor.document.name = "Contabilità Süd"
+        for text in ["contabilita", "TÀ SUD", "su\u{308}d", "floor 3"] { #expect(floor.isCalled(text), "\(text)") }
+        #expect(!floor.isCalled("sod"))
+    }
 }

@@ -3,23 +3,6 @@ package import StormoClient
 import Wire
 import WireTransport
 
-/// A floor of the list.
-package struct ListedFloor: Equatable, Sendable {
-    /// Floors that one call may ask for by number: they fit a request line of 2 KiB.
-    package static let namedMax = 200
-
-    /// Its number.
-    package var piano: Int
-    /// Its name, and whether it is hidden.
-    package var document: FloorDocument
-
-    /// Whether a text is its number, or part of its name in any letters.
-    package func isCalled(_ text: String) -> Bool {
-        let number = text.lowercased().hasPrefix("floor ") ? text.dropFirst("floor ".count) : text[...]
-        return Int(number) == piano || document.name?.lowercased().contains(text.lowercased()) == true
-    }
-}
-
 extension EnergyStore {
     /// The floors that have reported, by number, behind one of them; nil for the first. With `text` only the floor of that number, and
     /// those whose names have it in them.
