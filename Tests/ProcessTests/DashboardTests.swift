@@ -31,5 +31,26 @@ extension ProcessTests {
             up.signal(SIGINT)
             #expect(try await up.waitForExit() == .code(0), "\(up.logTail())")
         }
+
+        @Test(.enabled(if: hasBrowser, "no chromium: install Debian's package chromium"))
+        func `the energy page finds the problems of a large building, and saves only what was edited`() async throws {
+            let directory = try TestDirectory()
+            let port = try FreePorts.take(1)[0]
+            let log = directory.newPath("up.log")
+            let up = try StormoProcess(
+                "up", ["up", "--apps", "energy", "--data", directory.newPath("data"), "--http", "\(port)"], log: log)
+            @Sendable func password() throws -> Substring? {
+                try String(contentsOfFile: log, encoding: .utf8).firstMatch(of: /sign in as admin with (\S+),/)?.1
+            }
+            try await eventually("the gateway is ready, and the password is shown", [up]) {
+                try await HTTPCaller(port: port).call("GET", "/ready").status == 200 && password() != nil
+            }
+            let arguments = ["http://127.0.0.1:\(port)", String(try #require(try password()))]
+            try await runCommand(
+                ["/usr/bin/python3", "\(Self.project)/Tests/BrowserTests/energy.py"] + arguments, in: directory,
+                within: 150)
+            up.signal(SIGINT)
+            #expect(try await up.waitForExit() == .code(0), "\(up.logTail())")
+        }
     }
 }

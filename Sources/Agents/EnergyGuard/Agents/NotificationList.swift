@@ -10,6 +10,8 @@ package struct NotificationFilter: Sendable {
     package var piano: Int?
     /// Of this type.
     package var type: String?
+    /// Of any type but this one.
+    package var excludedType: String?
     /// That last, or that are over.
     package var state: AlertDocument.State?
 
@@ -22,7 +24,7 @@ package struct NotificationFilter: Sendable {
     func includes(_ alert: AlertDocument) -> Bool {
         alert.timestampMs >= sinceMs ?? .min && alert.isUnread == unread ?? alert.isUnread
             && alert.piano == piano ?? alert.piano && alert.type == type ?? alert.type
-            && (state == nil || alert.state == state)
+            && alert.type != excludedType && (state == nil || alert.state == state)
     }
 }
 

@@ -248,7 +248,8 @@ extension Operation {
             parameters: [
                 .limit(limits), .query("since_ts", .time, "Those since then; in Unix seconds too."),
                 .query("unread", .flag), .query("piano", .floor(rules), "The floor."),
-                .query("type", .words(AlertType.self)), .query("state", .words(AlertDocument.State.self)),
+                .query("type", .words(AlertType.self)), .query("exclude_type", .words(AlertType.self)),
+                .query("state", .words(AlertDocument.State.self)),
             ], answers: [.json(.counted(.alert))])
     }
 

@@ -30,6 +30,7 @@ struct NotificationRoutes {
         wanted.unread = try call.query.flag("unread")
         wanted.piano = try call.query.integer("piano", in: energy.settings.rules.reading.floors)
         wanted.type = try call.query.word("type", AlertType.self)?.rawValue
+        wanted.excludedType = try call.query.word("exclude_type", AlertType.self)?.rawValue
         wanted.state = try call.query.word("state", AlertDocument.State.self)
         let alerts = try await energy.notifications(limit: limit, wanted)
         return Response.list(try alerts.map { try $0.encoded() })

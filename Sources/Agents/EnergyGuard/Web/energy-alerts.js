@@ -20,6 +20,8 @@ const tones = { info: "info", warning: "warn", critical: "bad" };
 
 /** The list and its count of unread. `onStale()` asks for both to be read again soon, `nameOf(floor)` gives a floor's name. */
 export class Alerts {
+    /** Whether a floor without a known alert about its values has none. */
+    knowsAllFiring = false;
     #alerts = new Map();
     #firing = new Map();
     #fresh = new Set();
@@ -87,7 +89,8 @@ export class Alerts {
         const filter = this.#unreadOnly.checked;
         const path = `/notifications?limit=${ALERTS_MAX}${filter ? "&unread=true" : ""}`;
         // Those that last may have begun long before the newest.
-        const [newest, lasting] = await Promise.all([get(path), get(`/notifications?limit=${FIRING_MAX}&state=firing`)]);
+        const [newest, lasting] = await Promise.all([get(path), firingAlerts()]);
+        this.knowsAllFiring = lasting.isComplete;
         this.#firing = new Map();
         for (const { piano, type } of lasting.items) this.#firing.set(piano, [...this.firingOn(piano), type]);
         if (filter !== this.#unreadOnly.checked) return;
@@ -176,6 +179,15 @@ export class Alerts {
             this.#onStale();
         }
     }
+}
+
+/** The firing alerts. Those of silent meters, which an outage makes by the thousand, must not hide the others. */
+async function firingAlerts() {
+    const path = `/notifications?limit=${FIRING_MAX}&state=firing`;
+    const { items } = await get(path);
+    if (items.length < FIRING_MAX) return { items, isComplete: true };
+    const others = (await get(`${path}&exclude_type=no_data`)).items;
+    return { items: [...others, ...items.filter(({ type }) => type === "no_data")], isComplete: others.length < FIRING_MAX };
 }
 
 /** Whether somebody should still read it: nobody was notified of what a silence covers. */

@@ -33,6 +33,7 @@ export class Floors {
     count = 5;
     thresholds = null;
     Chart = null;
+    knowsAllFiring = false;
     #cards = new Map();
     /** Names of floors that have alerts and no card. */
     #names = new Map();
@@ -335,6 +336,7 @@ class FloorCard {
             tone = "bad";
         } else if (other) [text, tone] = [other.startsWith("pattern_") ? alertType(other).text.toLowerCase() : "alert lasts", "warn"];
         else if (!this.#floors.thresholds) [text, tone] = ["thresholds unknown", ""];
+        else if (!this.#floors.knowsAllFiring) [text, tone] = ["within limits", ""];
         setText(state, text);
         state.className = `chip ${tone}`;
         power.classList.toggle("over", found.some(({ measure }) => measure === "kw"));

@@ -76,6 +76,7 @@ const floorsPoll = poll("floors", FLOORS_EVERY_MS, async () => {
 const alertsPoll = poll("alerts", ALERTS_EVERY_MS, async () => {
     const began = connection;
     await alerts.load();
+    floors.knowsAllFiring = alerts.knowsAllFiring;
     await floors.loadNames(alerts.floors);
     alerts.redraw();
     alertsAsOf = began;

@@ -1,0 +1,91 @@
+#!/usr/bin/env python3
+"""Uses the energy page of a large building as its manager does.
+
+    energy.py http://127.0.0.1:8080 ADMIN-PASSWORD
+
+Adds 1,200 floors and changes thresholds. Exits 1 with the first thing that does not hold.
+"""
+
+import json
+import sys
+import urllib.request
+from datetime import datetime, timedelta, timezone
+
+from browser import Browser
+from dashboards import SIGN_IN, is_fault, wait_for
+
+URL, PASSWORD = sys.argv[1:]
+TIMEOUT_SECONDS = 60
+SILENT, EDITED, OVERLOADED = 13, 14, 1_190
+
+
+def call(path, body=None):
+    data = json.dumps(body).encode() if body else None
+    with urllib.request.urlopen(urllib.request.Request(URL + path, data, {"Content-Type": "application/json"})) as answer:
+        return json.load(answer)
+
+
+def reading(floor, kw=2, minutes_ago=0):
+    moment = datetime.now(timezone.utc) - timedelta(minutes=minutes_ago)
+    return {
+        "piano": floor, "sensore1_kwh": 100, "sensore2_kw": kw, "sensore3_corrente": 9, "sensore3_tensione": 230,
+        "timestamp": moment.isoformat(timespec="milliseconds")}
+
+
+def expect(what, read, wanted):
+    wait_for(browser, TIMEOUT_SECONDS, lambda: read() == wanted)
+    if (found := read()) != wanted:
+        sys.exit(f"{what}: expected {wanted!r}, found {found!r}")
+
+
+def on(selector, expression):
+    """Evaluates a member of an element; None while there is no such element."""
+    return browser.evaluate(f"document.querySelector({json.dumps(selector)})?.{expression}")
+
+
+def enter(selector, value):
+    browser.evaluate(f"document.querySelector({json.dumps(selector)}).value = {json.dumps(str(value))}")
+    for event in ["input", "change"]:
+        on(selector, f"dispatchEvent(new Event('{event}', {{bubbles: true}}))")
+
+
+def state_of(floor):
+    on(f'[data-floor="{floor}"]', "scrollIntoView()")
+    return on(f'[data-floor="{floor}"] .chip', "textContent")
+
+
+def check_cards():
+    expect("a meter that has stopped", lambda: state_of(SILENT), "silent")
+    expect("a meter that reports", lambda: call("/readings", reading(EDITED)) and state_of(EDITED), "normal")
+
+
+def check_thresholds():
+    browser.evaluate(SIGN_IN % ('"admin"', json.dumps(PASSWORD)))
+    expect("whether the form is hidden after signing in", lambda: on("#thresholds-form", "hidden"), False)
+    enter("#thresholds-scope", EDITED)
+    enter("#thresholds-form [name=kw]", "1,000")
+    on("#thresholds-form", "requestSubmit()")
+    expect("whether 1,000 is refused", lambda: bool(on("#problem-kw", "textContent")), True)
+    enter("#thresholds-form [name=kw]", "12,5")
+    on("#thresholds-form", "requestSubmit()")
+    expect("the floors' own limits", lambda: call("/admin/thresholds")["per_floor"], {str(EDITED): {"kw": 12.5}})
+
+
+def check_order():
+    call("/readings", reading(OVERLOADED, kw=900))
+    enter("#floor-order", "state")
+    expect("the first of the problems", lambda: on("#floors > article", "dataset.floor"), str(OVERLOADED))
+    expect("its state", lambda: state_of(OVERLOADED), "power over")
+    for excluded, count in [("no_data", 1), ("kw_over", 0)]:
+        path = f"/notifications?piano={OVERLOADED}&type=kw_over&exclude_type={excluded}"
+        expect(path, lambda: call(path)["count"], count)
+
+
+call("/readings", [reading(SILENT, minutes_ago=minutes) for minutes in [12, 11, 10]])
+call("/readings", [reading(floor) for floor in range(EDITED, EDITED + 1_200)])
+with Browser(1400, 900) as browser:
+    browser.open(URL + "/dashboard/energy")
+    check_cards()
+    check_thresholds()
+    check_order()
+    sys.exit("\n".join(filter(is_fault, browser.messages)) or None)
