@@ -3,11 +3,12 @@ import Testing
 import Wire
 
 @Suite struct PromisedPathsTests {
-    private func path(_ time: UInt64, bytes: Int = 1) -> PromisedPaths.Path {
+    private func path(_ time: UInt64, bytes: Int = 1, valueBytesMax: Int = .max) -> PromisedPaths.Path {
         let ballot = Ballot(time: HybridTime(milliseconds: time), node: NodeID(1))
         let cell = Cell(
             version: ballot, base: nil, content: .value([UInt8](repeating: 0, count: bytes)), expiryMs: nil)
-        return PromisedPaths.Path(ballot: ballot, newest: AcceptedCell(ballot: ballot, cell: cell))
+        return PromisedPaths.Path(
+            ballot: ballot, newest: AcceptedCell(ballot: ballot, cell: cell), valueBytesMax: valueBytesMax)
     }
 
     private func taken(_ paths: inout PromisedPaths, of keys: ClosedRange<Int>) -> [Int] {
@@ -25,6 +26,23 @@ import Wire
         var paths = PromisedPaths()
         for key in 1...10 { paths.remember(Key("\(key)"), path(1, bytes: 600_000), max: 1_000, bytesMax: 1 << 20) }
         #expect(taken(&paths, of: 1...10) == [9, 10])
+    }
+
+    @Test func withoutTheirValuesManyFitAndServeOnlyWhatReplacesThem() throws {
+        var paths = PromisedPaths()
+        for key in 1...10 {
+            paths.remember(Key("\(key)"), path(1, bytes: 600_000, valueBytesMax: 256), max: 1_000, bytesMax: 1 << 20)
+        }
+        let large = try #require(paths.take(Key("1")))
+        func version(_ time: UInt64) -> Condition {
+            .version(Ballot(time: HybridTime(milliseconds: time), node: NodeID(1)))
+        }
+        #expect(large.serves(.put(value: [1], ttlMs: nil, condition: version(1))))
+        #expect(large.serves(.delete(condition: version(1))))
+        for failing in [version(2), .absent] {
+            let change = RegisterChange.put(value: [1], ttlMs: nil, condition: failing)
+            #expect(!large.serves(change) && path(1, bytes: 256, valueBytesMax: 256).serves(change))
+        }
     }
 
     @Test func aNewPathTakesThePlaceOfAnOldOne() {

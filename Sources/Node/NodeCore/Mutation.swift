@@ -28,6 +28,8 @@ package enum Mutation: String, CaseIterable, Sendable {
     case fastBallotReused
     /// A comparison that fails on the one-round-trip path is answered from memory.
     case fastMismatchFromMemory
+    /// The one-round-trip path is used for a change that needs the value, although only its version is remembered.
+    case fastPathWithoutValue
     /// The ok to a duplicate counts as a promise of the next ballot.
     case duplicatePromises
     /// A compare-and-set compares accepted ballots in place of versions.

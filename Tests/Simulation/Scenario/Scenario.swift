@@ -104,6 +104,7 @@ package struct Scenario: Sendable {
     static let networkDice: UInt64 = 4
     static let chanceDice: UInt64 = 5
     static let skewDice: UInt64 = 6
+    static let valueDice: UInt64 = 14
 
     private mutating func drawCluster() {
         var dice = Dice(seed: seed, Self.clusterDice)
@@ -112,6 +113,9 @@ package struct Scenario: Sendable {
         nodes = dice.pick([(3, weight: isDense ? 12 : 6), (4, weight: 2), (5, weight: 2)]) ?? 3
         // There are no topics here.
         limits.topics.balanceIntervalMs = 0
+        // Values are short here: some clusters take all of them for large ones.
+        var valueDice = Dice(seed: seed, Self.valueDice)
+        if valueDice.chance(0.25) { limits.coordinator.promisedValueBytesMax = 0 }
         limits.replicationFactor = dice.pick([(3, weight: 9), (5, weight: nodes), (2, weight: 1)]) ?? 3
         if aim != .nothing {
             // Who coordinates overwrites is no replica now and then: its own copy would know too much.

@@ -7,10 +7,12 @@ extension CoreLimits {
         package var readHedgeMs: UInt64 = 20
         /// Longest pause before a refused round is tried again, in milliseconds; it grows from 1.
         package var retryPauseMaxMs: UInt64 = 64
-        /// Keys whose next change may go without a prepare, remembered at a time: a third of 400,000 that change twice a minute.
-        package var promisedPathsMax = 131_072
-        /// What they may take in memory, about, in bytes; with large values they are fewer.
+        /// Keys whose next change may go without a prepare, remembered at a time: a third of 400,000 stay for certain.
+        package var promisedPathsMax = 262_144
+        /// What they may take in memory, about, in bytes; with long keys and values they are fewer.
         package var promisedPathsBytesMax = 64 << 20
+        /// Bytes of the largest value that is remembered with them. Of larger ones only the version is.
+        package var promisedValueBytesMax = 256
         /// Writes that are answered and still wait for their last replicas; beyond it these get their hints at once.
         package var awaitingLateMax = 4_096
 

@@ -6,11 +6,29 @@ package struct PromisedPaths {
     /// A ballot that a majority has promised to this coordinator, and what that majority has accepted last.
     package struct Path {
         let ballot: Ballot
-        let newest: AcceptedCell
+        private(set) var newest: AcceptedCell
+        /// Whether the value's bytes were left out of `newest`.
+        private var lacksValue = false
 
-        package init(ballot: Ballot, newest: AcceptedCell) {
+        /// A path that keeps a value of up to `valueBytesMax`. A larger one would take the room of many paths.
+        package init(ballot: Ballot, newest: AcceptedCell, valueBytesMax: Int = .max) {
             self.ballot = ballot
             self.newest = newest
+            if case .value(let bytes) = newest.cell.content, bytes.count > valueBytesMax {
+                self.newest.cell.content = .value([])
+                lacksValue = true
+            }
+        }
+
+        /// Whether it has all that a change needs. Without the value it only serves changes that replace it unread: a comparison that
+        /// fails commits the value again and returns it.
+        package func serves(_ change: RegisterChange) -> Bool {
+            guard lacksValue, !Mutation.fastPathWithoutValue.isOn else { return true }
+            switch change {
+            case .put(_, _, let condition), .delete(let condition):
+                return condition == .none || condition == .version(newest.cell.version)
+            case .acquire, .renew, .release: return false
+            }
         }
     }
 
@@ -89,7 +107,9 @@ extension RegisterCoordinator {
     /// Runs a conditional change on a ballot that is promised already; says whether there was one.
     mutating func runFast(_ operation: Operation, _ context: inout NodeContext) -> Bool {
         let key = operation.key
-        guard !collisions.isHot(key, nowMs: context.nowMs), let path = promisedPaths.take(key) else { return false }
+        guard !collisions.isHot(key, nowMs: context.nowMs), let path = promisedPaths.take(key),
+            case .write(let wanted, _) = operation.goal, path.serves(wanted)
+        else { return false }
         // The promise may be forgotten with a tombstone when it is old enough.
         guard path.ballot.time.milliseconds + context.limits.resolveAgeMaxMs > context.clock.latest.milliseconds
         else { return false }
@@ -102,8 +122,8 @@ extension RegisterCoordinator {
         counters.fastPaths += 1
         operation.ballot = path.ballot
         operation.newest = path.newest
-        if Mutation.fastMismatchFromMemory.isOn, case .write(let change, _) = operation.goal,
-            case .refuse = change.evaluate(
+        if Mutation.fastMismatchFromMemory.isOn,
+            case .refuse = wanted.evaluate(
                 current: path.newest.cell, ballot: path.ballot, stampMs: operation.stampMs)
         {
             finish(
@@ -134,7 +154,8 @@ extension RegisterCoordinator {
         promisedPaths.remember(
             operation.key,
             PromisedPaths.Path(
-                ballot: operation.nextBallot, newest: AcceptedCell(ballot: operation.ballot, cell: cell)),
+                ballot: operation.nextBallot, newest: AcceptedCell(ballot: operation.ballot, cell: cell),
+                valueBytesMax: limits.promisedValueBytesMax),
             max: limits.promisedPathsMax, bytesMax: limits.promisedPathsBytesMax)
     }
 }
