@@ -31,8 +31,8 @@ package struct JSONWriter {
     package mutating func double(_ value: Double) {
         guard value.isFinite else { return null() }
         separate()
-        let text = value.description
-        bytes.append(contentsOf: (text.hasSuffix(".0") ? text.dropLast(2) : text[...]).utf8)
+        bytes.append(contentsOf: value.description.utf8)
+        if bytes[bytes.count - 2] == UInt8(ascii: "."), bytes.last == UInt8(ascii: "0") { bytes.removeLast(2) }
     }
 
     /// A string.
@@ -132,7 +132,17 @@ package struct JSONWriter {
 
     private mutating func quote(_ text: String) {
         bytes.append(UInt8(ascii: "\""))
-        for byte in text.utf8 {
+        var text = text
+        text.withUTF8 { utf8 in
+            let plain = utf8.prefix { $0 >= 0x20 && $0 != UInt8(ascii: "\"") && $0 != UInt8(ascii: "\\") }
+            bytes.append(contentsOf: plain)
+            escape(utf8[plain.endIndex...])
+        }
+        bytes.append(UInt8(ascii: "\""))
+    }
+
+    private mutating func escape(_ utf8: Slice<UnsafeBufferPointer<UInt8>>) {
+        for byte in utf8 {
             switch byte {
             case UInt8(ascii: "\""): append("\\\"")
             case UInt8(ascii: "\\"): append("\\\\")
@@ -146,7 +156,6 @@ package struct JSONWriter {
             default: bytes.append(byte)
             }
         }
-        bytes.append(UInt8(ascii: "\""))
     }
 
     private static let hex = Array("0123456789abcdef".utf8)
