@@ -33,7 +33,8 @@ import Wire
         for key in 1...10 {
             paths.remember(Key("\(key)"), path(1, bytes: 600_000, valueBytesMax: 256), max: 1_000, bytesMax: 1 << 20)
         }
-        let large = try #require(paths.take(Key("1")))
+        let first = paths.take(Key("1"))
+        let large = try #require(first)
         func version(_ time: UInt64) -> Condition {
             .version(Ballot(time: HybridTime(milliseconds: time), node: NodeID(1)))
         }

@@ -194,6 +194,22 @@ import Wire
         #expect(again.allSatisfy { $0.bytes == 0 && $0.keysRepaired == 0 && $0.rangesFailed == 0 })
     }
 
+    @Test func slowDisksAreReadInShortSlicesAndNoTreeTimesOut() throws {
+        var limits = Self.limits
+        limits.virtualNodes = 1
+        limits.treeTimeoutMs = 500
+        let cluster = cluster(limits: limits)
+        write(cluster, 1..<601, "old")
+        for key in 1...20 { _ = cluster.stores[2].apply(.forget(Key("k\(key)"))) }
+        _ = cluster.stores[2].sync()
+        for store in cluster.stores { store.registerReadUs = 10_000 }
+        let all = try repair(cluster, at: [0, 1, 2], withinMs: 200_000)
+        #expect(try areEqual(cluster))
+        #expect(all.reduce(0) { $0 + $1.keysRepaired } == 20 && all.allSatisfy { $0.rangesFailed == 0 })
+        // Each node reads all 600 keys: one a slice, at most two slices a tick of 10 ms.
+        #expect(all.contains { $0.elapsedMs >= 600 / 2 * 10 })
+    }
+
     @Test func itStartsAgainWhenTheRingChanges() throws {
         var limits = Self.limits
         limits.repair.repairKeysPerTick = 4

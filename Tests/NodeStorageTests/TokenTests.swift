@@ -121,6 +121,8 @@ import Wire
             let page = try test.engine.registers(in: .all, after: nil, limit: 100, bytesMax: 10_000)
             #expect((5...10).contains(page.items.count) && page.hasMore)
             #expect(try test.engine.registers(in: .all, after: nil, limit: 100, bytesMax: 0).items.count == 1)
+            let late = try test.engine.registers(in: .all, after: nil, limit: 100, bytesMax: .max, readMsMax: 0)
+            #expect(late.items.count == 1 && late.hasMore)
             #expect(try walk(test, .all, bytesMax: 10_000).count == 50)
             let last = try #require(try walk(test, .all).last?.key)
             let end = try test.engine.registers(in: .all, after: last, limit: 100, bytesMax: 10_000)

@@ -39,8 +39,11 @@ package protocol NodeStore: AnyObject {
 
     /// Registers whose key's token lies in `range`, in the order of their tokens from the beginning of the range on, then
     /// of their keys: those behind `after`, until `limit` of them or about `bytesMax` bytes. Keys with a promise alone are
-    /// among them; keys that are this node's own (`Key.isLocal`) are not.
-    func registers(in range: TokenRange, after: Key?, limit: Int, bytesMax: Int) throws(StoreError) -> RegisterPage
+    /// among them; keys that are this node's own (`Key.isLocal`) are not. With `readMsMax` the page also ends once reading it has
+    /// taken that many milliseconds; it has at least one register.
+    func registers(
+        in range: TokenRange, after: Key?, limit: Int, bytesMax: Int, readMsMax: UInt64?
+    ) throws(StoreError) -> RegisterPage
 
     /// Batches of a partition from the one that holds `from` on, in order: at least one when there is any, then as many
     /// as stay within `bytesMax` and begin below `limit`.
@@ -141,5 +144,14 @@ package struct RegisterPage: Hashable, Sendable {
     package init(items: [Item], hasMore: Bool) {
         self.items = items
         self.hasMore = hasMore
+    }
+}
+
+extension NodeStore {
+    /// A page of registers, however long it takes to read.
+    package func registers(in range: TokenRange, after: Key?, limit: Int, bytesMax: Int) throws(StoreError)
+        -> RegisterPage
+    {
+        try registers(in: range, after: after, limit: limit, bytesMax: bytesMax, readMsMax: nil)
     }
 }

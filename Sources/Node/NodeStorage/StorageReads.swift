@@ -44,9 +44,10 @@ extension StorageEngine {
     }
 
     /// See `NodeStore`.
-    package func registers(in range: TokenRange, after: Key?, limit: Int, bytesMax: Int) throws(StoreError)
-        -> RegisterPage
-    {
+    package func registers(
+        in range: TokenRange, after: Key?, limit: Int, bytesMax: Int, readMsMax: UInt64?
+    ) throws(StoreError) -> RegisterPage {
+        let deadlineNs = readMsMax.map { StorageCounters.now() + $0 * 1_000_000 }
         var page = RegisterPage(items: [], hasMore: false)
         if let after, !range.contains(after.token) { return page }
         active.fileTokens()
@@ -62,7 +63,8 @@ extension StorageEngine {
                 if let after, after.token == entry.key.token, !(after < entry.key) { continue }
                 guard entry.state != .empty else { continue }
                 let size = Self.size(entry)
-                guard page.items.count < limit, page.items.isEmpty || bytes + size <= bytesMax else {
+                let isFull = bytes + size > bytesMax || deadlineNs.map { StorageCounters.now() >= $0 } ?? false
+                guard page.items.count < limit, page.items.isEmpty || !isFull else {
                     page.hasMore = true
                     return page
                 }

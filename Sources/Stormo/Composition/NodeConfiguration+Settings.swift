@@ -50,6 +50,7 @@ extension NodeConfiguration {
         core.repair.hintsPerSecond = UInt64(try settings.value(NodeSettings.hintsPerSecond))
         core.repair.repairIntervalMs = try settings.value(NodeSettings.repairInterval)
         core.repair.repairBytesPerSecond = try settings.value(NodeSettings.repairBytes)
+        core.repair.repairSliceMs = try settings.value(NodeSettings.repairSlice)
         core.replica.copyBytesPerSecond = try settings.value(NodeSettings.copyBytes)
         core.replica.copyKeysPerSecond = try settings.value(NodeSettings.copyKeys)
         core.partitions.catchUpBytesPerSecond = try settings.value(NodeSettings.catchUpBytes)

@@ -90,6 +90,10 @@ enum NodeSettings {
     static let repairBytes = Setting.bytes(
         .node, "repair-bytes-per-second", default: "16MiB", in: (64 << 10)...(16 << 30),
         "Most data that repair transfers per second, so that clients keep their share of the disks.")
+    static let repairSlice = Setting.duration(
+        .node, "repair-slice", default: "2ms", in: 1...1_000,
+        "How long repair reads keys at a time, about a hundred times a second. Requests wait for that long; "
+            + "with more, repair of data that is not in memory ends sooner.")
     static let copyBytes = Setting.bytes(
         .node, "copy-bytes-per-second", default: "32MiB", in: (64 << 10)...(16 << 30),
         "Most data that the node copies per second while the ring changes, so that clients keep their share of the disks."
@@ -217,7 +221,8 @@ enum NodeSettings {
         cacheBytes.definition, cacheItems.definition,
         journalSegmentBytes.definition, memtableBytes.definition, backlogBytes.definition, operationsMax.definition,
         watchesMax.definition, hintBytesMax.definition, hintAgeMax.definition, hintsPerSecond.definition,
-        repairInterval.definition, repairBytes.definition, copyBytes.definition, copyKeys.definition,
+        repairInterval.definition, repairBytes.definition, repairSlice.definition, copyBytes.definition,
+        copyKeys.definition,
         catchUpBytes.definition, partitionMovesMax.definition, balanceInterval.definition, topicReview.definition,
         compactionBytes.definition, compactionBytesMin.definition, compactionDirty.definition,
         compactionMemory.definition, deletionMarkerAge.definition,

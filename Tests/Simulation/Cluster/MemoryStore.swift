@@ -187,10 +187,14 @@ package final class MemoryStore: NodeStore {
         return ReplicaPage(items: items, hasMore: matching.count > limit)
     }
 
+    /// How long reading one register of a range takes, in microseconds, for pages that are bounded in time.
+    package var registerReadUs = 1
+
     /// Registers of a range of the ring, in order of their tokens.
-    package func registers(in range: TokenRange, after: Key?, limit: Int, bytesMax: Int) throws(StoreError)
-        -> RegisterPage
-    {
+    package func registers(
+        in range: TokenRange, after: Key?, limit: Int, bytesMax: Int, readMsMax: UInt64?
+    ) throws(StoreError) -> RegisterPage {
+        let limit = min(limit, readMsMax.map { max(1, Int($0) * 1_000 / registerReadUs) } ?? .max)
         func precedes(_ a: Key, _ b: Key) -> Bool {
             a.token == b.token ? a < b : range.distance(to: a.token) < range.distance(to: b.token)
         }

@@ -44,6 +44,8 @@ struct RangeComparison {
     var section: Section?
     /// Its own tree.
     var own: MerkleTree?
+    /// When that was begun.
+    var ownStartedMs: UInt64 = 0
     /// Its own cells that could be collected, with their leaves.
     var droppable: [(leaf: Int, item: Collect.Item)] = []
     /// Who is still to be asked for a tree.
@@ -251,6 +253,7 @@ struct AntiEntropy {
         comparison.question += 1
         comparison.section = section
         comparison.own = MerkleTree(section.range, leaves: WireLimits.treeLeavesMax)
+        comparison.ownStartedMs = context.nowMs
         comparison.droppable = []
         comparison.toAsk = present
         comparison.awaited = []
@@ -304,7 +307,7 @@ struct AntiEntropy {
             }
         }
         comparison.own = nil
-        own.add(page, keysMax: limits.treeKeysMax)
+        own.add(page, keysMax: treeKeysMax(startedMs: comparison.ownStartedMs, context))
         comparison.own = own
     }
 

@@ -26,6 +26,9 @@ extension CoreLimits {
         package var repairKeysPerTick = 256
         /// About how many bytes of registers are read for a tree at a time.
         package var repairSliceBytes = 1 << 20
+        /// How long they are read at a time, in milliseconds. From memory a tick's registers take less; from a disk they take 30 ms
+        /// or more, in which the node would answer nobody.
+        package var repairSliceMs: UInt64 = 2
         /// Bytes of differing registers that a comparison moves in a second, so that live traffic keeps its latency.
         package var repairBytesPerSecond = 16 << 20
         /// Differing registers that are settled at a time.

@@ -66,7 +66,7 @@ extension AntiEntropy {
         let floor = trees.keysLeft - keysMax
         while trees.keysLeft > floor, var job = trees.jobs.popFirst() {
             let share = max(1, (trees.keysLeft - floor) / (trees.jobs.count + 1))
-            guard let page = readSlice(of: job.tree, keysMax: share, &context) else {
+            guard let page = readSlice(of: job.tree, keysMax: share, keysSpared: floor, &context) else {
                 context.refuse(
                     job.channel, job.request, .internalError, "\(context.identity.name) cannot read its registers")
                 continue
@@ -76,7 +76,7 @@ extension AntiEntropy {
                     job.needed = sequence
                 }
             }
-            job.tree.add(page, keysMax: limits.treeKeysMax)
+            job.tree.add(page, keysMax: treeKeysMax(startedMs: job.startedMs, context))
             if job.tree.isDone {
                 counters.treesMade += 1
                 context.answerAsReplica(
@@ -87,13 +87,23 @@ extension AntiEntropy {
         }
     }
 
-    /// The registers that follow in a tree; nil when they cannot be read.
-    mutating func readSlice(of tree: MerkleTree, keysMax: Int, _ context: inout NodeContext) -> RegisterPage? {
+    /// How many registers a tree may take in. On a slow disk it ends early, while it is still waited for.
+    func treeKeysMax(startedMs: UInt64, _ context: NodeContext) -> Int {
+        context.nowMs < startedMs + context.limits.treeTimeoutMs / 2 ? limits.treeKeysMax : 0
+    }
+
+    /// The registers that follow in a tree; nil when they cannot be read. A slice that runs out of time or bytes uses up all of this
+    /// tick's registers but `keysSpared`.
+    mutating func readSlice(
+        of tree: MerkleTree, keysMax: Int, keysSpared: Int = 0, _ context: inout NodeContext
+    ) -> RegisterPage? {
         do throws(StoreError) {
+            let limit = min(max(keysMax, 1), WireLimits.scanItemsMax)
             let page = try context.store.registers(
-                in: tree.range, after: tree.after, limit: min(max(keysMax, 1), WireLimits.scanItemsMax),
-                bytesMax: limits.repairSliceBytes)
+                in: tree.range, after: tree.after, limit: limit, bytesMax: limits.repairSliceBytes,
+                readMsMax: limits.repairSliceMs)
             trees.keysLeft -= page.items.count + 1
+            if page.hasMore, page.items.count < limit { trees.keysLeft = min(trees.keysLeft, keysSpared) }
             return page
         } catch {
             trees.keysLeft -= 1
