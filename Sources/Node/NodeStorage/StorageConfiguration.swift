@@ -23,7 +23,7 @@ package struct StorageConfiguration: Sendable, Hashable {
     package var memtablesWaitingMax = 1
 
     /// After how long the writing of a memtable pauses, in milliseconds.
-    package var flushWorkMs = 5
+    package var flushWorkMs = 2
     /// How many times as long it pauses then: it takes a quarter of the disk and of a processor at most, unless the next memtable is half
     /// full.
     package var flushPausesPerWork = 3

@@ -213,10 +213,8 @@ package final class StorageEngine: NodeStore {
         let fullness = max(
             Double(active.bytes) / Double(configuration.memtableBytesMax),
             Double(journalledBytes) / Double(configuration.journalSegmentBytes))
-        guard fullness >= share else {
-            if !frozen.isEmpty, fullness >= share / 2 { background.hurry() }
-            return
-        }
+        if !frozen.isEmpty, fullness >= share / 2 { background.hurry(nextFullness: fullness / share) }
+        guard fullness >= share else { return }
         if frozen.count < configuration.memtablesWaitingMax { freeze() } else { memtableWaits += 1 }
     }
 

@@ -109,7 +109,7 @@ final class SQLiteDatabase: @unchecked Sendable {
     }
 
     /// See ``PageChecks/restBetweenPieces(_:)``.
-    func restBetweenPieces(_ rest: @escaping @Sendable (_ workedNs: UInt64) -> Void) { checks?.restBetweenPieces(rest) }
+    func restBetweenPieces(_ rest: @escaping @Sendable () -> Void) { checks?.restBetweenPieces(rest) }
 
     /// The error of the last call; one that means damage is noted.
     fileprivate func failure() -> SQLiteError {
@@ -123,7 +123,7 @@ final class SQLiteDatabase: @unchecked Sendable {
 
     private static let busyMs: Int32 = 5_000
     // Bytes of its file that the write-ahead log keeps when it starts again: enough that it rarely has to grow again.
-    private static let walBytesKept = 64 << 20
+    private static let walBytesKept = 192 << 20
 }
 
 /// A prepared statement of a connection.

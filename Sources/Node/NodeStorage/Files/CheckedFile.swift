@@ -21,7 +21,7 @@ final class PageChecks: Sendable {
     /// The file.
     let path: String
     private let failure = Mutex<String?>(nil)
-    private let rest = Mutex<(@Sendable (_ workedNs: UInt64) -> Void)?>(nil)
+    private let rest = Mutex<(@Sendable () -> Void)?>(nil)
 
     /// For the file at a path.
     init(path: String) { self.path = path }
@@ -29,14 +29,14 @@ final class PageChecks: Sendable {
     /// The last page that failed; nil when none did.
     var failed: String? { failure.withLock(\.self) }
 
-    /// Has `rest` called whenever a piece of a checkpoint is durable, with the time that it took in nanoseconds: there the checkpoint
-    /// can leave the disk to others.
-    func restBetweenPieces(_ rest: @escaping @Sendable (_ workedNs: UInt64) -> Void) {
+    /// Has `rest` called whenever a piece of the database or of its write-ahead log is durable: there a commit or a checkpoint can leave
+    /// the disk to others.
+    func restBetweenPieces(_ rest: @escaping @Sendable () -> Void) {
         self.rest.withLock { $0 = rest }
     }
 
-    /// A piece that took so long, in nanoseconds, is durable.
-    func pieceIsDurable(after workedNs: UInt64) { rest.withLock(\.self)?(workedNs) }
+    /// A piece is durable.
+    func pieceIsDurable() { rest.withLock(\.self)?() }
 
     /// Whether a page just read is what was written. `isWhole` says that the file did not end before its end.
     func verify(_ page: UnsafeRawBufferPointer, at offset: Int64, isWhole: Bool) -> Bool {
@@ -99,9 +99,10 @@ enum CheckedFile {
         var methods: UnsafePointer<sqlite3_io_methods>?
         // Nil for a write-ahead log.
         var checks: Unmanaged<PageChecks>?
-        // Bytes written since the last sync, and when that began.
+        // The database's file: this one, or that of this write-ahead log, which SQLite closes later.
+        var database: File?
+        // Bytes written since the last sync.
         var unsynced: Int32 = 0
-        var beganNs: UInt64 = 0
         // Where the last writing ended.
         var end: Int64 = 0
     }
@@ -162,7 +163,8 @@ enum CheckedFile {
         guard code == SQLITE_OK else { return code }
         head(file).pointee = Head(
             methods: UnsafePointer(methods),
-            checks: isDatabase ? .passRetained(PageChecks(path: String(cString: name))) : nil)
+            checks: isDatabase ? .passRetained(PageChecks(path: String(cString: name))) : nil,
+            database: isDatabase ? file : sqlite3_database_file_object(name))
         return SQLITE_OK
     }
 
@@ -212,7 +214,6 @@ enum CheckedFile {
     // Syncs a file once enough was written to it. `code` is SQLite's for the writing.
     private static func syncPiece(_ file: File, _ count: Int32, at offset: Int64, after code: Int32) -> Int32 {
         guard code == SQLITE_OK, let below = below(file) else { return code }
-        if head(file).pointee.unsynced == 0 { head(file).pointee.beganNs = StorageCounters.now() }
         // A few bytes somewhere else take a page with them: before a commit SQLite may set the checksums of a whole log again.
         head(file).pointee.unsynced +=
             offset == head(file).pointee.end ? count : max(count, Int32(PageChecks.pageBytes))
@@ -220,8 +221,9 @@ enum CheckedFile {
         guard head(file).pointee.unsynced >= pieceBytes else { return code }
         head(file).pointee.unsynced = 0
         let synced = below.methods.xSync?(below.file, SQLITE_SYNC_NORMAL | SQLITE_SYNC_DATAONLY) ?? SQLITE_IOERR
-        let workedNs = StorageCounters.now() - head(file).pointee.beganNs
-        head(file).pointee.checks?._withUnsafeGuaranteedRef { $0.pieceIsDurable(after: workedNs) }
+        if let database = head(file).pointee.database {
+            head(database).pointee.checks?._withUnsafeGuaranteedRef { $0.pieceIsDurable() }
+        }
         return synced
     }
 

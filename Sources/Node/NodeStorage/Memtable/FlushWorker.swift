@@ -39,8 +39,10 @@ final class FlushWorker: Sendable {
 
     private let mailbox = Monitor(Mailbox())
     private let eventsWaiting = Atomic<Bool>(false)
-    // The next memtable will soon be full.
-    private let isHurried = Atomic<Bool>(false)
+    // How many times as long as it has worked the thread pauses: less as the next memtable fills.
+    private let pausesPerWork = Atomic<Int>(0)
+    // Since when the thread has worked without a pause.
+    private let workBeganNs = Atomic<UInt64>(0)
     private let configuration: StorageConfiguration
     private let disk: any JournalDisk
     private let health: StorageHealth
@@ -66,8 +68,11 @@ final class FlushWorker: Sendable {
         mailbox.change { $0.flushes.append(Flush(memtable: memtable, use: use)) }
     }
 
-    /// Asks for the present memtable to be written without pauses: the next one fills faster.
-    func hurry() { isHurried.store(true, ordering: .relaxed) }
+    /// Asks for the present memtable to be written faster, since the next one is more than half full: with short pauses, and from three
+    /// quarters on without any. `nextFullness` is 1 when it is full.
+    func hurry(nextFullness: Double) {
+        pausesPerWork.store(nextFullness < 0.75 ? min(1, configuration.flushPausesPerWork) : 0, ordering: .relaxed)
+    }
 
     /// Asks for a segment. It goes before all other work: the journal may wait for it.
     func prepare(_ slot: JournalSlot) { mailbox.change { $0.prepares.append(slot) } }
@@ -95,10 +100,11 @@ final class FlushWorker: Sendable {
         // Given up only after the loop has released it: taking apart so many small values would stall it.
         var written: Memtable?
         measure(writer)
-        writer.restBetweenPieces { self.rest(after: $0) }
+        writer.restBetweenPieces { self.rest() }
         // What the first flush needs is read again, so that damage is found which has come meanwhile.
         writer.releaseMemory()
         while let work = next() {
+            workBeganNs.store(StorageCounters.now(), ordering: .relaxed)
             switch work {
             case .prepare(let slot): prepare(slot, journal)
             case .flush(let flush):
@@ -182,12 +188,11 @@ final class FlushWorker: Sendable {
     private func write(_ flush: Flush, _ writer: inout MemtableWriter, _ journal: JournalWorker) -> Bool {
         let began = StorageCounters.now()
         var indexedBytes: [PartitionID: UInt64] = [:]
-        var workBegan = began
-        isHurried.store(false, ordering: .relaxed)
+        pausesPerWork.store(configuration.flushPausesPerWork, ordering: .relaxed)
         let done = persist { () throws(FlushFailure) in
             indexedBytes = try writer.write(flush.memtable, use: flush.use) { () throws(FlushFailure) in
                 try between(journal)
-                rest(&workBegan)
+                rest()
             }
         }
         guard done else { return false }
@@ -230,18 +235,14 @@ final class FlushWorker: Sendable {
 
     // Leaves the disk and the processor to those that clients wait for: there are tens of seconds until the next memtable is full,
     // and one takes a second of work.
-    private func rest(_ workBegan: inout UInt64) {
-        let workedNs = StorageCounters.now() - workBegan
-        guard workedNs >= UInt64(configuration.flushWorkMs) * 1_000_000 else { return }
-        rest(after: workedNs)
-        workBegan = StorageCounters.now()
-    }
-
-    private func rest(after workedNs: UInt64) {
-        guard !isHurried.load(ordering: .relaxed) else { return }
-        let workedMs = Int(clamping: (workedNs + 999_999) / 1_000_000)
-        let pauseMs = min(workedMs * configuration.flushPausesPerWork, configuration.flushPauseMsMax)
-        _ = mailbox.wait(atMostMs: pauseMs) { $0.closing || !$0.prepares.isEmpty || !$0.flushes.isEmpty ? () : nil }
+    private func rest() {
+        let workedMs = Int(clamping: (StorageCounters.now() - workBeganNs.load(ordering: .relaxed)) / 1_000_000)
+        guard workedMs >= configuration.flushWorkMs else { return }
+        let pauseMs = min(workedMs * pausesPerWork.load(ordering: .relaxed), configuration.flushPauseMsMax)
+        if pauseMs > 0 {
+            _ = mailbox.wait(atMostMs: pauseMs) { $0.closing || !$0.prepares.isEmpty || !$0.flushes.isEmpty ? () : nil }
+        }
+        workBeganNs.store(StorageCounters.now(), ordering: .relaxed)
     }
 
     // Tries until it works; false when the storage closes before.

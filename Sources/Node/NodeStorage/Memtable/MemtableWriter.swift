@@ -106,7 +106,7 @@ struct MemtableWriter: Sendable {
     }
 
     /// See ``PageChecks/restBetweenPieces(_:)``.
-    func restBetweenPieces(_ rest: @escaping @Sendable (_ workedNs: UInt64) -> Void) {
+    func restBetweenPieces(_ rest: @escaping @Sendable () -> Void) {
         database.restBetweenPieces(rest)
     }
 
