@@ -24,8 +24,8 @@ import Wire
             try record(1, second: -40),
         ])
         #expect(plan.readings.count == 4)
-        #expect(plan.newest.map(\.piano) == [1, 2])
-        #expect(plan.newest.map(\.timestampMs) == [now - 30_000, now - 50_000])
+        #expect(plan.newest.map(\.reading.piano) == [1, 2])
+        #expect(plan.newest.map(\.reading.timestampMs) == [now - 30_000, now - 50_000])
     }
 
     @Test func aStampFromTheFutureCountsWhenItWasReceived() throws {
@@ -35,7 +35,7 @@ import Wire
         let plan = IngestPlan(
             values: values, receivedMs: [now - 10_000, now - 10_000, now], nowMs: now, limits: ReadingLimits())
         #expect(plan.readings.map(\.timestampMs) == [now - 10_000, now - 9_999, now - 5_000])
-        #expect(plan.newest.map(\.kw) == [3])
+        #expect(plan.newest.map(\.reading.kw) == [3])
     }
 
     @Test func theSameMomentTwiceIsOneKey() throws {
@@ -43,7 +43,7 @@ import Wire
             try record(1, second: -60, kw: 1), try record(2, second: -60, kw: 2), try record(1, second: -60, kw: 3),
         ])
         #expect(plan.readings.map(\.kw) == [3, 2])
-        #expect(plan.newest.map(\.kw) == [3, 2])
+        #expect(plan.newest.map(\.reading.kw) == [3, 2])
         #expect(plan.duplicates == 1)
     }
 

@@ -18,6 +18,16 @@ package struct EnergyAgentSettings: Sendable {
     /// The least and the longest time between two looks at readings of those floors, ms.
     package var latestPausesMs: ClosedRange<UInt64> = 500...10_000
 
+    /// How long the ingestor may delay the writes of a reading to spread those of many meters over time, ms; 0 for not at all.
+    package var ingestDelayMs: Int64 = 10_000
+    /// Floors whose history and newest reading are written together, and the time between two such groups, ms: 10,000 floors that report
+    /// at the same moment take ten seconds.
+    package var floorsPerGroup = 16
+    package var floorGroupEveryMs: UInt64 = 16
+    /// The same of the documents with the newest readings of other floors: 200 a second, twice as many as 100,000 floors need.
+    package var pagesPerGroup = 2
+    package var pageGroupEveryMs: UInt64 = 10
+
     /// Timestamps in a floor's index: the source system's `--index-size`.
     package var indexMax = 500
 
@@ -142,6 +152,11 @@ package struct EnergyAgentSettings: Sendable {
     package var partitions: UInt32 = 8
 
     package init() {}
+
+    /// Until when the writes of a reading may be delayed, ms since 1970. Its producer's clock may be ahead.
+    func writeDeadlineMs(of newest: IngestPlan.Newest) -> Int64 {
+        min(newest.receivedMs, EnergyTime.nowMs()) + ingestDelayMs
+    }
 
     /// How many of `count` writes of one partition that no alert waits for are in flight at once. An alert's writes stand
     /// behind them in every node, so there are few unless there is much to catch up with.

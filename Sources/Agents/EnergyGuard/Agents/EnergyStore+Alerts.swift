@@ -323,7 +323,8 @@ extension EnergyStore {
                 present, kept: settings.notificationsMax, lasting: settings.lastingNotificationsMax)
             present = kept
             guard !surplus.isEmpty else { return }
-            _ = try await pipelined(surplus, inFlightMax: settings.inFlightMax) { alert throws(ClientError) in
+            _ = try await pipelined(surplus, inFlightMax: settings.unhurriedInFlight(surplus.count)) {
+                alert throws(ClientError) in
                 try await client.delete(EnergyKeys.alert(id: alert.id))
             }
             removed += surplus.count

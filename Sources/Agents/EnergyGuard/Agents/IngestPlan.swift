@@ -12,15 +12,19 @@ struct IngestPlan: Equatable {
         let reason: String
     }
 
+    /// The newest reading of a floor.
+    struct Newest: Equatable {
+        let reading: Reading
+        /// When it was received, ms since 1970; now where that is not known.
+        let receivedMs: Int64
+    }
+
     /// Readings in the order they came, without those that come again later in the batch with the same floor and time:
     /// they would be the same key.
     private(set) var readings: [Reading] = []
 
     /// The newest reading of each floor, in the order in which the floors first came.
-    private(set) var newest: [Reading] = []
-
-    /// When each of these was received, ms since 1970; now where that is not known.
-    private(set) var newestReceivedMs: [Int64] = []
+    private(set) var newest: [Newest] = []
 
     /// What is not a reading.
     private(set) var dead: [DeadRecord] = []
@@ -62,15 +66,12 @@ struct IngestPlan: Equatable {
                     placeOfMoment[moment] = readings.count
                     readings.append(reading)
                 }
-                let cameMs = index < receivedMs.count ? receivedMs[index] : nowMs
+                let came = Newest(reading: reading, receivedMs: index < receivedMs.count ? receivedMs[index] : nowMs)
                 if let place = placeOfFloor[reading.piano] {
-                    if reading.timestampMs >= newest[place].timestampMs {
-                        (newest[place], newestReceivedMs[place]) = (reading, cameMs)
-                    }
+                    if reading.timestampMs >= newest[place].reading.timestampMs { newest[place] = came }
                 } else {
                     placeOfFloor[reading.piano] = newest.count
-                    newest.append(reading)
-                    newestReceivedMs.append(cameMs)
+                    newest.append(came)
                 }
             } catch {
                 dead.append(DeadRecord(index: index, reason: error.description))

@@ -46,6 +46,7 @@ package final class Ingestor: Service, Sendable {
     private let logger: Logger
     private let floors: ReportingFloors
     private let others: LatestPageWriter
+    private let pace: WritePace
     private let state: Mutex<State>
 
     /// An ingestor; nothing happens before ``run()``.
@@ -55,6 +56,7 @@ package final class Ingestor: Service, Sendable {
         self.logger = logger
         floors = ReportingFloors(store: store, kept: configuration.keptFloors)
         others = LatestPageWriter(store: store, floors: floors, group: configuration.group + "-latest", logger: logger)
+        pace = WritePace(intervalMs: store.settings.floorGroupEveryMs)
         state = Mutex(State(latest: LatestCache(floorsMax: store.settings.floorsInMemoryMax)))
     }
 
@@ -94,22 +96,15 @@ package final class Ingestor: Service, Sendable {
         guard !records.isEmpty else { return }
         let plan = IngestPlan(records, settings)
         try await DeadReadings(store: store, group: configuration.group, logger: logger).send(plan.dead, of: records)
-        try await floors.list(plan.newest.map(\.piano))
-        let kept = try await floors.kept(of: plan.newest.map(\.piano))
-        let history = plan.readings.filter { kept.contains($0.piano) }.map { KeyWrite.history($0) }
-        let latest = zip(plan.newest, plan.newestReceivedMs).filter { kept.contains($0.0.piano) }
-            .map { KeyWrite.latest($0, receivedMs: $1) }
-        let writes = history + latest
-        let done = try await pipelined(writes, inFlightMax: settings.unhurriedInFlight(writes.count)) {
-            write throws(ClientError) in
-            switch write {
-            case .history(let reading): try await self.writeHistory(reading)
-            case .latest(let reading, let receivedMs): try await self.writeLatest(reading, receivedMs: receivedMs)
-            }
+        try await floors.list(plan.newest.map(\.reading.piano))
+        let kept = try await floors.kept(of: plan.newest.map(\.reading.piano))
+        let history = Dictionary(grouping: plan.readings, by: \.piano)
+        let newest = plan.newest.filter { kept.contains($0.reading.piano) }
+        try await pace.spread(newest, groupMax: settings.floorsPerGroup, deadlineMs: settings.writeDeadlineMs) {
+            group throws(ClientError) in
+            try await write(history: group.flatMap { history[$0.reading.piano] ?? [] }, newest: group)
         }
         state.withLock { state in
-            state.counters.written += history.count
-            state.counters.late += done.count { !$0 }
             state.counters.duplicates += plan.duplicates
             state.counters.dead += plan.dead.count
         }
@@ -118,14 +113,25 @@ package final class Ingestor: Service, Sendable {
     /// What is written of a reading.
     private enum KeyWrite {
         case history(Reading)
-        case latest(Reading, receivedMs: Int64)
+        case latest(IngestPlan.Newest)
     }
 
-    /// Writes a reading under its time. Always true: there is nothing that it could be older than.
-    private func writeHistory(_ reading: Reading) async throws(ClientError) -> Bool {
+    private func write(history: [Reading], newest: [IngestPlan.Newest]) async throws(ClientError) {
+        let writes = history.map(KeyWrite.history) + newest.map(KeyWrite.latest)
+        let inFlightMax = max(2 * store.settings.floorsPerGroup, store.settings.unhurriedInFlight(writes.count))
+        _ = try await pipelined(writes, inFlightMax: inFlightMax) { write throws(ClientError) in
+            switch write {
+            case .history(let reading): try await self.writeHistory(reading)
+            case .latest(let newest): try await self.writeLatest(newest.reading, receivedMs: newest.receivedMs)
+            }
+        }
+        state.withLock { $0.counters.written += history.count }
+    }
+
+    /// Writes a reading under its time.
+    private func writeHistory(_ reading: Reading) async throws(ClientError) {
         let key = EnergyKeys.reading(floor: reading.piano, timestampMs: reading.timestampMs)
         try await store.client.put(key, ReadingDocument(reading).encoded(), ttlMs: store.settings.historyTTLMs)
-        return true
     }
 
     /// Puts a floor that was removed into the list again, since its meter goes on.
@@ -135,8 +141,8 @@ package final class Ingestor: Service, Sendable {
         try await floors.list([floor])
     }
 
-    /// Sets `latest` unless what is there is as new; says whether it did.
-    private func writeLatest(_ reading: Reading, receivedMs: Int64) async throws(ClientError) -> Bool {
+    /// Sets `latest` unless what is there is as new.
+    private func writeLatest(_ reading: Reading, receivedMs: Int64) async throws(ClientError) {
         let value = ReadingDocument(reading).encoded()
         let floor = reading.piano
         let key = EnergyKeys.latest(floor: floor)
@@ -147,7 +153,7 @@ package final class Ingestor: Service, Sendable {
             }
             guard case .write(let condition) = step else {
                 // Old readings of a floor that was removed bring it back.
-                guard try await store.client.get(key) == nil else { return false }
+                guard try await store.client.get(key) == nil else { return state.withLock { $0.counters.late += 1 } }
                 try await noteRemoved(floor)
                 continue
             }
@@ -164,7 +170,7 @@ package final class Ingestor: Service, Sendable {
                     LatestCache.Entry(timestampMs: reading.timestampMs, version: $0)
                 }
                 state.withLock { $0.latest.note(floor: floor, entry) }
-                return true
+                return
             }
             let present = VersionedValue(answer.current)
             let entry = present.map { present in

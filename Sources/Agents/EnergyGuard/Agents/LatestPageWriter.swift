@@ -3,6 +3,7 @@ import Logging
 import StormoClient
 import Synchronization
 import Wire
+import WireTransport
 
 /// Writes the newest readings of floors whose history is not kept, many floors to a document.
 ///
@@ -14,6 +15,7 @@ final class LatestPageWriter: Sendable {
     private let group: String
     private let logger: Logger
     private let order: Mutex<LatestOrder>
+    private let pace: WritePace
 
     /// A writer; nothing happens before ``run()``.
     init(store: EnergyStore, floors: ReportingFloors, group: String, logger: Logger) {
@@ -22,6 +24,7 @@ final class LatestPageWriter: Sendable {
         self.group = group
         self.logger = logger
         order = Mutex(LatestOrder(floorsMax: store.settings.floorsInMemoryMax))
+        pace = WritePace(intervalMs: store.settings.pageGroupEveryMs)
     }
 
     /// Writes until it is cancelled.
@@ -30,8 +33,9 @@ final class LatestPageWriter: Sendable {
             client: store.client, topic: EnergyTopics.readings, group: group, commitMs: store.settings.commitMs,
             isStaticMember: true, logger: logger)
         try await consumer.run { records in
+            let beganMs = SystemClock.monotonicMs
             let pages = try await self.write(records)
-            await self.pause(afterWriting: pages, of: records)
+            await self.pause(afterWriting: pages, of: records, sinceMs: beganMs)
         }
     }
 
@@ -46,13 +50,17 @@ final class LatestPageWriter: Sendable {
         let dead = plan.dead.filter { records[$0.index].floor.map(floors.isBeyondKept) ?? false }
         try await DeadReadings(store: store, group: group, logger: logger).send(dead, of: records)
 
-        var pages: [Key: [(reading: Reading, receivedMs: Int64)]] = [:]
-        for (reading, receivedMs) in zip(plan.newest, plan.newestReceivedMs) where !kept.contains(reading.piano) {
-            pages[EnergyKeys.latestPage(floor: reading.piano), default: []].append((reading, receivedMs))
-        }
-        let listed = try await floors.list(pages.values.joined().map(\.reading.piano))
-        let added = try await pipelined(Array(pages), inFlightMax: store.settings.unhurriedInFlight(pages.count)) {
-            page throws(ClientError) in try await self.write(page.value, to: page.key)
+        let newest = plan.newest.filter { !kept.contains($0.reading.piano) }
+        let pages = Dictionary(grouping: newest) { EnergyKeys.latestPage(floor: $0.reading.piano) }
+        let listed = try await floors.list(newest.map(\.reading.piano))
+        var added: [[Int]] = []
+        // The readings have gathered on purpose: the newest one says whether this writer is behind.
+        let deadlineMs = plan.newest.map(store.settings.writeDeadlineMs).max() ?? 0
+        try await pace.spread(Array(pages), groupMax: store.settings.pagesPerGroup, deadlineMs: { _ in deadlineMs }) {
+            group throws(ClientError) in
+            added += try await pipelined(group, inFlightMax: store.settings.unhurriedInFlight(group.count)) {
+                page throws(ClientError) in try await self.write(page.value, to: page.key)
+            }
         }
         // Those were removed, and their meters go on.
         let returned = added.joined().filter { !listed.contains($0) }
@@ -63,7 +71,7 @@ final class LatestPageWriter: Sendable {
 
     /// Writes readings to a page, and gives the floors that were not there.
     private func write(
-        _ readings: [(reading: Reading, receivedMs: Int64)], to key: Key
+        _ readings: [IngestPlan.Newest], to key: Key
     ) async throws(ClientError) -> [Int] {
         var added: [Int] = []
         try await store.client.update(key, attemptsMax: store.settings.casAttemptsMax) { stored in
@@ -71,13 +79,13 @@ final class LatestPageWriter: Sendable {
             let before = page
             let nowMs = EnergyTime.nowMs()
             added = []
-            for (reading, receivedMs) in readings {
-                let floor = reading.piano
+            for newest in readings {
+                let (reading, floor) = (newest.reading, newest.reading.piano)
                 if let present = page[floor: floor] {
                     let isNewer = order.withLock {
                         $0.replaces(
                             present.timestampMs, floor: floor, timestampMs: reading.timestampMs,
-                            receivedMs: receivedMs, nowMs: nowMs)
+                            receivedMs: newest.receivedMs, nowMs: nowMs)
                     }
                     guard isNewer else { continue }
                 } else {
@@ -90,13 +98,14 @@ final class LatestPageWriter: Sendable {
         return added
     }
 
-    /// Lets readings gather, unless there are many to catch up with.
-    private func pause(afterWriting pages: Int, of records: [PositionedRecord]) async {
+    /// Lets readings gather, unless there are many to catch up with. The time since the writing began counts (`sinceMs`, monotonic).
+    private func pause(afterWriting pages: Int, of records: [PositionedRecord], sinceMs: UInt64) async {
         let pauses = store.settings.latestPausesMs
         let ageMs = EnergyTime.nowMs() - Int64(clamping: records.last?.record.timestampMs ?? 0)
         guard ageMs < Int64(pauses.upperBound) else { return }
         let wanted = UInt64(pages) * store.settings.latestPagePauseMs
+        let untilMs = sinceMs + min(max(wanted, pauses.lowerBound), pauses.upperBound)
         // When it is cancelled what was written is committed all the same.
-        try? await Task.sleep(for: .milliseconds(min(max(wanted, pauses.lowerBound), pauses.upperBound)))
+        try? await Task.sleep(for: .milliseconds(untilMs - min(untilMs, SystemClock.monotonicMs)))
     }
 }

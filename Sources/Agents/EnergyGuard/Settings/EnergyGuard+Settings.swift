@@ -67,8 +67,10 @@ extension Ingestor {
     convenience init(_ settings: ResolvedSettings, client: StormoClient, logger: Logger) throws(ConfigurationError) {
         var configuration = IngestorConfiguration()
         configuration.keptFloors = try settings.optional(EnergyGuardSettings.keptFloors)
+        var shared = try EnergyAgentSettings(settings)
+        shared.ingestDelayMs = Int64(clamping: try settings.value(EnergyGuardSettings.ingestDelay))
         self.init(
-            store: try EnergyStore(settings, client: client, logger: logger), configuration: configuration,
+            store: EnergyStore(client: client, settings: shared, logger: logger), configuration: configuration,
             logger: logger)
     }
 }

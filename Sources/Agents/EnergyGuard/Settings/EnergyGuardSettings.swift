@@ -58,6 +58,12 @@ enum EnergyGuardSettings {
         .energy, "kept-floors",
         "Floors whose history is kept. Default: the first ten thousand that report.")
 
+    static let ingestDelay = Setting.duration(
+        .energy, "ingest-delay", default: "10s", in: 0...60_000,
+        "How long readings of many meters that report at once may wait until they are in the history and on the page, so that "
+            + "alerts do not wait behind their writes. Alerts are never delayed; 0 writes readings as fast as possible."
+    )
+
     // MARK: detector
 
     static let cooldown = Setting.duration(
@@ -99,7 +105,7 @@ enum EnergyGuardSettings {
         replaySpeed.definition, thenLive.definition,
     ]
     /// Those of `ingestor` alone.
-    static let ingestor: [SettingDefinition] = [keptFloors.definition]
+    static let ingestor: [SettingDefinition] = [keptFloors.definition, ingestDelay.definition]
     /// Those of `detector` alone.
     static let detector: [SettingDefinition] = [
         cooldown.definition, remind.definition, thresholds.definition, webhooks.definition,

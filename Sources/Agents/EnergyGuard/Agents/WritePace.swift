@@ -1,0 +1,46 @@
+import Synchronization
+import WireTransport
+
+/// Spreads groups of writes evenly over time.
+///
+/// Meters often report at the same moment. Written as fast as the cluster takes them, their readings would use all processors for seconds,
+/// and every alert of that time would wait behind them. The pace only delays: what is overdue goes at once, so it never limits throughput.
+final class WritePace: Sendable {
+    /// Gives each group its time, in the order in which they ask.
+    struct Schedule: Sendable {
+        /// The time between two groups, ms.
+        let intervalMs: UInt64
+        private var nextMs: UInt64 = 0
+
+        init(intervalMs: UInt64) { self.intervalMs = intervalMs }
+
+        /// How long a group waits that may be delayed by `slackMs` at most, ms. Nil when its turn would come too late: it takes none.
+        mutating func reserve(nowMs: UInt64, slackMs: Int64) -> UInt64? {
+            let turnMs = max(nowMs, nextMs)
+            guard Int64(clamping: turnMs - nowMs) < slackMs else { return nil }
+            nextMs = turnMs + intervalMs
+            return turnMs - nowMs
+        }
+    }
+
+    private let schedule: Mutex<Schedule>
+
+    /// A pace of one group every `intervalMs`, shared by all callers.
+    init(intervalMs: UInt64) { schedule = Mutex(Schedule(intervalMs: intervalMs)) }
+
+    /// Hands `items` to `write` in groups of `groupMax`, each at its turn. Once a group would be later than its first item's `deadlineMs`
+    /// (ms since 1970), or the task is cancelled, all that is left goes at once.
+    func spread<Item, Failure>(
+        _ items: [Item], groupMax: Int, deadlineMs: (Item) -> Int64, _ write: ([Item]) async throws(Failure) -> Void
+    ) async throws(Failure) {
+        var rest = items[...]
+        while let first = rest.first {
+            let slackMs = deadlineMs(first) - EnergyTime.nowMs()
+            let waitMs = schedule.withLock { $0.reserve(nowMs: SystemClock.monotonicMs, slackMs: slackMs) }
+            if let waitMs, waitMs > 0 { try? await Task.sleep(for: .milliseconds(waitMs)) }
+            let group = rest.prefix(waitMs == nil || Task.isCancelled ? rest.count : groupMax)
+            try await write(Array(group))
+            rest = rest.dropFirst(group.count)
+        }
+    }
+}
