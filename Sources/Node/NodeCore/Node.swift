@@ -202,6 +202,7 @@ package struct Node {
 
     private mutating func receive(_ message: Message, _ header: FrameHeader, from peer: NodeID, on channel: ChannelID) {
         let request = header.requestID
+        if peer == .none { repair.noteClientRequest() }
         if let refusal = refusal(of: message, header, from: peer) {
             return context.refuse(channel, request, refusal.code, refusal.detail)
         }

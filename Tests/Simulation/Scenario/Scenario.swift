@@ -104,7 +104,7 @@ package struct Scenario: Sendable {
     static let networkDice: UInt64 = 4
     static let chanceDice: UInt64 = 5
     static let skewDice: UInt64 = 6
-    static let valueDice: UInt64 = 14
+    static let limitDice: UInt64 = 14
 
     private mutating func drawCluster() {
         var dice = Dice(seed: seed, Self.clusterDice)
@@ -113,9 +113,10 @@ package struct Scenario: Sendable {
         nodes = dice.pick([(3, weight: isDense ? 12 : 6), (4, weight: 2), (5, weight: 2)]) ?? 3
         // There are no topics here.
         limits.topics.balanceIntervalMs = 0
-        // Values are short here: some clusters take all of them for large ones.
-        var valueDice = Dice(seed: seed, Self.valueDice)
-        if valueDice.chance(0.25) { limits.coordinator.promisedValueBytesMax = 0 }
+        // Values are short here: some clusters take all of them for large ones. Comparisons have little time: few give way.
+        var limitDice = Dice(seed: seed, Self.limitDice)
+        if limitDice.chance(0.25) { limits.coordinator.promisedValueBytesMax = 0 }
+        limits.repair.repairBusyRequests = limitDice.chance(0.25) ? 1 : .max
         limits.replicationFactor = dice.pick([(3, weight: 9), (5, weight: nodes), (2, weight: 1)]) ?? 3
         if aim != .nothing {
             // Who coordinates overwrites is no replica now and then: its own copy would know too much.

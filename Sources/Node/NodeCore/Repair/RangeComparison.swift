@@ -128,10 +128,12 @@ struct AntiEntropy {
     var hints = HintTable()
     var comparison: RangeComparison
     var trees = TreeServer()
+    var pace: RepairPace
 
     /// `seed` spreads the first comparisons of a cluster's nodes.
     init(_ context: NodeContext, seed: UInt64) {
         limits = context.limits.repair
+        pace = RepairPace(limits)
         comparison = RangeComparison(startedMs: context.nowMs, intervalMs: limits.repairIntervalMs, seed: seed)
     }
 

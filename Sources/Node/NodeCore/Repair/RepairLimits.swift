@@ -26,9 +26,17 @@ extension CoreLimits {
         package var repairKeysPerTick = 256
         /// About how many bytes of registers are read for a tree at a time.
         package var repairSliceBytes = 1 << 20
-        /// How long they are read at a time, in milliseconds. From memory a tick's registers take less; from a disk they take 30 ms
-        /// or more, in which the node would answer nobody.
-        package var repairSliceMs: UInt64 = 2
+        /// Requests of clients in a second from which on a node counts as busy, and trees give way.
+        package var repairBusyRequests = 100
+        /// How long a busy node reads registers for trees at a time, in milliseconds. From a disk a tick's registers take 30 ms or more,
+        /// in which it would answer nobody.
+        package var repairSliceMs: UInt64 = 1
+        /// The same of a node that is not busy.
+        package var repairIdleSliceMs: UInt64 = 10
+        /// The time between two ticks in which a busy node reads for trees, in milliseconds.
+        package var repairPauseMs: UInt64 = 40
+        /// How long a comparison gives way, in milliseconds; then it goes on as on a node that is not busy.
+        package var repairPatienceMs: UInt64 = 6 * 3_600_000
         /// Bytes of differing registers that a comparison moves in a second, so that live traffic keeps its latency.
         package var repairBytesPerSecond = 16 << 20
         /// Differing registers that are settled at a time.

@@ -22,13 +22,18 @@ struct TreeServer {
 /// must not wait for them.
 extension AntiEntropy {
     mutating func tickTrees(_ context: inout NodeContext) {
-        trees.keysLeft = limits.repairKeysPerTick
         // Whoever has asked does not wait any longer.
         let (now, patience) = (context.nowMs, context.limits.treeTimeoutMs)
         trees.jobs.removeAll { now >= $0.startedMs + patience }
+        let isOverdue = comparison.status.isRunning && now >= comparison.beganMs + limits.repairPatienceMs
+        guard pace.tick(nowMs: now, isOverdue: isOverdue) else { return }
+        trees.keysLeft = limits.repairKeysPerTick
         // The own comparison reads as well: who is asked leaves it its part.
         serveTrees(keysMax: comparison.isReading ? trees.keysLeft / 2 : trees.keysLeft, &context)
     }
+
+    /// A client has sent a request.
+    mutating func noteClientRequest() { pace.noteRequest() }
 
     /// Another replica asks for a tree.
     mutating func makeTree(
@@ -101,7 +106,7 @@ extension AntiEntropy {
             let limit = min(max(keysMax, 1), WireLimits.scanItemsMax)
             let page = try context.store.registers(
                 in: tree.range, after: tree.after, limit: limit, bytesMax: limits.repairSliceBytes,
-                readMsMax: limits.repairSliceMs)
+                readMsMax: pace.sliceMs)
             trees.keysLeft -= page.items.count + 1
             if page.hasMore, page.items.count < limit { trees.keysLeft = min(trees.keysLeft, keysSpared) }
             return page
