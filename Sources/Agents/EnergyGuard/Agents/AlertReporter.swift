@@ -120,13 +120,21 @@ final class AlertReporter: Sendable {
         try await store.clearMarks(of: published)
     }
 
-    /// Removes the oldest alerts, when enough have come.
-    func trim() async throws(ClientError) {
-        let stored = state.withLock { state in
-            defer { state.storedAlerts = 0 }
-            return state.storedAlerts
+    /// Removes the oldest alerts whenever enough have come, until it is cancelled.
+    func keepTrimming() async throws {
+        while true {
+            try await Task.sleep(for: .milliseconds(store.settings.silenceCheckMs))
+            let stored = state.withLock { state in
+                defer { state.storedAlerts = 0 }
+                return state.storedAlerts
+            }
+            do throws(ClientError) {
+                try await store.trimNotifications(afterStoring: stored, isInBackground: true)
+            } catch {
+                if case .closed = error { throw error }
+                logger.debug("could not remove the oldest alerts", metadata: ["error": "\(error)"])
+            }
         }
-        try await store.trimNotifications(afterStoring: stored)
     }
 
     // MARK: Reports beside the evaluation

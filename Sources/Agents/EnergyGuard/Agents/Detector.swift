@@ -119,6 +119,7 @@ package final class Detector: Service, Sendable {
                 group.addTask { try await self.lookAtSilentMeters() }
                 group.addTask { try await self.writeBesideEvaluation() }
                 group.addTask { try await self.reporter.run() }
+                group.addTask { try await self.reporter.keepTrimming() }
                 try await group.next()
                 group.cancelAll()
             }
@@ -317,7 +318,6 @@ package final class Detector: Service, Sendable {
                         try await lookAt(some, of: partition, watchedSinceMs: watchedSinceMs)
                     }
                 }
-                try await reporter.trim()
             } catch {
                 if case .closed = error { throw error }
                 logger.debug("could not look at silent meters", metadata: ["error": "\(error)"])

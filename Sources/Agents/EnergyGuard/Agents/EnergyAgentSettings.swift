@@ -20,12 +20,13 @@ package struct EnergyAgentSettings: Sendable {
 
     /// How long the ingestor may delay the writes of a reading to spread those of many meters over time, ms; 0 for not at all.
     package var ingestDelayMs: Int64 = 10_000
-    /// Floors whose history and newest reading are written together, and the time between two such groups, ms: 10,000 floors that report
-    /// at the same moment take ten seconds.
+    /// Floors whose history and newest reading are written together.
     package var floorsPerGroup = 16
+    /// The time between two such groups, ms: 10,000 floors that report at the same moment take ten seconds.
     package var floorGroupEveryMs: UInt64 = 16
-    /// The same of the documents with the newest readings of other floors: 200 a second, twice as many as 100,000 floors need.
+    /// Documents with the newest readings of other floors that are written together.
     package var pagesPerGroup = 2
+    /// The time between two such groups, ms: 200 documents a second, twice as many as 100,000 floors need.
     package var pageGroupEveryMs: UInt64 = 10
 
     /// Timestamps in a floor's index: the source system's `--index-size`.
@@ -45,6 +46,14 @@ package struct EnergyAgentSettings: Sendable {
     package var notificationsTrimEvery = 500
     /// The least time between two such removals, ms: each reads all alerts, which takes seconds after an outage.
     package var notificationsTrimPauseMs: UInt64 = 15_000
+    /// The time between two steps of such a removal, ms.
+    package var trimStepEveryMs: UInt64 = 25
+    /// Keys that one step reads: 4,000 a second.
+    package var trimScannedPerStep = 100
+    /// Alerts that one step removes: 640 a second.
+    package var trimRemovedPerStep = 16
+    /// After this time a removal makes no more pauses, ms: alerts may come faster than it goes.
+    package var trimPatienceMs: Int64 = 300_000
 
     /// Silences in force at once: each alert is compared with all of them, and they fit one value with their comments.
     package var silencesMax = 500

@@ -2,7 +2,6 @@ import EnergyGuardRules
 import Logging
 package import StormoClient
 import Wire
-import WireTransport
 
 /// What became of alerts that were raised.
 package struct RaisedAlerts: Equatable, Sendable {
@@ -33,7 +32,7 @@ extension EnergyStore {
     /// The document is written first, with a mark that says that its event may not be out. Whoever reports the change
     /// again finds the mark and publishes, so document and event cannot part; consumers keep the newest event of an id.
     /// New alerts need not wait for what is left to do: the caller takes the marks away with ``clearMarks(of:)`` and removes old
-    /// alerts with ``trimNotifications(afterStoring:)``.
+    /// alerts with ``trimNotifications(afterStoring:isInBackground:)``.
     /// - Parameter isFirstReport: whether nobody can have reported any of them before. Alerts that begin are then written without a
     ///   look at what is there, which is one round less until people hear of them.
     package func report(_ alerts: [AlertDocument], isFirstReport: Bool = false) async throws(ClientError)
@@ -180,7 +179,7 @@ extension EnergyStore {
         }
         let raised = marked.isUnpublished ? try await publish([marked]) : RaisedAlerts(silenced: 1)
         try await clearMarks(of: raised.published)
-        try await trimNotifications(afterStoring: raised.stored)
+        try await trimNotifications(afterStoring: raised.stored, isInBackground: false)
         return raised
     }
 
@@ -300,36 +299,6 @@ extension EnergyStore {
                 newest, kept: settings.notificationsMax, lasting: settings.lastingNotificationsMax)
         }
         return newest
-    }
-
-    /// Removes the alerts for which there is no room, when enough were stored since that was done.
-    func trimNotifications(afterStoring stored: Int) async throws(ClientError) {
-        guard stored > 0,
-            raisedSinceTrim.add(
-                stored, every: settings.notificationsTrimEvery, pauseMs: settings.notificationsTrimPauseMs,
-                nowMs: SystemClock.monotonicMs)
-        else { return }
-        try await trimNotifications()
-    }
-
-    private func trimNotifications() async throws(ClientError) {
-        var present: [AlertDocument] = []
-        var removed = 0
-        try await client.forEachPage(prefix: EnergyKeys.alertsPrefix) { items throws(ClientError) in
-            present += items.compactMap { item in
-                VersionedValue(item.cell).flatMap { decode(AlertDocument.self, $0.value, item.key) }
-            }
-            let (kept, surplus) = NotificationList.divided(
-                present, kept: settings.notificationsMax, lasting: settings.lastingNotificationsMax)
-            present = kept
-            guard !surplus.isEmpty else { return }
-            _ = try await pipelined(surplus, inFlightMax: settings.unhurriedInFlight(surplus.count)) {
-                alert throws(ClientError) in
-                try await client.delete(EnergyKeys.alert(id: alert.id))
-            }
-            removed += surplus.count
-        }
-        if removed > 0 { logger.info("removed the oldest notifications", metadata: ["removed": "\(removed)"]) }
     }
 }
 

@@ -214,6 +214,7 @@ final class RaisedCounter: Sendable {
     /// Adds to the count; true, and zero again, when it has reached `every` and `pauseMs` have passed since the last time, or nothing was removed yet.
     func add(_ raised: Int, every: Int, pauseMs: UInt64, nowMs: UInt64) -> Bool {
         state.withLock { state in
+            guard raised > 0 || state != nil else { return false }
             let count = (state?.count ?? every) + raised
             let isDue = count >= every && state.map { nowMs >= $0.removedMs + pauseMs } ?? true
             state = isDue ? (0, nowMs) : (count, state?.removedMs ?? nowMs)

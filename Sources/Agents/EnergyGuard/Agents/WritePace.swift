@@ -28,6 +28,15 @@ final class WritePace: Sendable {
     /// A pace of one group every `intervalMs`, shared by all callers.
     init(intervalMs: UInt64) { schedule = Mutex(Schedule(intervalMs: intervalMs)) }
 
+    /// Waits for the next turn, unless that is `slackMs` or more away or the task is cancelled: then it returns false.
+    func wait(slackMs: Int64) async -> Bool {
+        guard let waitMs = schedule.withLock({ $0.reserve(nowMs: SystemClock.monotonicMs, slackMs: slackMs) }) else {
+            return false
+        }
+        if waitMs > 0 { try? await Task.sleep(for: .milliseconds(waitMs)) }
+        return !Task.isCancelled
+    }
+
     /// Hands `items` to `write` in groups of `groupMax`, each at its turn. Once a group would be later than its first item's `deadlineMs`
     /// (ms since 1970), or the task is cancelled, all that is left goes at once.
     func spread<Item, Failure>(
@@ -35,10 +44,8 @@ final class WritePace: Sendable {
     ) async throws(Failure) {
         var rest = items[...]
         while let first = rest.first {
-            let slackMs = deadlineMs(first) - EnergyTime.nowMs()
-            let waitMs = schedule.withLock { $0.reserve(nowMs: SystemClock.monotonicMs, slackMs: slackMs) }
-            if let waitMs, waitMs > 0 { try? await Task.sleep(for: .milliseconds(waitMs)) }
-            let group = rest.prefix(waitMs == nil || Task.isCancelled ? rest.count : groupMax)
+            let hasTurn = await wait(slackMs: deadlineMs(first) - EnergyTime.nowMs())
+            let group = rest.prefix(hasTurn ? groupMax : rest.count)
             try await write(Array(group))
             rest = rest.dropFirst(group.count)
         }
