@@ -220,6 +220,16 @@ import Testing
         #expect(imported.wait(2_000_000).isEmpty)
     }
 
+    @Test func aMeterThatDiesWhileItSendsItsBacklogIsSilent() {
+        var new = EngineProbe()
+        for second in Int64(0)..<6 { _ = new.read(second * 5, receivedAt: 625) }
+        #expect(new.wait(625 + 89).isEmpty && new.wait(625 + 90).story == ["no_data began"])
+        var known = EngineProbe()
+        for step in Int64(0)..<10 { _ = known.read(step * 30) }
+        for step in Int64(10)..<20 { _ = known.read(step * 30, receivedAt: 7_200 + step) }
+        #expect(known.wait(7_200 + 600).story == ["no_data began"])
+    }
+
     @Test func aMeterThatSendsSeveralReadingsAtOnceHasTimeForItsNextDelivery() {
         var probe = EngineProbe()
         for quarter in 0..<4 { _ = probe.read(Int64(quarter) * 900, receivedAt: 2_700) }

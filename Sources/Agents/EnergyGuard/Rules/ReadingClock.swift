@@ -22,8 +22,8 @@ package struct ReadingClock: Equatable, Sendable {
 
     /// How many times as long as usual a pause is that makes a meter count as silent.
     private static let patience: Int64 = 3
-    /// The longest that a first delivery can show of how often a meter delivers, ms: who brings in more brings in the past.
-    private static let firstDeliveryMaxMs: Int64 = 86_400_000
+    /// The longest that a meter keeps readings before it delivers them, ms: who brings in more, or older ones, brings in the past.
+    private static let keptMaxMs: Int64 = 86_400_000
     /// The longest time that a reading is on its way, ms; what takes longer was kept by the meter.
     private static let lagMaxMs: Int64 = 60_000
     /// The longest usual time between two readings, ms: that of a meter of which there is only one.
@@ -111,17 +111,17 @@ package struct ReadingClock: Equatable, Sendable {
 
     /// How often the meter delivers, as far as the first delivery shows it: one of an hour's readings comes once an hour.
     private var firstDeliveryMs: Int64? {
-        guard let firstMs, let lastMs, let intervalMs, lastMs - firstMs <= Self.firstDeliveryMaxMs else { return nil }
+        guard let firstMs, let lastMs, let intervalMs, lastMs - firstMs <= Self.keptMaxMs else { return nil }
         return lastMs - firstMs + intervalMs
     }
 
     /// After what time without readings the meter counts as silent, ms: three of its usual pauses, at least `leastMs`. Nil when its readings
-    /// are old ones that somebody brought in.
+    /// are over a day old, and somebody brought them in.
     package func patienceMs(leastMs: Int64) -> Int64? {
         guard let lastMs, let receivedMs else { return nil }
         let intervalMs = intervalMs ?? Self.intervalMaxMs
         let patienceMs = max(leastMs, Self.patience * max(intervalMs, deliveryMs ?? firstDeliveryMs ?? 0))
-        return isInPace == true || receivedMs - lastMs < patienceMs ? patienceMs : nil
+        return isInPace == true || receivedMs - lastMs < max(patienceMs, Self.keptMaxMs) ? patienceMs : nil
     }
 
     private mutating func accept(_ atMs: Int64, _ stampMs: Int64, _ receivedMs: Int64) {
