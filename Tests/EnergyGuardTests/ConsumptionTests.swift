@@ -55,8 +55,53 @@ import Testing
         take(960, receivedAt: 960)
         #expect(hours() == Array(repeating: 1, count: 16))
         for minute in stride(from: Int64(5), to: 960, by: 5) { take(minute, receivedAt: 961) }
-        #expect(hours().prefix(8) == [0.25, 0, 0, 0, 0, 0, 0, 0])
+        #expect(hours().prefix(8) == [0, 0, 0, 0, 0, 0, 0, 0])
         #expect(hours().dropFirst(8).prefix(7) == [2, 2, 2, 2, 2, 2, 2])
+    }
+
+    /// The day of a meter that reports each minute, whose readings come in some deliveries. It draws 6 kW, from 04:00 to 08:00 none, and its
+    /// register may be reset.
+    private func day(deliveries: [ClosedRange<Int64>], resetAt: Int64 = .max) throws -> Consumption? {
+        let start = try ms("2024-05-06T00:00:00Z")
+        func used(_ minute: Int64) -> Double { Double(min(minute, 240) + max(0, minute - 480)) / 10 }
+        var memory = DetectorMemory(settings: EnergyAgentSettings())
+        var known = ConsumptionQuarters()
+        let nowMs = start + 2 * 86_400_000
+        for minutes in deliveries {
+            let readings = minutes.map { minute -> DetectorMemory.Received in
+                let kwh = minute < resetAt ? 1_000 + used(minute) : used(minute) - used(resetAt - 1)
+                return (
+                    Reading(piano: 1, kwh: kwh, kw: 6, amp: 9, volt: 230, timestampMs: start + minute * 60_000), nowMs,
+                    true
+                )
+            }
+            known.add(memory.judge(readings, by: BuildingRules(), baselines: [:], nowMs: nowMs).pastEnergy[1] ?? [])
+            let state = try #require(memory.engine.state(floor: 1))
+            #expect(try EnergyJSON.decode(FloorState.self, EnergyJSON.encode(state)) == state)
+        }
+        let learned = LearnedBaseline.learning(
+            memory.waiting(floor: 1), stored: nil, partition: 0, offset: 0, settings: EnergySettings())
+        known.add(learned?.consumption.sorted ?? [])
+        return Consumption.list(known.sorted, by: .day, fromMs: start, toMs: start + 1, zone: .utc).first
+    }
+
+    @Test(
+        arguments: [
+            [67...1_440, 0...66], [60...1_440, 0...59], [74...1_440, 0...73], [67...68, 0...66, 69...1_440],
+            [1_000...1_440, 67...999, 0...66], [0...127, 607...1_440, 128...606],
+            [0...127, 607...607, 128...606, 608...1_440],
+            [0...127, 607...1_440, 128...300, 301...580, 581...606], [0...120, 600...1_440, 100...620],
+        ] as [[ClosedRange<Int64>]])
+    func theSumIsTheRegistersInWhateverOrderReadingsCome(deliveries: [ClosedRange<Int64>]) throws {
+        for resetAt in [.max, 200] as [Int64] {
+            let found = try #require(try day(deliveries: deliveries, resetAt: resetAt))
+            #expect(abs((found.kwh ?? 0) - 120) < 1e-6 && found.isComplete, "\(found), reset at \(resetAt)")
+        }
+    }
+
+    @Test func aGapThatIsFilledInPartIsNotComplete() throws {
+        #expect(try day(deliveries: [0...127, 607...1_440])?.isComplete == true)
+        #expect(try day(deliveries: [0...127, 607...1_440, 128...300])?.isComplete == false)
     }
 
     @Test func whatIsImportedJoinsWhatIsKnown() throws {

@@ -114,6 +114,24 @@ import Testing
         #expect(used([1, 1.1, 0, 0, 0, 1.2, 1.3]) == 0.3)
     }
 
+    @Test(arguments: [60_000, 3_600_000] as [Int64], [50..<53, 50..<70])
+    func aRegisterThatReturnsToItsValuesCountsWhatItShows(everyMs: Int64, wrong: Range<Int>) throws {
+        let stepKwh = 3 * Double(everyMs) / 3_600_000
+        // A sum that lacks a phase, an offset, a wrong unit.
+        let faults: [(Double) -> Double] = [{ $0 * 2 / 3 }, { $0 - 100 }, { $0 * 10 }]
+        for fault in faults {
+            var register = EnergyRegister(kwh: 1_000, atMs: 0)
+            for index in 1...200 {
+                let kwh = 1_000 + stepKwh * Double(index)
+                let step = register.take(
+                    kwh: wrong.contains(index) ? fault(kwh) : kwh, kw: 3, atMs: Int64(index) * everyMs)
+                if index >= wrong.upperBound { #expect(step?.kwh ?? 0 < 1.01 * stepKwh, "reading \(index)") }
+                register = try EnergyJSON.decode(EnergyRegister.self, EnergyJSON.encode(register))
+            }
+            #expect(abs(register.usedKwh - 200 * stepKwh) < 1e-6, "\(fault(1_000))")
+        }
+    }
+
     @Test func aCounterThatBeginsAnewEachDayHasNotRolledOver() {
         // One kilowatt, every hour; the third one has just rolled over.
         let cases: [([Double], Double)] = [([22, 23, 0, 1, 2], 3), ([61, 62, 0, 1], 2), ([9_998, 9_999, 0, 1], 3)]

@@ -85,7 +85,7 @@ package struct AlertEngine: Sendable {
         package var alerts: [Alert] = []
         /// Whether the reading came behind newer ones: its alerts may have been reported before.
         package var isLate = false
-        /// What a late reading says about the energy that was used before.
+        /// What a late reading, or one that is joined to late ones, says about the energy that was used before.
         package var pastEnergy: [QuarterEnergy] = []
         /// What a reading from before the floor's first one says for the baseline.
         package var past: Observation?
@@ -119,7 +119,7 @@ package struct AlertEngine: Sendable {
                     judgements, piano: reading.piano, atMs: reading.timestampMs, rules: rules, nowMs: nowMs, &state)
             } else {
                 counters.late += 1
-                evaluation.pastEnergy = pastEnergy(of: reading, &state)
+                evaluation.pastEnergy = state.countEnergy(ofLate: reading)
                 evaluation.isLate = true
                 if reading.timestampMs < state.firstMs ?? .min {
                     evaluation.past = Observation(
@@ -139,7 +139,9 @@ package struct AlertEngine: Sendable {
         let lateAlerts = endLateAlerts(
             piano: reading.piano, atMs: atMs, receivedMs: received, isSetBack: atMs <= beforeMs ?? .min, &state)
         state.isHistory = isHistory && state.clock.isInPace != true ? true : nil
-        let step = energy(of: reading, atMs: atMs, &state)
+        let isFirst = state.register == nil && !reading.hasRegisterError
+        let (step, joined) = state.countEnergy(of: reading, atMs: atMs)
+        if step == nil, !isFirst { counters.doubtfulRegisters += 1 }
         let usualMs = state.clock.intervalMs ?? elapsedMs
         let observation = Observation(
             reading, atMs: atMs, step: step, usualMs: usualMs, usedKwh: state.register?.usedKwh ?? 0)
@@ -151,7 +153,7 @@ package struct AlertEngine: Sendable {
         if !defersReturn { alerts += reportReturn(piano: reading.piano, rules: rules, nowMs: nowMs, &state) }
         state.tidy(atMs: atMs, settings: settings.notifications)
         floors[reading.piano] = state
-        return Evaluation(observation: observation, alerts: lateAlerts + alerts)
+        return Evaluation(observation: observation, alerts: lateAlerts + alerts, pastEnergy: joined)
     }
 
     private func lateAlerts(
@@ -196,10 +198,7 @@ package struct AlertEngine: Sendable {
     }
 
     /// What a floor used between the last of the late readings and those that were known: to be asked once after some of them.
-    package func energyBehindPast(floor: Int) -> [QuarterEnergy] {
-        guard let state = floors[floor], let first = state.first else { return [] }
-        return state.past?.quarters(upTo: first) ?? []
-    }
+    package func energyBehindPast(floor: Int) -> [QuarterEnergy] { floors[floor]?.energyBehindPast ?? [] }
 
     /// Looks at a floor that has not reported: whether its meter is silent, and whether a silence has ended that people were not
     /// notified because of. A meter has its usual time to report from `watchedSinceMs` on, since when somebody would have noticed.
@@ -249,29 +248,6 @@ package struct AlertEngine: Sendable {
             if let change { alerts.append(change) }
         }
         return alerts
-    }
-
-    private func pastEnergy(of reading: Reading, _ state: inout FloorState) -> [QuarterEnergy] {
-        guard !reading.hasRegisterError else { return [] }
-        if let first = state.first { state.first = state.past?.first(before: reading, first) ?? first }
-        if state.past == nil { state.past = PastReadings(reading) }
-        return state.past?.take(reading) ?? []
-    }
-
-    private mutating func energy(of reading: Reading, atMs: Int64, _ state: inout FloorState) -> EnergyRegister.Step? {
-        guard !reading.hasRegisterError else {
-            counters.doubtfulRegisters += 1
-            return nil
-        }
-        guard var register = state.register else {
-            state.first = FirstReading(atMs: atMs, kwh: reading.kwh)
-            state.register = EnergyRegister(kwh: reading.kwh, atMs: atMs)
-            return nil
-        }
-        let step = register.take(kwh: reading.kwh, kw: reading.kw, atMs: atMs)
-        if step == nil { counters.doubtfulRegisters += 1 }
-        state.register = register
-        return step
     }
 
     /// The energy that a floor may use between two readings, kWh. Each reading that is missing between them adds its allowance, as far as

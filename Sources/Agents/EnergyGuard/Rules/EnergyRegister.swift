@@ -5,7 +5,8 @@ import Glibc
 /// A value that the floor cannot have reached by drawing power is not believed at once: an error code or a 0 that is shown
 /// once changes nothing. When the next value goes on from there, the meter was reset, exchanged, or its register rolled
 /// over, and the energy is counted on. When the next value goes on from before instead, the one between them was wrong after all, and
-/// its energy is taken back.
+/// its energy is taken back. So were all values of a register that returns within a day to where it would have stood without them, as a
+/// sum does that lacked a phase for a while.
 package struct EnergyRegister: Equatable, Sendable {
     /// Energy between two readings.
     package struct Step: Equatable, Sendable {
@@ -38,6 +39,9 @@ package struct EnergyRegister: Equatable, Sendable {
     /// What registers are rounded to, kWh.
     private static let roundedKwh = 0.1
 
+    /// For how long a register that seemed to be reset may return to its previous values, ms.
+    private static let returnMs: Int64 = 86_400_000
+
     /// Where the register stood before its last value, and what had been used by then.
     private struct Earlier: Equatable, Sendable {
         var value: Value
@@ -47,6 +51,8 @@ package struct EnergyRegister: Equatable, Sendable {
     private var last: Value
     private var earlier: Earlier?
     private var doubtful: Value?
+    /// Where it stood before it seemed to be reset or exchanged.
+    private var abandoned: Earlier?
     /// The highest power that was shown, kW.
     private var peakKw: Double?
     /// When the register came to its present value, ms since 1970.
@@ -66,13 +72,8 @@ package struct EnergyRegister: Equatable, Sendable {
     /// Time of the newest value that was believed, ms since 1970.
     package var lastMs: Int64 { last.atMs }
 
-    enum CodingKeys: String, CodingKey {
-        case last, earlier, doubtful
-        case peakKw = "peak_kw"
-        case movedMs = "moved_ms"
-        case leastStepKwh = "least_kwh"
-        case usedKwh = "used_kwh"
-    }
+    /// That value, kWh.
+    var lastKwh: Double { last.kwh }
 
     /// The most that a floor may have drawn between two readings, kW, whose highest power so far is `peakKw`.
     package static func mostKw(peakKw: Double) -> Double { max(leastKw, peakFactor * peakKw) }
@@ -87,6 +88,13 @@ package struct EnergyRegister: Equatable, Sendable {
         }
         let step = kwh - last.kwh
         let goesOn = canDraw(step, from: last, to: atMs)
+        if let left = abandoned, atMs - left.value.atMs > Self.returnMs { abandoned = nil }
+        if let missed = missedKwh(returningTo: kwh, kw: kw, atMs: atMs), !goesOn || missed < step {
+            abandoned = nil
+            accept(kwh, atMs, missed)
+            // It was used over a longer time, and says nothing about the last interval.
+            return nil
+        }
         if let earlier, case let skipped = kwh - earlier.value.kwh, !goesOn || skipped < step,
             canDraw(skipped, from: earlier.value, to: atMs)
         {
@@ -113,11 +121,24 @@ package struct EnergyRegister: Equatable, Sendable {
             let before = isNearEnd && rolledOver <= 3 * usual + Self.roundedKwh ? rolledOver : start.kwh
             let used = canDraw(before, from: last, to: start.atMs) ? before : 0
             let since = kwh - start.kwh
+            abandoned = Earlier(value: last, usedKwh: usedKwh)
             accept(kwh, atMs, used + since)
             return Step(kwh: since, elapsedMs: atMs - start.atMs)
         }
         doubtful = Value(kwh: kwh, atMs: atMs)
         return nil
+    }
+
+    /// What has not been counted if a value goes on from the abandoned one, kWh; negative for what was counted too much. Nil when it does
+    /// not: that is judged by what the floor has used since, which a wrong register still shows a third of at least.
+    private func missedKwh(returningTo kwh: Double, kw: Double, atMs: Int64) -> Double? {
+        guard let abandoned else { return nil }
+        let counted = usedKwh - abandoned.usedKwh
+        let byPower = abs(kw) * Double(atMs - abandoned.value.atMs) / 3_600_000
+        let used = kwh - abandoned.value.kwh
+        guard used >= 0, used <= 3 * max(counted, byPower) + Self.roundedKwh else { return nil }
+        // A counter that began at 0 again passes its previous value sooner or later.
+        return used < counted && kwh >= last.kwh ? nil : used - counted
     }
 
     private mutating func accept(_ kwh: Double, _ atMs: Int64, _ used: Double) {
@@ -137,8 +158,9 @@ extension EnergyRegister: Codable {
     /// Writes its numbers as one text (``PackedFields``).
     package func encode(to encoder: any Encoder) throws {
         let values = [last, earlier?.value, doubtful].flatMap { [$0?.kwh, $0.map { Double($0.atMs) }] }
+        let left = abandoned.map { [$0.value.kwh, Double($0.value.atMs), $0.usedKwh] } ?? []
         try PackedFields.encode(
-            values + [earlier?.usedKwh, peakKw, movedMs.map(Double.init), leastStepKwh, usedKwh], to: encoder)
+            values + [earlier?.usedKwh, peakKw, movedMs.map(Double.init), leastStepKwh, usedKwh] + left, to: encoder)
     }
 
     /// Reads them; what no such state has is refused.
@@ -158,5 +180,8 @@ extension EnergyRegister: Codable {
         movedMs = try fields.nextMs()
         leastStepKwh = try fields.next()
         usedKwh = try fields.nextKnown()
+        if !fields.isAtEnd, let left = try nextValue() {
+            abandoned = Earlier(value: left, usedKwh: try fields.nextKnown())
+        }
     }
 }

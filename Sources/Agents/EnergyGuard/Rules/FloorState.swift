@@ -18,6 +18,19 @@ package struct FloorState: Equatable, Codable, Sendable {
     /// Readings from before, when somebody has brought some in.
     var past: PastReadings?
 
+    /// Where its consumption stands; nil before the first value of the register.
+    var quarters: QuarterMeter?
+
+    /// The last long time without readings.
+    var gap: MeterGap?
+
+    /// What was used between the last of the late readings and those that were known.
+    var energyBehindPast: [QuarterEnergy] { energyUpToFirst + energyUpToGapEnd }
+
+    private var energyUpToFirst: [QuarterEnergy] { first.flatMap { past?.quarters(upTo: $0) } ?? [] }
+
+    private var energyUpToGapEnd: [QuarterEnergy] { past.flatMap { gap?.quarters(behind: $0) } ?? [] }
+
     /// Alerts of readings that came late; nil when there were none lately.
     var late: LateAlerts?
 
@@ -47,6 +60,44 @@ package struct FloorState: Equatable, Codable, Sendable {
 
     /// Whether people are to be notified of something as soon as a silence or a window ends.
     package var hasWaitingAlerts: Bool { conditions.values.contains { $0.isWaiting } }
+
+    /// Takes in the register of a late reading, and gives the quarters that it says something about.
+    mutating func countEnergy(ofLate reading: Reading) -> [QuarterEnergy] {
+        guard !reading.hasRegisterError else { return [] }
+        if let known = first { first = past?.first(before: reading, known) ?? known }
+        if let gap, gap.begins(with: reading, after: past) { past = gap.start }
+        if past == nil { past = PastReadings(reading) }
+        return past?.take(reading) ?? []
+    }
+
+    /// Takes in the register of the newest reading, which counts at `atMs` (ms since 1970). Gives the energy since the reading before, nil
+    /// for the first one and for a value in doubt, and the quarters that it completes together with late readings.
+    mutating func countEnergy(
+        of reading: Reading, atMs: Int64
+    ) -> (step: EnergyRegister.Step?, joined: [QuarterEnergy]) {
+        guard !reading.hasRegisterError else { return (nil, []) }
+        guard let before = register else {
+            first = FirstReading(atMs: atMs, kwh: reading.kwh)
+            register = EnergyRegister(kwh: reading.kwh, atMs: atMs)
+            return (nil, [])
+        }
+        var meter = quarters ?? QuarterMeter(atMs: before.lastMs, usedKwh: before.usedKwh)
+        let step = register?.take(kwh: reading.kwh, kw: reading.kw, atMs: atMs)
+        let usedKwh = register?.usedKwh ?? 0
+        // Also while the value is in doubt: the meter's backlog may come before its next reading.
+        let endsGap = atMs - meter.atMs > QuarterMeter.estimatedFromMs
+        if endsGap {
+            let end = FirstReading(atMs: atMs, kwh: reading.kwh, usedKwh: usedKwh)
+            gap = MeterGap(register: before, quarters: meter, end: end)
+        }
+        guard step != nil else { return (nil, []) }
+        let completesFirst = first?.follow(meter, toMs: atMs, usedKwh: usedKwh) ?? false
+        let completesGap = gap?.end.follow(meter, toMs: atMs, usedKwh: usedKwh) ?? false
+        let joined = (completesFirst ? energyUpToFirst : []) + (completesGap || endsGap ? energyUpToGapEnd : [])
+        _ = meter.pass(atMs: atMs, usedKwh: usedKwh)
+        quarters = meter
+        return (step, joined)
+    }
 
     /// Forgets conditions that have nothing to remember.
     mutating func tidy(atMs: Int64, settings: NotificationSettings) {

@@ -87,10 +87,12 @@ package struct Consumption: Equatable, Sendable {
         return periods
     }
 
-    /// Whether the sum of a period's quarters is exact: a time without readings in its middle is, since the register counts on.
+    /// Whether the sum of a period's quarters is exact: a time without readings in its middle is, since the register counts on. An estimate
+    /// that late readings have replaced only in part is not: its quarters no longer fit their neighbours.
     private static func isComplete(_ quarters: ArraySlice<QuarterEnergy>, fromMs: Int64, toMs: Int64) -> Bool {
         Int64(quarters.count) * QuarterEnergy.lengthMs == toMs - fromMs
             && quarters.first?.quality.beginsExactly == true && quarters.last?.quality.endsExactly == true
             && !quarters.contains { $0.quality == .partial }
+            && zip(quarters, quarters.dropFirst()).allSatisfy { $0.quality.endsExactly == $1.quality.beginsExactly }
     }
 }

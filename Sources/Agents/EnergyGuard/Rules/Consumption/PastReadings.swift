@@ -5,7 +5,7 @@ struct PastReadings: Equatable, Codable, Sendable {
     private var register: EnergyRegister
     private var quarters: QuarterMeter
     /// The first of them.
-    private let start: FirstReading
+    private var start: FirstReading
 
     /// Begins with a reading.
     init(_ reading: Reading) {
@@ -13,6 +13,16 @@ struct PastReadings: Equatable, Codable, Sendable {
         register = EnergyRegister(kwh: reading.kwh, atMs: reading.timestampMs)
         quarters = QuarterMeter(atMs: reading.timestampMs, usedKwh: 0)
     }
+
+    /// Goes on from where the floor's own readings stood before a gap.
+    init(register: EnergyRegister, quarters: QuarterMeter) {
+        start = FirstReading(atMs: register.lastMs, kwh: register.lastKwh)
+        self.register = register
+        self.quarters = quarters
+    }
+
+    /// Time of the newest of them, ms since 1970.
+    var atMs: Int64 { quarters.atMs }
 
     /// Takes in the next reading, and gives the quarters that it says something about. One that is older than the one before
     /// begins again.
@@ -22,6 +32,7 @@ struct PastReadings: Equatable, Codable, Sendable {
             return []
         }
         guard register.take(kwh: reading.kwh, kw: reading.kw, atMs: reading.timestampMs) != nil else { return [] }
+        start.follow(quarters, toMs: reading.timestampMs, usedKwh: register.usedKwh)
         let ended = quarters.pass(atMs: reading.timestampMs, usedKwh: register.usedKwh)
         return ended + (quarters.current.map { [$0] } ?? [])
     }
@@ -38,28 +49,13 @@ struct PastReadings: Equatable, Codable, Sendable {
         reading.timestampMs < quarters.atMs && meets(known) ? start : known
     }
 
-    /// What was used between the newest of them and the first reading that the floor was known by, when that comes soon after.
+    /// What was used between the newest of them and the first reading behind them, when that comes soon after. The quarter that this
+    /// reading lies in is made of both sides.
     func quarters(upTo first: FirstReading) -> [QuarterEnergy] {
         guard meets(first) else { return [] }
         var whole = self
-        return whole.take(Reading(piano: 0, kwh: first.kwh, kw: 0, amp: 0, volt: 0, timestampMs: first.atMs))
-    }
-}
-
-/// The reading with which a floor became known.
-struct FirstReading: Equatable, Sendable {
-    /// Its time, ms since 1970.
-    var atMs: Int64
-    /// What the register showed.
-    var kwh: Double
-}
-
-extension FirstReading: Codable {
-    func encode(to encoder: any Encoder) throws { try PackedFields.encode([Double(atMs), kwh], to: encoder) }
-
-    init(from decoder: any Decoder) throws {
-        var fields = try PackedFields(from: decoder)
-        atMs = try fields.nextKnownMs()
-        kwh = try fields.nextKnown()
+        let quarters = whole.take(Reading(piano: 0, kwh: first.kwh, kw: 0, amp: 0, volt: 0, timestampMs: first.atMs))
+        guard whole.atMs == first.atMs, let restKwh = first.restKwh else { return quarters }
+        return quarters + whole.quarters.pass(atMs: first.quarterEndMs, usedKwh: whole.register.usedKwh + restKwh)
     }
 }

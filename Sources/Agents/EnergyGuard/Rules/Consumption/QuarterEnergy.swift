@@ -75,7 +75,7 @@ package struct QuarterEnergy: Equatable, Sendable {
 /// Divides the energy that a meter counts into quarters of an hour.
 package struct QuarterMeter: Equatable, Sendable {
     /// Over a longer time without readings, ms, the energy at a quarter's end is an estimate.
-    private static let estimatedFromMs: Int64 = 3_600_000
+    static let estimatedFromMs: Int64 = 3_600_000
     /// The largest decrease of a register that counts as jitter of its last digit, kWh.
     private static let jitterKwh = 1.0
 
@@ -101,6 +101,11 @@ package struct QuarterMeter: Equatable, Sendable {
             ? nil : QuarterEnergy(startMs: startMs, kwh: max(0, usedKwh - beginKwh), quality: .partial)
     }
 
+    /// What had been used at a moment between the newest reading and the next one, kWh.
+    func usedKwh(atMs ms: Int64, nextMs: Int64, nextKwh: Double) -> Double {
+        usedKwh + Double(ms - atMs) / Double(nextMs - atMs) * (nextKwh - usedKwh)
+    }
+
     /// Takes in a reading, and gives the quarters that have ended since the one before. An older reading changes nothing.
     package mutating func pass(atMs nextMs: Int64, usedKwh nextKwh: Double) -> [QuarterEnergy] {
         guard nextMs > atMs else { return [] }
@@ -110,11 +115,10 @@ package struct QuarterMeter: Equatable, Sendable {
             return []
         }
         let isLong = nextMs - atMs > Self.estimatedFromMs
-        let elapsed = Double(nextMs - atMs)
         var quarters: [QuarterEnergy] = []
         var endMs = (CivilTime.floorDivide(atMs, QuarterEnergy.lengthMs) + 1) * QuarterEnergy.lengthMs
         while endMs <= nextMs {
-            let kwh = usedKwh + Double(endMs - atMs) / elapsed * (nextKwh - usedKwh)
+            let kwh = usedKwh(atMs: endMs, nextMs: nextMs, nextKwh: nextKwh)
             let quality = isLong && endMs != nextMs ? QuarterEnergy.Quality.estimated : .measured
             quarters.append(
                 QuarterEnergy(
