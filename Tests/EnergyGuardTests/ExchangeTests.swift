@@ -30,7 +30,14 @@ import Testing
         meter.zone = CivilZone(name: "x", utcOffsetMinutes: 120)
         #expect(read(meter, fields) == "3 12.5 -2.3 -10.0 230.0 1716109200000")
         #expect(read(meter, fields.merging(["p": "n/a"]) { $1 }) == "p is no number: \"n/a\"")
-        #expect(read(meter, fields.merging(["total": ""]) { $1 }) == "total is missing")
+        #expect(read(meter, fields.merging(["p": "0x10"]) { $1 }) == "p is no number: \"0x10\"")
+        #expect(read(meter, fields.merging(["p": ""]) { $1 }) == "p is missing")
+        for register in ["", "unavailable"] {
+            #expect(read(meter, fields.merging(["total": register]) { $1 }) == "3 -1.0 -2.3 -10.0 230.0 1716109200000")
+        }
+        var counter = meter
+        counter.power = nil
+        #expect(read(counter, fields.merging(["total": ""]) { $1 }) == "total is missing")
         #expect(read(meter, fields.merging(["date": "noon"]) { $1 }).hasPrefix("\"noon\" is no time"))
         #expect(read(meter, fields.merging(["date": "1716116400"]) { $1 }).hasSuffix("1716116400000"))
         #expect(ImportedMeter.Column("x:bushel", .energy) == nil && ImportedMeter.Column("") == nil)
@@ -97,8 +104,16 @@ import Testing
 
     @Test func phasesAreChosenAndAdded() throws {
         let document = try ImportedMeter.document(Array(#"{"E":{"P":[1,2,4]},"A+":9}"#.utf8))
-        let paths = ["e.p.1", "e.p.0+e.p.1+e.p.2", "e.p.0+e.p.3", "a+"]
-        #expect(paths.map { ImportedMeter.text($0, in: document) } == ["2", "7.0", "", "9"])
+        var meter = ImportedMeter()
+        (meter.floor, meter.energy, meter.nominalVoltage, meter.isTimeOptional) = (3, nil, 230, true)
+        let powers = ["e.p.1", "e.p.0+e.p.1+e.p.2", "e.p.0+e.p.3", "a+"].map { path in
+            meter.power = ImportedMeter.Column(path)
+            return try? meter.reading(nowMs: now) { ImportedMeter.text($0, in: document) }.kw
+        }
+        #expect(powers == [2, 7, nil, 9])
+        meter.power = ImportedMeter.Column("L1+L2:W", .power)
+        #expect(meter.headers == [["l1+l2", "timestamp"], ["l1", "l2", "timestamp"]])
+        #expect(read(meter, ["l1": "1500", "l2": "500"]).hasPrefix("3 0.0 2.0 "))
     }
 
     @Test func addressesOfWebhooksAreReadOrRefused() throws {

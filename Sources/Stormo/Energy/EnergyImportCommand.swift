@@ -13,7 +13,7 @@ struct EnergyImportCommand: AsyncParsableCommand {
         commandName: "import", abstract: "Publish readings of real meters: a CSV file, or JSON documents line by line.",
         discussion: """
             A column is its name, with a unit behind a colon where it is not kWh, kW, A or V; in JSON, members of members have \
-            points. Lines that are no readings are named and skipped. Documents that come one by one are published as they come, \
+            points, and L1+L2+L3 is a sum. Lines that are no readings are named and skipped. Documents that come one by one are published as they come, \
             and count at that moment when they have no time; a table is read to its end first.
 
               stormo energy import march.csv --floor 3 --time Date+Time --energy "Total:Wh" --power "P:W" --nominal-voltage 230
@@ -57,6 +57,10 @@ struct EnergyImportCommand: AsyncParsableCommand {
     private struct Report: Encodable, Sendable {
         var published = 0
         var skipped = 0
+        /// Readings that were published although their register is missing or shows an error.
+        var withoutRegister = 0
+
+        var isWhole: Bool { skipped == 0 && withoutRegister == 0 }
     }
 
     func run() async throws {
@@ -67,12 +71,12 @@ struct EnergyImportCommand: AsyncParsableCommand {
             dryRun
             ? try await Self.read(file, meter, usage, to: nil)
             : try await EnergySession(flags).run { try await Self.read(file, meter, usage, to: $0) }
-        guard !dryRun else {
-            if report.skipped > 0 { throw ExitCode(2) }
-            return
+        if !dryRun {
+            let partly = report.withoutRegister > 0 ? " (\(report.withoutRegister) without a register)" : ""
+            format.print(
+                report, lines: ["\(report.published) readings published\(partly), \(report.skipped) lines skipped"])
         }
-        format.print(report, lines: ["\(report.published) readings published, \(report.skipped) lines skipped"])
-        if report.skipped > 0 { throw ExitCode(2) }
+        if !report.isWhole { throw ExitCode(2) }
     }
 
     /// Reads everything, and publishes it where there is a store.
@@ -166,7 +170,7 @@ struct EnergyImportCommand: AsyncParsableCommand {
 
     private static func isHeader(_ line: [UInt8], of meter: ImportedMeter) -> Bool {
         let text = String(decoding: line, as: UTF8.self).lowercased()
-        return !text.contains("{") && meter.columns.allSatisfy { text.contains($0) }
+        return !text.contains("{") && meter.headers.contains { $0.allSatisfy { text.contains($0) } }
     }
 
     private static func readFile(
@@ -189,7 +193,7 @@ struct EnergyImportCommand: AsyncParsableCommand {
         _ bytes: [UInt8], _ path: String, _ meter: ImportedMeter, _ progress: inout Progress
     ) throws {
         let table: CSVTable
-        do { table = try CSVTable(bytes, headers: [meter.columns]) } catch {
+        do { table = try CSVTable(bytes, headers: meter.headers) } catch {
             throw ConfigurationError.refused("\(path) \(error)")
         }
         func reading(
@@ -273,6 +277,13 @@ struct EnergyImportCommand: AsyncParsableCommand {
                     earlierMs[reading.piano] = reading.timestampMs
                 }
                 waiting.append(reading)
+                guard reading.hasRegisterError else { return }
+                report.withoutRegister += 1
+                if report.withoutRegister <= EnergyImportCommand.namedMax {
+                    say(
+                        "line \(number): the register (--energy) is missing, negative or no number: the other values count"
+                    )
+                }
             } catch {
                 if error.isOfWholeFile { problemOfWholeFile = "line \(number): \(error)" }
                 skip("line \(number): \(error)")

@@ -35,6 +35,15 @@ package struct ImportedMeter: Sendable {
             }
         }
 
+        /// The columns that it is the sum of, as phases are in `l1+l2+l3`.
+        var terms: [Column] {
+            name.split(separator: "+").map { term in
+                var column = self
+                column.name = String(term)
+                return column
+            }
+        }
+
         /// `name`, or `name:unit` with a unit such as `Wh` or `W`; nil for a unit that the quantity does not have.
         package init?(_ text: String, _ quantity: Quantity? = nil) {
             let parts = text.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
@@ -88,17 +97,22 @@ package struct ImportedMeter: Sendable {
     /// The zone of times without an offset.
     package var zone = CivilZone.utc
 
+    /// What stands for a register that is missing or no number: an error code.
+    private static let unknownRegister = -1.0
+
     /// The source system's names.
     package init() {}
 
-    /// The columns that a file must have.
-    package var columns: [String] {
-        [floor == nil ? floorColumn : nil, energy, power].compactMap { $0?.name } + timeColumns
+    /// The columns that a file must have, in two ways: a name with `+` in it is one column, or a sum of several.
+    package var headers: [[String]] {
+        let needed = [floor == nil ? floorColumn : nil, energy, power].compactMap(\.self)
+        let (whole, terms) = (needed.map(\.name), needed.flatMap(\.terms).map(\.name))
+        return (whole == terms ? [whole] : [whole, terms]).map { $0 + timeColumns }
     }
 
     /// The columns with numbers that would be wrong by a thousand if their marks were read wrongly. Who names a larger unit has seen to it.
     package var numberColumns: Set<String> {
-        Set([energy, power].compactMap { $0.flatMap { $0.divisor < 1 ? nil : $0.name } })
+        Set([energy, power].compactMap(\.self).filter { $0.divisor >= 1 }.flatMap { [$0] + $0.terms }.map(\.name))
     }
 
     /// The columns that make up the time.
@@ -113,8 +127,14 @@ package struct ImportedMeter: Sendable {
         func number(_ column: Column?) throws(Problem) -> Double? {
             guard let column else { return nil }
             let text = field(column.name)
+            if text.isEmpty, column.terms.count > 1 {
+                var sum = 0.0
+                for term in column.terms { sum += try needed(term) }
+                return sum
+            }
             if text.isEmpty { return nil }
-            guard let value = Double(text), value.isFinite else {
+            // Swift reads 0x10, too.
+            guard let value = Double(text), value.isFinite, !text.contains(where: { "xX".contains($0) }) else {
                 throw Problem(description: "\(column.name) is no number: \"\(text.prefix(40))\"")
             }
             return value / column.divisor
@@ -139,8 +159,14 @@ package struct ImportedMeter: Sendable {
         }
         let derived = volt > 0 ? kw * 1_000 / volt : 0
         let amp = try number(current) ?? derived
+        var kwh = 0.0
+        do throws(Problem) { if energy != nil { kwh = try needed(energy) } } catch {
+            // An overload must not be lost with the register.
+            guard power != nil, !showsUsage else { throw error }
+            kwh = Self.unknownRegister
+        }
         let reading = Reading(
-            piano: piano, kwh: energy == nil ? 0 : try needed(energy), kw: kw, amp: amp, volt: volt,
+            piano: piano, kwh: kwh, kw: kw, amp: amp, volt: volt,
             // Several that come together were made one after the other.
             timestampMs: isMissing ? max(nowMs, (earlier[piano] ?? 0) + 1) : try moment(shown, after: earlier[piano]))
         if showsUsage, reading.hasRegisterError {
@@ -217,15 +243,8 @@ package struct ImportedMeter: Sendable {
     }
 
     /// The text of a JSON document's member, which may lie deeper: `energy.total`, or `power.0` in an array. Numbers are as they are
-    /// written; `a+b` is a sum, as of phases.
+    /// written.
     package static func text(_ path: String, in document: JSONValue) -> String {
-        let whole = member(path, in: document)
-        guard whole.isEmpty, path.contains("+") else { return whole }
-        let terms = path.split(separator: "+").map { Double(member(String($0), in: document)) }
-        return terms.contains(nil) ? "" : "\(terms.reduce(0) { $0 + ($1 ?? 0) })"
-    }
-
-    private static func member(_ path: String, in document: JSONValue) -> String {
         let members: [(name: String, value: JSONValue)]
         switch document {
         case .object(let object): members = object.members.map { ($0.name.lowercased(), $0.value) }
@@ -235,14 +254,14 @@ package struct ImportedMeter: Sendable {
         for (name, value) in members {
             if name == path {
                 switch value {
-                case .string(let text): return text
+                case .string(let string): return string
                 case .number(let number): return number.text
                 case .array: return "an array: name its first element with .0"
                 default: return ""
                 }
             }
             guard path.hasPrefix(name + ".") else { continue }
-            let deeper = member(String(path.dropFirst(name.count + 1)), in: value)
+            let deeper = text(String(path.dropFirst(name.count + 1)), in: value)
             if !deeper.isEmpty { return deeper }
         }
         return ""
