@@ -16,7 +16,7 @@ from dashboards import SIGN_IN, is_fault, wait_for
 
 URL, PASSWORD = sys.argv[1:]
 TIMEOUT_SECONDS = 60
-SILENT, EDITED, OVERLOADED = 13, 14, 1_190
+SILENT, EDITED, OVERLOADED, STOPPED = 13, 14, 1_190, 2_000
 
 
 def call(path, body=None):
@@ -76,6 +76,7 @@ def check_order():
     enter("#floor-order", "state")
     expect("the first of the problems", lambda: on("#floors > article", "dataset.floor"), str(OVERLOADED))
     expect("its state", lambda: state_of(OVERLOADED), "power over")
+    expect("a meter that stopped hours ago", lambda: state_of(STOPPED), "silent")
     for excluded, count in [("no_data", 1), ("kw_over", 0)]:
         path = f"/notifications?piano={OVERLOADED}&type=kw_over&exclude_type={excluded}"
         expect(path, lambda: call(path)["count"], count)
@@ -83,6 +84,7 @@ def check_order():
 
 call("/readings", [reading(SILENT, minutes_ago=minutes) for minutes in [12, 11, 10]])
 call("/readings", [reading(floor) for floor in range(EDITED, EDITED + 1_200)])
+call("/readings", reading(STOPPED, minutes_ago=300))
 with Browser(1400, 900) as browser:
     browser.open(URL + "/dashboard/energy")
     check_cards()

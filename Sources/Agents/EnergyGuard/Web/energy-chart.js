@@ -30,6 +30,7 @@ export class PowerChart {
         const line = themeColor("--line");
         const [accent, bad] = [themeColor("--accent"), themeColor("--bad")];
         const isOver = (context) => context.raw && context.raw.y > context.raw.limit;
+        const dotColor = (context) => (isOver(context) ? bad : accent);
         this.#chart = new Chart(this.#canvas, {
             type: "line",
             data: {
@@ -37,9 +38,9 @@ export class PowerChart {
                     {
                         label: "kW", data: [], borderColor: accent, borderWidth: 1.6, cubicInterpolationMode: "monotone", fill: "origin",
                         backgroundColor: `${accent}1f`,
-                        pointRadius: (context) => (isOver(context) ? this.#dotRadius : 0),
-                        pointBackgroundColor: bad, pointBorderColor: bad, pointHoverRadius: 4,
-                        pointHoverBackgroundColor: (context) => (isOver(context) ? bad : accent),
+                        pointRadius: (context) => (context.dataset.data.length === 1 ? 3.2 : isOver(context) ? this.#dotRadius : 0),
+                        pointBackgroundColor: dotColor, pointBorderColor: dotColor, pointHoverRadius: 4,
+                        pointHoverBackgroundColor: dotColor,
                     },
                     {
                         label: "threshold", data: [], borderColor: bad, borderWidth: 1.2, borderDash: [6, 4],
@@ -107,13 +108,15 @@ export class PowerChart {
         const [power, threshold, low, high, marks] = this.#chart.data.datasets;
         power.data = points;
         this.#dotRadius = alerts ? 0 : points.filter((point) => point.y > limit).length > 25 ? 1.8 : 3.2;
-        threshold.data = points.length > 0 && Number.isFinite(limit)
-            ? [{ x: points[0].x, y: limit }, { x: points.at(-1).x, y: limit }] : [];
+        // A single reading stands in the middle of a few minutes.
+        const margin = points.length === 1 ? 2 * MINUTE : 0;
+        const [min, max] = points.length > 0 ? [points[0].x - margin, points.at(-1).x + margin] : [];
+        threshold.data = points.length > 0 && Number.isFinite(limit) ? [{ x: min, y: limit }, { x: max, y: limit }] : [];
         const range = usual ? points.map(({ x }) => ({ x, low: NaN, high: NaN, ...usual(x) })) : [];
         [low.data, high.data] = ["low", "high"].map((end) => range.map((point) => ({ x: point.x, y: point[end] })));
         marks.data = (alerts ?? []).map((alert) => ({ x: Date.parse(alert.timestamp), y: alert.value }))
             .filter(({ x }) => x >= points[0]?.x && x <= points.at(-1)?.x);
-        Object.assign(this.#chart.options.scales.x, { min: points[0]?.x, max: points.at(-1)?.x });
+        Object.assign(this.#chart.options.scales.x, { min, max });
         this.#chart.update("none");
         this.#canvas.setAttribute("aria-label", describe(points, limit));
     }

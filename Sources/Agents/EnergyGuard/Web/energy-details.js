@@ -97,7 +97,7 @@ function heatMap(baseline) {
     });
     map.append(el("span"));
     for (let hour = 0; hour < 24; hour += 3) map.append(el("span", { class: "hour" }, `${hour}:00`));
-    map.append(el("span", { class: "legend" }, `Faint is 0 kW, full colour ${fixed(most, 2)} kW, grey unknown.`));
+    map.append(el("span", { class: "legend" }, `Faint is 0 kW, full colour ${fixed(most, 2)} kW, grey unknown. Times in ${baseline.timezone}.`));
     return map;
 }
 
@@ -130,10 +130,12 @@ async function showConsumption(place, floor, name, by, until = "") {
     const table = el(
         "details", {}, el("summary", {}, "Numbers"),
         el("div", { class: "numbers" }, el("table", {}, numbers)));
-    place.replaceChildren(el("h3", {}, "Consumption"), el("div", { class: "line" }, choice, el("label", {}, "up to ", end), summary, csv), bars, ends, table);
+    const title = el("h3", {}, "Consumption");
+    place.replaceChildren(title, el("div", { class: "line" }, choice, el("label", {}, "up to ", end), summary, csv), bars, ends, table);
     try {
         const { items: all, time_zone: timeZone } = await get(path);
         zone = timeZone.startsWith("UTC") ? "UTC" : timeZone;
+        setText(title, `Consumption (times in ${zone})`);
         // Nothing was known before the floor's first reading.
         const items = all.slice(Math.max(0, Math.min(all.length - 1, all.findIndex(({ kwh }) => typeof kwh === "number"))));
         csv.addEventListener("click", () => saveTable(floor, name, by, items));
@@ -192,7 +194,8 @@ function periodName(from, by) {
 }
 
 function saveTable(floor, name, by, items) {
-    const quoted = `"${(name ?? "").replaceAll('"', '""')}"`;
+    // Spreadsheets would run a name that begins like a formula.
+    const quoted = `"${(name ?? "").replace(/^[=+\-@\t\r]/, "'$&").replaceAll('"', '""')}"`;
     const lines = ["floor,name,period,from,to,kwh,complete", ...items.map(({ from, to, kwh, complete }) => (
         [floor, quoted, periodName(from, by), from, to, kwh ?? "", complete].join(",")))];
     const link = el("a", {
@@ -220,7 +223,7 @@ function nameForm(dialog, floor, name, isHidden) {
     const field = el("input", { value: name ?? "", maxlength: "60", "aria-label": "Name" });
     const message = el("span", { role: "status" });
     const hide = el("button", { type: "button" }, isHidden ? "Show floor again" : "Hide floor");
-    const remove = session.role === "admin" ? el("button", { type: "button" }, "Remove floor…") : null;
+    const remove = el("button", { type: "button" }, "Remove floor…");
     const form = el("form", {}, el("label", {}, "Name ", field), el("button", { type: "submit", class: "primary" }, "Save"), hide, remove, message);
     const change = async (work) => {
         try {
@@ -235,7 +238,7 @@ function nameForm(dialog, floor, name, isHidden) {
         change(() => call("PUT", `/floors/${floor}`, { body: { name: field.value.trim() || null } }));
     });
     hide.addEventListener("click", () => change(() => call("PUT", `/floors/${floor}`, { body: { hidden: !isHidden } })));
-    remove?.addEventListener("click", () => {
+    remove.addEventListener("click", () => {
         const text = `Remove floor ${floor} with all its readings and its consumption, for ever? To keep them, hide it. `
             + "It is listed again, empty, if its meter still reports.";
         if (window.confirm(text)) change(() => call("DELETE", `/floors/${floor}`));

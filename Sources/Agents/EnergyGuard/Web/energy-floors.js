@@ -193,8 +193,6 @@ class FloorCard {
     /** When a new reading came while the page was open; a replay's readings are old and come all the same. */
     #changedAt = 0;
     #readings = [];
-    /** Whether the history was asked for: before, the meter's usual pause is not known. */
-    #isRead = false;
     #isVisible = false;
     #chart = null;
     #drawn = null;
@@ -274,14 +272,6 @@ class FloorCard {
 
     /** Reads the history, or only its newest part when that joins what is known. */
     async read() {
-        try {
-            await this.#readHistory();
-        } finally {
-            this.#isRead = true;
-        }
-    }
-
-    async #readHistory() {
         const path = `/floors/${this.#floor}/readings?limit=`;
         if (this.#readings.length > 0) {
             const { items } = await get(path + REFRESH_COUNT);
@@ -327,7 +317,7 @@ class FloorCard {
         const isSilent = newest !== undefined && sinceReading > patience && !isNew;
         const firing = this.#floors.firingOn(this.#floor);
         const other = firing.find((type) => type !== "no_data");
-        this.isSilent = isSilent && (this.#isRead || firing.includes("no_data") || sinceReading > UNREAD_SILENT_MS);
+        this.isSilent = isSilent && (usualPause(readings) > 0 || firing.includes("no_data") || sinceReading > UNREAD_SILENT_MS);
         let [text, tone] = ["normal", "good"];
         if (!newest) [text, tone] = ["no readings yet", ""];
         else if (isSilent) [text, tone] = this.isSilent ? ["silent", "warn"] : [`${age(sinceReading)} ago`, ""];

@@ -9,7 +9,7 @@ const NAMED_MAX = 200;
 /** All floors are read again after this long (ms), and not before this many times as long as it took. */
 const SURVEY_EVERY_MS = 15_000;
 const SURVEY_PAUSES = 20;
-/** The power of an older reading (ms) does not count. */
+/** With an older reading (ms) a floor counts as silent, and its power does not count. */
 const PRESENT_MS = 3 * 3_600_000;
 
 /** Comparisons of floors `{piano, name, power, urgency}`, by the name of the order. */
@@ -52,7 +52,9 @@ export class Ranking {
             return { items, hasMore: Boolean(next) };
         }
         if (find !== this.#find || performance.now() >= this.#staleAt) await this.#survey(find);
-        for (const floor of this.#all) floor.urgency = urgencyOf(this.#firingOn(floor.piano));
+        for (const floor of this.#all) {
+            floor.urgency = urgencyOf([...this.#firingOn(floor.piano), ...(floor.isPresent ? [] : ["no_data"])]);
+        }
         const numbers = this.#all.sort(orders[order]).slice(0, limit).map(({ piano }) => piano);
         return { items: await floorsByNumber(numbers), hasMore: this.#all.length > limit };
     }
@@ -65,7 +67,7 @@ export class Ranking {
             const found = await page(find, PAGE_MAX, cursor);
             for (const { piano, name, latest } of found.items) {
                 const isPresent = serverNow() - Date.parse(latest?.timestamp) < PRESENT_MS;
-                all.push({ piano, name, power: isPresent ? latest[measures.kw.field] : 0 });
+                all.push({ piano, name, isPresent, power: isPresent ? latest[measures.kw.field] : 0 });
             }
             cursor = found.next_cursor;
         } while (cursor);
