@@ -45,13 +45,15 @@ package final class SensorSimulator: Service, Sendable {
     /// Time between two readings of a floor when a file has ended, ms, and the share of them with an anomaly.
     private static let liveIntervalMs: Int64 = 5_000
     private static let liveAnomalyRate = 0.01
-    /// How often a loop that waits for the other looks again, ms.
+    /// How often a replay that waits for room in the buffer looks again, ms.
     private static let handOverMs: Int64 = 5
 
     private let store: EnergyStore
     private let configuration: SensorSimulatorConfiguration
     private let logger: Logger
     private let state: Mutex<State>
+    /// Wakes the publishing loop when there are readings, or none will come.
+    private let news = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
 
     /// A simulator; nothing happens before ``run()``.
     package init(store: EnergyStore, configuration: SensorSimulatorConfiguration, logger: Logger) {
@@ -147,6 +149,7 @@ package final class SensorSimulator: Service, Sendable {
             } else {
                 let readings = source.handle(nowMs: nowMs)
                 state.withLock { $0.buffer.append(readings) }
+                news.continuation.yield()
                 for reading in readings { registers[reading.piano] = reading.kwh }
                 continue
             }
@@ -164,17 +167,19 @@ package final class SensorSimulator: Service, Sendable {
             return try await generate(.synthetic(live))
         }
         state.withLock { $0.hasEnded = true }
+        news.continuation.yield()
     }
 
     private func publish() async throws {
         var pause = Backoff(pauseMs: store.settings.pausesMs)
+        var wakeUps = news.stream.makeAsyncIterator()
         while true {
             let (batch, droppedBefore, hasEnded) = state.withLock { state in
                 (state.buffer.first(store.settings.publishBatchMax), state.buffer.dropped, state.hasEnded)
             }
             if batch.isEmpty {
                 if hasEnded { return }
-                try await Task.sleep(for: .milliseconds(Self.handOverMs))
+                guard await wakeUps.next() != nil else { throw CancellationError() }
                 continue
             }
             do throws(ClientError) {
