@@ -114,7 +114,7 @@ import Testing
         #expect(used([1, 1.1, 0, 0, 0, 1.2, 1.3]) == 0.3)
     }
 
-    @Test(arguments: [60_000, 3_600_000] as [Int64], [50..<53, 50..<70])
+    @Test(arguments: [60_000, 3_600_000] as [Int64], [50..<53, 50..<70, 50..<110])
     func aRegisterThatReturnsToItsValuesCountsWhatItShows(everyMs: Int64, wrong: Range<Int>) throws {
         let stepKwh = 3 * Double(everyMs) / 3_600_000
         // A sum that lacks a phase, an offset, a wrong unit.
@@ -132,9 +132,25 @@ import Testing
         }
     }
 
+    @Test func aRegisterThatIsStuckAtZeroSaysNothingUntilItIsBack() {
+        var register = EnergyRegister(kwh: 1_000, atMs: 0)
+        let steps = (1...8).map { register.take(kwh: $0 < 8 ? 0 : 1_008, kw: 4, atMs: Int64($0) * 900_000) }
+        #expect(steps == Array(repeating: nil, count: 7) + [EnergyRegister.Step(kwh: 8, elapsedMs: 7_200_000)])
+    }
+
+    @Test func aJumpIsNotBelievedForTheTimeOfTwoReadings() {
+        var register = EnergyRegister(kwh: 500, atMs: 0)
+        for (hour, kwh) in [504.0, 508, 1_012, 1_016].enumerated() {
+            _ = register.take(kwh: kwh, kw: 4, atMs: Int64(hour + 1) * 3_600_000)
+        }
+        #expect(register.usedKwh == 12)
+    }
+
     @Test func aCounterThatBeginsAnewEachDayHasNotRolledOver() {
         // One kilowatt, every hour; the third one has just rolled over.
-        let cases: [([Double], Double)] = [([22, 23, 0, 1, 2], 3), ([61, 62, 0, 1], 2), ([9_998, 9_999, 0, 1], 3)]
+        let cases: [([Double], Double)] = [
+            ([22, 23, 0, 1, 2], 3), ([97, 98, 0, 1], 2), ([9_998, 9_999, 0, 1], 3), ([61, 62, 0, 1], 2),
+        ]
         for (values, used) in cases {
             var register = EnergyRegister(kwh: values[0], atMs: 0)
             for (hour, kwh) in values.enumerated().dropFirst() {

@@ -5,7 +5,7 @@ import Glibc
 /// A value that the floor cannot have reached by drawing power is not believed at once: an error code or a 0 that is shown
 /// once changes nothing. When the next value goes on from there, the meter was reset, exchanged, or its register rolled
 /// over, and the energy is counted on. When the next value goes on from before instead, the one between them was wrong after all, and
-/// its energy is taken back. So were all values of a register that returns within a day to where it would have stood without them, as a
+/// its energy is taken back. So were all values of a register that returns within a week to where it would have stood without them, as a
 /// sum does that lacked a phase for a while.
 package struct EnergyRegister: Equatable, Sendable {
     /// Energy between two readings.
@@ -36,11 +36,13 @@ package struct EnergyRegister: Equatable, Sendable {
     /// How full a register is that rolls over before its next reading. What is emptier was reset: after a long outage, what was left
     /// could have been used as well.
     private static let nearEnd = 0.9
+    /// Digits before the point of the smallest register. What shows less before it falls back is a counter of the day.
+    private static let digitsMin = 3.0
     /// What registers are rounded to, kWh.
     private static let roundedKwh = 0.1
 
     /// For how long a register that seemed to be reset may return to its previous values, ms.
-    private static let returnMs: Int64 = 86_400_000
+    private static let returnMs: Int64 = 7 * 86_400_000
 
     /// Where the register stood before its last value, and what had been used by then.
     private struct Earlier: Equatable, Sendable {
@@ -87,7 +89,11 @@ package struct EnergyRegister: Equatable, Sendable {
             energy >= 0 && energy <= mostKw * Double(max(Self.leastMs, laterMs - earlier.atMs)) / 3_600_000
         }
         let step = kwh - last.kwh
-        let goesOn = canDraw(step, from: last, to: atMs)
+        // A jump does not become consumption because more time has passed.
+        let followsJump = doubtful.map {
+            $0.kwh > last.kwh && kwh > $0.kwh && canDraw(kwh - $0.kwh, from: $0, to: atMs)
+        }
+        let goesOn = followsJump != true && canDraw(step, from: last, to: atMs)
         if let left = abandoned, atMs - left.value.atMs > Self.returnMs { abandoned = nil }
         if let missed = missedKwh(returningTo: kwh, kw: kw, atMs: atMs), !goesOn || missed < step {
             abandoned = nil
@@ -95,7 +101,9 @@ package struct EnergyRegister: Equatable, Sendable {
             // It was used over a longer time, and says nothing about the last interval.
             return nil
         }
-        if let earlier, case let skipped = kwh - earlier.value.kwh, !goesOn || skipped < step,
+        // A value that has risen in its turn, and lies below this one, was not the wrong one.
+        let isLastPlausible = step > 0 && movedMs == last.atMs && last.kwh > earlier?.value.kwh ?? 0
+        if let earlier, case let skipped = kwh - earlier.value.kwh, !goesOn || skipped < step, !isLastPlausible,
             canDraw(skipped, from: earlier.value, to: atMs)
         {
             (last, usedKwh, self.earlier) = (earlier.value, earlier.usedKwh, nil)
@@ -111,19 +119,21 @@ package struct EnergyRegister: Equatable, Sendable {
             let isFirstWhole = leastStepKwh == nil && step == 1 && last.atMs - sinceMs >= 2 * Self.leastMs
             return Step(kwh: step, elapsedMs: max(atMs - sinceMs, isFirstWhole ? Int64(3_600_000 / max(1, peakKw)) : 0))
         }
-        if let start = doubtful, canDraw(kwh - start.kwh, from: start, to: atMs) {
+        // A register that is stuck at 0 or an error code confirms nothing: only one that moves has begun again.
+        if let start = doubtful, kwh != start.kwh, canDraw(kwh - start.kwh, from: start, to: atMs) {
             // Up to the restart: what was left to the register's end, or what a register that began at 0 shows. Counters that begin at 0 each
             // day stop far from any end: what was left agrees with the power only where the register has rolled over.
             let digits = last.kwh < 1 ? 0 : log10(last.kwh).rounded(.down) + 1
             let rolledOver = pow(10, digits) - last.kwh + start.kwh
             let usual = abs(kw) * Double(start.atMs - last.atMs) / 3_600_000
-            let isNearEnd = last.kwh >= Self.nearEnd * pow(10, digits)
+            let isNearEnd = digits >= Self.digitsMin && last.kwh >= Self.nearEnd * pow(10, digits)
             let before = isNearEnd && rolledOver <= 3 * usual + Self.roundedKwh ? rolledOver : start.kwh
             let used = canDraw(before, from: last, to: start.atMs) ? before : 0
             let since = kwh - start.kwh
             abandoned = Earlier(value: last, usedKwh: usedKwh)
-            accept(kwh, atMs, used + since)
-            return Step(kwh: since, elapsedMs: atMs - start.atMs)
+            defer { accept(kwh, atMs, used + since) }
+            // It may have stood still since the last value that was believed.
+            return Step(kwh: since, elapsedMs: atMs - last.atMs)
         }
         doubtful = Value(kwh: kwh, atMs: atMs)
         return nil

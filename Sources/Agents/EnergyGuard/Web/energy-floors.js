@@ -345,6 +345,7 @@ class FloorCard {
                 const { field, digits, unit } = measures[name];
                 const value = field ? reading[field] : energyStep(reading, before);
                 const breach = found.find(({ measure }) => measure === name);
+                if (name === "kwh" && value < 0) return el("td", { class: "n", title: `error code ${value}` }, nothing);
                 if (!breach) return el("td", { class: "n" }, fixed(value, digits));
                 return el(
                     "td", { class: "n over", title: `${breach.side} the threshold of ${breach.limit} ${unit}` },
