@@ -74,6 +74,18 @@ import Wire
             try put().verdict(cell([2], 499)) == .unknown, "it may have been written before, by a clock that is ahead")
     }
 
+    @Test func aConditionalChangeOfOthersHasNotOverwrittenIt() throws {
+        let deletion = try #require(write(.delete(condition: .none)))
+        var swapped = cell([2], 900)
+        swapped.base = version(-5)
+        let repeated = LostWrite.Verdict.missing(.delete(condition: .version(version(900))))
+        #expect(deletion.verdict(swapped) == repeated, "it found the value from before")
+        let refusal = WriteAnswer(applied: false, version: nil, expiryMs: nil, current: swapped)
+        #expect(deletion.verdict(refusal, after: cell([1], -5)) == repeated)
+        swapped.base = version(3)
+        #expect(try put().verdict(swapped) == .unknown, "its base may be this write, or another change")
+    }
+
     @Test func aRefusedRepetitionWasOvertaken() throws {
         let found = cell([2], -5)
         func refused(_ current: Cell?) -> WriteAnswer {

@@ -41,27 +41,30 @@ struct LostWrite {
     /// What a serial read that began when the node could do no more says.
     func verdict(_ cell: Cell?) -> Verdict {
         guard let cell else { return again(.absent) }
-        guard cell.version.time > sentAt else {
-            if case .value = cell.content { return again(.version(cell.version)) }
-            return again(.absent)
-        }
+        guard cell.version.time > sentAt else { return again(over: cell) }
         if isOurs(cell) {
             return .done(WriteAnswer(applied: true, version: cell.version, expiryMs: cell.expiryMs, current: nil))
         }
+        // A conditional change follows its base directly: no write fits between them. If the base is older, this one was not done.
+        if let base = cell.base { return base.time > sentAt ? .unknown : again(over: cell) }
         // Who began later by any clock has overwritten it, whether it was there or not.
         return cell.version.time.milliseconds > sentAt.milliseconds + driftMaxMs ? .done(Self.overwritten) : .unknown
     }
 
-    /// What the answer to the write under ``Verdict/missing(_:)`` says: one that was refused since somebody else has written
-    /// meanwhile has been overwritten by that.
+    /// What the answer to the write under ``Verdict/missing(_:)`` says: one that was refused since somebody else has overwritten
+    /// the key meanwhile stands before that. After a conditional change it is still missing.
     func verdict(_ answer: WriteAnswer, after found: Cell?) -> Verdict {
         if answer.applied { return .done(answer) }
         guard let current = answer.current, current.version > found?.version ?? .zero else { return .unknown }
-        return .done(Self.overwritten)
+        return current.base == nil ? .done(Self.overwritten) : again(over: current)
     }
 
     /// What a write gets whose value was there for no time at all.
     private static let overwritten = WriteAnswer(applied: true, version: nil, expiryMs: nil, current: nil)
+
+    private func again(over cell: Cell) -> Verdict {
+        if case .value = cell.content { again(.version(cell.version)) } else { again(.absent) }
+    }
 
     private func again(_ condition: Condition) -> Verdict {
         switch change {

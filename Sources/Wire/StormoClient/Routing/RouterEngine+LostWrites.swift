@@ -25,26 +25,25 @@ extension RouterEngine {
             guard let self, case .success(.readAnswer(let answer)) = result else {
                 return operation.complete(.failure(error))
             }
-            switch write.verdict(answer.cell) {
-            case .done(let answer): operation.complete(.success(.writeAnswer(answer)))
-            case .missing(let change): repeatWrite(write, change, found: answer.cell, of: operation, error)
-            case .unknown: endUnknown(operation, error)
-            }
+            follow(write.verdict(answer.cell), write, found: answer.cell, repeats: 0, of: operation, error)
         }
     }
 
-    private func repeatWrite(
-        _ write: LostWrite, _ change: RegisterChange, found: Cell?, of operation: Operation, _ error: ClientError
+    private func follow(
+        _ verdict: LostWrite.Verdict, _ write: LostWrite, found: Cell?, repeats: Int, of operation: Operation,
+        _ error: ClientError
     ) {
+        if case .done(let answer) = verdict { return operation.complete(.success(.writeAnswer(answer))) }
+        guard case .missing(let change) = verdict, repeats < ClientLimits.lostWriteRepeatsMax else {
+            return endUnknown(operation, error)
+        }
         let request = WriteRequest(key: write.key, consistency: .serial, change: change)
         send(.writeRequest(request), to: .key(write.key), safety: .once, trace: nil) { [weak self] result in
-            if case .success(.writeAnswer(let answer)) = result,
-                case .done(let answer) = write.verdict(answer, after: found)
-            {
-                operation.complete(.success(.writeAnswer(answer)))
-            } else {
-                self?.endUnknown(operation, error)
-            }
+            guard let self else { return operation.complete(.failure(error)) }
+            guard case .success(.writeAnswer(let answer)) = result else { return endUnknown(operation, error) }
+            follow(
+                write.verdict(answer, after: found), write, found: answer.current, repeats: repeats + 1, of: operation,
+                error)
         }
     }
 
