@@ -92,7 +92,7 @@ enum NodeSettings {
         "Most data that repair transfers per second, so that clients keep their share of the disks.")
     static let repairSlice = Setting.duration(
         .node, "repair-slice", default: "1ms", in: 1...1_000,
-        "How long repair reads keys at a time, 25 times a second, on a node that gets over 100 requests a second. Requests wait "
+        "How long the periodic repair reads keys at a time, 25 times a second, on a node that gets over 100 requests a second. Requests wait "
             + "for that long; with more, repair ends sooner.")
     static let copyBytes = Setting.bytes(
         .node, "copy-bytes-per-second", default: "32MiB", in: (64 << 10)...(16 << 30),

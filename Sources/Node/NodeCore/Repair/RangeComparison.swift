@@ -145,6 +145,7 @@ struct AntiEntropy {
             return context.refuse(
                 channel, id, .noRing, "\(context.identity.name) has no ring yet: there is nothing to repair")
         }
+        if request.begin { pace.noteOrder(nowMs: context.nowMs) }
         if request.begin, !comparison.status.isRunning { beginComparison(&context) }
         var status = comparison.status
         if status.isRunning { status.elapsedMs = context.nowMs - comparison.beganMs }

@@ -37,6 +37,8 @@ extension CoreLimits {
         package var repairPauseMs: UInt64 = 40
         /// How long a comparison gives way, in milliseconds; then it goes on as on a node that is not busy.
         package var repairPatienceMs: UInt64 = 6 * 3_600_000
+        /// An operator's repair, which does not give way, is over on a node that had no work for this time, in milliseconds.
+        package var repairOrderMs: UInt64 = 15_000
         /// Bytes of differing registers that a comparison moves in a second, so that live traffic keeps its latency.
         package var repairBytesPerSecond = 16 << 20
         /// Differing registers that are settled at a time.

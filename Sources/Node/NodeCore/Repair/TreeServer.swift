@@ -26,7 +26,8 @@ extension AntiEntropy {
         let (now, patience) = (context.nowMs, context.limits.treeTimeoutMs)
         trees.jobs.removeAll { now >= $0.startedMs + patience }
         let isOverdue = comparison.status.isRunning && now >= comparison.beganMs + limits.repairPatienceMs
-        guard pace.tick(nowMs: now, isOverdue: isOverdue) else { return }
+        let hasWork = comparison.status.isRunning || !trees.jobs.isEmpty
+        guard pace.tick(nowMs: now, hasWork: hasWork, isOverdue: isOverdue) else { return }
         trees.keysLeft = limits.repairKeysPerTick
         // The own comparison reads as well: who is asked leaves it its part.
         serveTrees(keysMax: comparison.isReading ? trees.keysLeft / 2 : trees.keysLeft, &context)
