@@ -41,7 +41,7 @@ NOTICED := Tests/SimulationTests/Fixtures/mutants.sha256
 PROCESSES := '^ProcessTests\.'
 
 SWIFT_MIN := 6.2
-PACKAGES := liblz4-dev libsqlite3-dev libssl-dev libjs-leaflet libjs-chart.js
+PACKAGES := liblz4-dev libsqlite3-dev libssl-dev libjemalloc-dev libjs-leaflet libjs-chart.js
 
 help:
 	@echo "make up      build and run a cluster with its applications on this machine (Ctrl-C stops it)"
@@ -68,6 +68,7 @@ up: release
 release: packages static-libraries
 	$(BUILD) --product stormo
 
+# jemalloc goes in as an object: Swift hides the symbols of archives, and the C library must find the same malloc as the program.
 static-libraries:
 	@mkdir -p $(STATIC)
 	@for names in sqlite3:sqlite3 lz4:liblz4 crypto:libcrypto; do library=$${names%:*}; \
@@ -76,6 +77,9 @@ static-libraries:
 	    ln -sf $$directory/lib$$library.a $(STATIC)/; \
 	    printf 'Name: %s\nDescription: %s\nVersion: 0\nLibs: -L%s -l%s\nCflags:\n' \
 	      $$library $$library $(STATIC) $$library > $(STATIC)/$${names#*:}.pc; break; done; done
+	@archive=/usr/lib/$$(uname -m)-linux-gnu/libjemalloc_pic.a; [ -e $$archive ] || exit 0; \
+	  ld -r --whole-archive $$archive -o $(STATIC)/jemalloc.o && echo 'INPUT("$(STATIC)/jemalloc.o")' > $(STATIC)/libjemalloc.a && \
+	  printf 'Name: jemalloc\nDescription: jemalloc\nVersion: 0\nLibs: -L%s -ljemalloc\nCflags:\n' $(STATIC) > $(STATIC)/jemalloc.pc
 
 deb: release
 	deploy/deb/build.sh $(RELEASE) "$$($(RELEASE) --version)" .build

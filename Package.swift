@@ -181,8 +181,11 @@ let package = Package(
             ],
             path: "Sources/Stormo", exclude: ["Program"],
             swiftSettings: settings),
+        .systemLibrary(
+            name: "CJemalloc", path: "Sources/CJemalloc", pkgConfig: "jemalloc", providers: [.apt(["libjemalloc-dev"])]),
         .executableTarget(
-            name: "StormoProgram", dependencies: ["Stormo"], path: "Sources/Stormo/Program", swiftSettings: settings,
+            name: "StormoProgram", dependencies: ["Stormo", "CJemalloc"], path: "Sources/Stormo/Program",
+            swiftSettings: settings,
             linkerSettings: selfContained),
 
         // The simulator: the core under faults on virtual time. Its own folder, since it is no production code.

@@ -43,6 +43,10 @@ extension ProcessTests {
                 }
             }
             #expect(others.isEmpty)
+            // Otherwise the C library has a heap of its own, and the program frees what came from there.
+            let exported = try await run(
+                ["/bin/sh", "-c", "nm -D \(root)/usr/bin/stormo | grep -E ' T (malloc|free)$'"], in: directory)
+            #expect(exported.split(separator: "\n").count == 2)
 
             // The pages are in it, with the libraries that they load.
             let port = try FreePorts.take(1)[0]

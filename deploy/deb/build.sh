@@ -32,8 +32,8 @@ gzip -9n "$root"/usr/share/man/man1/*
 
 documents=$root/usr/share/doc/stormo
 mkdir -p "$documents/examples"
-# The program has Leaflet and Chart.js in it, with their own terms.
-for library in libjs-leaflet libjs-chart.js; do
+# The program has Leaflet, Chart.js and jemalloc in it, with their own terms.
+for library in libjs-leaflet libjs-chart.js libjemalloc-dev; do
   printf '\n%s\n\n' "--- $library ---"
   cat "/usr/share/doc/$library/copyright"
 done | cat "$deploy/../LICENSE" - > "$documents/copyright"
