@@ -51,15 +51,11 @@ package struct Observation: Equatable, Sendable {
 
     fileprivate static let numberCount = 6
 
-    /// Its numbers, in the order in which they are stored.
-    fileprivate var numbers: [Double] { [Double(timestampMs), kw, amp, volt, dkwh ?? .nan, usedKwh] }
-
     /// Goes on from stored numbers; nil when they are no observation.
-    fileprivate init?(_ numbers: ArraySlice<Double>) {
-        let numbers = Array(numbers)
+    fileprivate init?(_ numbers: [Double]) {
         guard numbers.count == Self.numberCount, let timestampMs = Int64(exactly: numbers[0]),
             timestampMs.magnitude < 1 << 53, !numbers.contains(where: { $0.isInfinite }),
-            ![numbers[1], numbers[2], numbers[3], numbers[5]].contains(where: { $0.isNaN })
+            !(numbers[1].isNaN || numbers[2].isNaN || numbers[3].isNaN || numbers[5].isNaN)
         else { return nil }
         self.timestampMs = timestampMs
         (kw, amp, volt, usedKwh) = (numbers[1], numbers[2], numbers[3], numbers[5])
@@ -78,16 +74,24 @@ package struct ObservationList: Equatable, Sendable, Codable {
         self.observations = observations
     }
 
-    /// Writes six numbers of each: time in ms since 1970, kW, A, V, kWh since the one before or NaN, and kWh used.
+    private enum CodingKeys: String, CodingKey {
+        case series
+    }
+
+    /// Writes six series: time in ms since 1970, kW, A, V, kWh since the one before or NaN, and kWh used.
     package func encode(to encoder: any Encoder) throws {
-        try PackedNumbers(observations.flatMap(\.numbers)).encode(to: encoder)
+        let series: [[Double]] = [
+            observations.map { Double($0.timestampMs) }, observations.map(\.kw), observations.map(\.amp),
+            observations.map(\.volt), observations.map { $0.dkwh ?? .nan }, observations.map(\.usedKwh),
+        ]
+        var container = encoder.container(keyedBy: CodingKeys.self)
+        try container.encode(PackedSeries(series), forKey: .series)
     }
 
     /// Reads them; what is no observation is refused.
     package init(from decoder: any Decoder) throws {
-        let numbers = try PackedNumbers<Double>(from: decoder).values
-        observations = try stride(from: 0, to: numbers.count, by: Observation.numberCount).map { start in
-            guard let observation = Observation(numbers[start...].prefix(Observation.numberCount)) else {
+        observations = try Self.rows(from: decoder).map { numbers in
+            guard let observation = Observation(numbers) else {
                 throw DecodingError.dataCorrupted(
                     DecodingError.Context(
                         codingPath: decoder.codingPath,
@@ -95,5 +99,17 @@ package struct ObservationList: Equatable, Sendable, Codable {
             }
             return observation
         }
+    }
+
+    private static func rows(from decoder: any Decoder) throws -> [[Double]] {
+        guard let container = try? decoder.container(keyedBy: CodingKeys.self) else {
+            // Earlier detectors wrote one observation after the other.
+            let numbers = try PackedNumbers<Double>(from: decoder).values
+            return stride(from: 0, to: numbers.count, by: Observation.numberCount).map {
+                Array(numbers[$0...].prefix(Observation.numberCount))
+            }
+        }
+        let series = try container.decode(PackedSeries.self, forKey: .series).series
+        return (series.first ?? []).indices.map { row in series.map { $0[row] } }
     }
 }
