@@ -61,13 +61,15 @@ import Testing
 
     /// The day of a meter that reports each minute, whose readings come in some deliveries. It draws 6 kW, from 04:00 to 08:00 none, and its
     /// register may be reset.
-    private func day(deliveries: [ClosedRange<Int64>], resetAt: Int64 = .max) throws -> Consumption? {
+    private func day(deliveries: [ClosedRange<Int64>], resetAt: Int64 = .max, inOneBatch: Bool = false) throws
+        -> Consumption?
+    {
         let start = try ms("2024-05-06T00:00:00Z")
         func used(_ minute: Int64) -> Double { Double(min(minute, 240) + max(0, minute - 480)) / 10 }
         var memory = DetectorMemory(settings: EnergyAgentSettings())
         var known = ConsumptionQuarters()
         let nowMs = start + 2 * 86_400_000
-        for minutes in deliveries {
+        for minutes in inOneBatch ? [Array(deliveries.joined())] : deliveries.map(Array.init) {
             let readings = minutes.map { minute -> DetectorMemory.Received in
                 let kwh = minute < resetAt ? 1_000 + used(minute) : used(minute) - used(resetAt - 1)
                 return (
@@ -91,12 +93,22 @@ import Testing
             [1_000...1_440, 67...999, 0...66], [0...127, 607...1_440, 128...606],
             [0...127, 607...607, 128...606, 608...1_440],
             [0...127, 607...1_440, 128...300, 301...580, 581...606], [0...120, 600...1_440, 100...620],
+            [0...127, 607...700, 128...606, 900...1_440], [67...700, 0...66, 900...1_440, 701...899],
         ] as [[ClosedRange<Int64>]])
     func theSumIsTheRegistersInWhateverOrderReadingsCome(deliveries: [ClosedRange<Int64>]) throws {
-        for resetAt in [.max, 200] as [Int64] {
-            let found = try #require(try day(deliveries: deliveries, resetAt: resetAt))
-            #expect(abs((found.kwh ?? 0) - 120) < 1e-6 && found.isComplete, "\(found), reset at \(resetAt)")
+        for (resetAt, inOneBatch) in [(.max, false), (200, false), (.max, true), (200, true)] as [(Int64, Bool)] {
+            let found = try #require(try day(deliveries: deliveries, resetAt: resetAt, inOneBatch: inOneBatch))
+            #expect(
+                abs((found.kwh ?? 0) - 120) < 1e-6 && found.isComplete, "\(found), reset at \(resetAt), \(inOneBatch)")
         }
+    }
+
+    @Test func aCounterOfTheDayThatBeganInTheEveningLosesNothing() {
+        // A reading each hour from 22:00 on. At midnight it shows the whole day, and begins again.
+        let shown: [Double] = [7, 8] + Array(stride(from: 1.5, through: 36, by: 1.5)) + [4.5, 9, 13.5, 18, 22.5, 27]
+        var register = EnergyRegister(kwh: 0, atMs: 0)
+        for (hour, kwh) in zip(Int64(1)..., shown) { _ = register.take(kwh: kwh, kw: 4, atMs: hour * 3_600_000) }
+        #expect(register.usedKwh == 8 + 36 + 27)
     }
 
     @Test func aGapThatIsFilledInPartIsNotComplete() throws {

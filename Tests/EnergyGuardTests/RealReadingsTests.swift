@@ -73,7 +73,7 @@ import Testing
 
     @Test func theFirstStepOfARegisterOfWholeKwhIsNoAlert() {
         var probe = EngineProbe()
-        #expect([(0, 500), (30, 500), (60, 500), (90, 501)].flatMap { probe.read($0, kw: 2, kwh: $1) } == [])
+        #expect([(0, 500), (30, 500), (60, 500), (90, 501)].allSatisfy { probe.read($0, kw: 2, kwh: $1).isEmpty })
     }
 
     @Test func readingsOfARemovedFloorThatAreReadAgainRaiseNothing() {

@@ -147,6 +147,8 @@ package struct EnergyRegister: Equatable, Sendable {
         let byPower = abs(kw) * Double(atMs - abandoned.value.atMs) / 3_600_000
         let used = kwh - abandoned.value.kwh
         guard used >= 0, used <= 3 * max(counted, byPower) + Self.roundedKwh else { return nil }
+        // Nor has it returned when it shows far less than was used since: a counter of the day may begin above where it once ended.
+        guard used >= min(counted, byPower) / 3 - Self.roundedKwh else { return nil }
         // A counter that began at 0 again passes its previous value sooner or later.
         return used < counted && kwh >= last.kwh ? nil : used - counted
     }

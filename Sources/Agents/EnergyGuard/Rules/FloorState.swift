@@ -64,10 +64,13 @@ package struct FloorState: Equatable, Codable, Sendable {
     /// Takes in the register of a late reading, and gives the quarters that it says something about.
     mutating func countEnergy(ofLate reading: Reading) -> [QuarterEnergy] {
         guard !reading.hasRegisterError else { return [] }
+        let beginsGap = gap?.begins(with: reading, after: past) ?? false
+        // Late readings so far are joined before others take their place: they may have come in the same batch.
+        let joined = beginsGap || reading.timestampMs < past?.atMs ?? .min ? energyBehindPast : []
         if let known = first { first = past?.first(before: reading, known) ?? known }
-        if let gap, gap.begins(with: reading, after: past) { past = gap.start }
+        if beginsGap { past = gap?.start }
         if past == nil { past = PastReadings(reading) }
-        return past?.take(reading) ?? []
+        return joined + (past?.take(reading) ?? [])
     }
 
     /// Takes in the register of the newest reading, which counts at `atMs` (ms since 1970). Gives the energy since the reading before, nil
@@ -86,14 +89,16 @@ package struct FloorState: Equatable, Codable, Sendable {
         let usedKwh = register?.usedKwh ?? 0
         // Also while the value is in doubt: the meter's backlog may come before its next reading.
         let endsGap = atMs - meter.atMs > QuarterMeter.estimatedFromMs
+        // The gap before is joined to its backlog first: that may have come in the same batch.
+        var joined = endsGap ? energyUpToGapEnd : []
         if endsGap {
             let end = FirstReading(atMs: atMs, kwh: reading.kwh, usedKwh: usedKwh)
             gap = MeterGap(register: before, quarters: meter, end: end)
         }
-        guard step != nil else { return (nil, []) }
+        guard step != nil else { return (nil, joined) }
         let completesFirst = first?.follow(meter, toMs: atMs, usedKwh: usedKwh) ?? false
         let completesGap = gap?.end.follow(meter, toMs: atMs, usedKwh: usedKwh) ?? false
-        let joined = (completesFirst ? energyUpToFirst : []) + (completesGap || endsGap ? energyUpToGapEnd : [])
+        joined += (completesFirst ? energyUpToFirst : []) + (completesGap || endsGap ? energyUpToGapEnd : [])
         _ = meter.pass(atMs: atMs, usedKwh: usedKwh)
         quarters = meter
         return (step, joined)
