@@ -54,6 +54,12 @@ def state_of(floor):
     return on(f'[data-floor="{floor}"] .chip', "textContent")
 
 
+def find(text, first):
+    enter("#floor", text)
+    on("#find-floor", "requestSubmit()")
+    expect(f"the first card when {text!r} is looked for", lambda: on("#floors > article", "dataset.floor"), str(first))
+
+
 def check_cards():
     expect("a meter that has stopped", lambda: state_of(SILENT), "silent")
     expect("a meter that reports", lambda: call("/readings", reading(EDITED)) and state_of(EDITED), "normal")
@@ -67,8 +73,10 @@ def check_thresholds():
     on("#thresholds-form", "requestSubmit()")
     expect("whether 1,000 is refused", lambda: bool(on("#problem-kw", "textContent")), True)
     enter("#thresholds-form [name=kw]", "12,5")
+    find(OVERLOADED, first=OVERLOADED)
     on("#thresholds-form", "requestSubmit()")
     expect("the floors' own limits", lambda: call("/admin/thresholds")["per_floor"], {str(EDITED): {"kw": 12.5}})
+    find("", first=1)
 
 
 def check_order():

@@ -55,14 +55,15 @@ export class Thresholds {
     /** Offers these floors in the form, besides those that have thresholds of their own. `nameOf(floor)` gives their names. */
     offer(floors, nameOf = this.#nameOf) {
         this.#nameOf = nameOf;
-        const wanted = [...new Set([...floors.map(String), ...Object.keys(this.value?.per_floor ?? {})])]
-            .sort((a, b) => Number(a) - Number(b));
+        // The chosen one stays: what was typed for it would be saved as the default of all.
+        const chosen = this.#scope.value;
+        const wanted = [...new Set([chosen, ...floors.map(String), ...Object.keys(this.value?.per_floor ?? {})])]
+            .filter(Boolean).sort((a, b) => Number(a) - Number(b));
         const options = ["", ...wanted];
         const texts = options.map((floor) => (floor === "" ? "Default" : nameOf(floor)));
         if (texts.join() === [...this.#scope.options].map((option) => option.text).join()) return;
-        const chosen = this.#scope.value;
         this.#scope.replaceChildren(...options.map((floor, index) => el("option", { value: floor }, texts[index])));
-        this.#scope.value = options.includes(chosen) ? chosen : "";
+        this.#scope.value = chosen;
     }
 
     #take(value, etag) {
