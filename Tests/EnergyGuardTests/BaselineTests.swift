@@ -172,10 +172,24 @@ import Wire
                 settings: EnergySettings()))
         #expect(stored.baseline.places.count == 336)
         // What was used until a day ago is kept by month.
-        let months = stored.takeConsumption()
+        let months = stored.takeConsumption(floor: 1)
         #expect(months.count > 20 * 96 && stored.consumption.sorted.isEmpty)
         let parts = try [EnergyJSON.encode(stored)] + stored.days(changedSince: nil).map { try EnergyJSON.encode($0) }
         #expect(parts.count == 8 && parts.allSatisfy { $0.count < 12 << 10 }, "\(parts.map(\.count))")
+    }
+
+    @Test func eachFloorMovesItsConsumptionOnceADayAtItsOwnTime() {
+        let all = observations(readings(3 * 96, everyMs: 900_000))
+        let moments = [1, 25, 60].map { floor in
+            var learned: LearnedBaseline?
+            return all.indices.filter { index in
+                learned = LearnedBaseline.learning(
+                    [all[index]], stored: learned, partition: 0, offset: 0, settings: EnergySettings())
+                return learned?.takeConsumption(floor: floor).isEmpty == false
+            }
+        }
+        #expect(moments.allSatisfy { $0.count >= 2 && $0[1] - $0[0] == 96 }, "\(moments)")
+        #expect(Set(moments.compactMap(\.first)).count == 3)
     }
 
     @Test func aDamagedBaselineIsRefused() {
@@ -246,5 +260,9 @@ import Wire
         }
         #expect(read([1, 1, 1, 1, .nan, 1]) && !read([1, .nan, 1, 1, 1, 1]) && !read([1, 1, 1, 1, 1]))
         #expect(!read([1e18, 1, 1, 1, 1, 1]) && !read([1, 1, 1, 1, 1, .infinity]))
+        for count in [5, 6, 7] {
+            let bytes = try EnergyJSON.encode(["series": PackedSeries(Array(repeating: [1, 2], count: count))])
+            #expect(((try? EnergyJSON.decode(ObservationList.self, bytes)) != nil) == (count == 6))
+        }
     }
 }

@@ -130,7 +130,7 @@ import Wire
         }
     }
 
-    @Test func keptFloorsAreTheFirstSeen() throws {
+    @Test func keptFloorsAreTheFirstSeenAndThoseWithLowNumbers() throws {
         var kept = KeptFloors([5, 1])
         let grew = kept.add([9, 1, 3, 7], most: 4)
         #expect(grew)
@@ -138,6 +138,8 @@ import Wire
         let grewBeyond = kept.add([7, 8], most: 4)
         #expect(!grewBeyond)
         #expect(kept.contains(9) && !kept.contains(7))
+        let grewByALowNumber = kept.add([7, 4], most: 4)
+        #expect(grewByALowNumber && kept.floors == [1, 3, 4, 5, 9])
         #expect(try EnergyJSON.decode(KeptFloors.self, EnergyJSON.encode(kept)) == kept)
     }
 }
@@ -253,6 +255,25 @@ import Wire
         #expect(memory.condition(floor: 2) == .version(version))
         memory.stored(floor: 2, version: nil)
         #expect(memory.unknownFloors(in: batch) == [2])
+    }
+
+    @Test func readingsThatAStoredStateHasAreNotEvaluatedAgain() throws {
+        let reading = Reading(piano: 1, kwh: 1, kw: 2, amp: 9, volt: 230, timestampMs: 1_700_000_000_000)
+        let receivedMs = reading.timestampMs + 5
+        var engine = AlertEngine()
+        _ = engine.handle(reading, receivedMs: receivedMs, rules: BuildingRules(), nowMs: receivedMs)
+        var memory = DetectorMemory(settings: EnergyAgentSettings())
+        let document = DetectorDocument(partition: 3, offset: 10, state: try #require(engine.state(floor: 1)))
+        memory.load(floor: 1, document, version: nil)
+        func has(partition: UInt32 = 3, offset: UInt64, laterMs: Int64 = 0) -> Bool {
+            memory.hasLoaded(
+                (reading, receivedMs + laterMs, false), at: RecordPosition(partition: partition, offset: offset))
+        }
+        #expect(has(offset: 9) && has(offset: 0, laterMs: -1))
+        // The rest of one import, and a topic that was made again.
+        #expect(!has(offset: 10) && !has(offset: 0, laterMs: 1) && !has(partition: 2, offset: 0))
+        memory.load(floor: 1, nil, version: nil)
+        #expect(!has(offset: 9))
     }
 
     @Test func aFullMemoryStartsAfresh() {

@@ -363,7 +363,7 @@ import Wire
         var learnedAt: [Int: Int] = [:]
         let floors = Array(0..<200)
         for floor in floors { memory.load(floor: floor, state: nil, version: nil) }
-        for minute in 1...60 {
+        for minute in 1...120 {
             for floor in floors {
                 let reading = Reading(
                     piano: floor, kwh: 1, kw: 1, amp: 1, volt: 230,
@@ -379,9 +379,9 @@ import Wire
             }
         }
         #expect(learnedAt.count == 200)
-        #expect(learnedAt.values.min() == 30 && learnedAt.values.max() == 60)
+        #expect(learnedAt.values.min() == 60 && learnedAt.values.max() == 120)
         let most = Dictionary(grouping: learnedAt.values, by: { $0 }).values.map(\.count).max() ?? 0
-        #expect(most <= 7)
+        #expect(most <= 4)
     }
 
     @Test func moreMayNotWaitThanIsStoredWithAState() {

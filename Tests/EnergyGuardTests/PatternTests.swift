@@ -40,7 +40,7 @@ import Wire
             guard memory.floorsToLearn(of: [1]) == [1] else { continue }
             learned = LearnedBaseline.learning(
                 memory.waiting(floor: 1), stored: learned, partition: 0, offset: 0, settings: settings.rules)
-            _ = learned?.takeConsumption()
+            _ = learned?.takeConsumption(floor: 1)
             memory.learned(floor: 1)
         }
         return alerts.filter { $0.score != nil && [.began, .resolved].contains($0.cause) }

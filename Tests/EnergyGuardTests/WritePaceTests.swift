@@ -9,6 +9,12 @@ import Testing
         #expect(waits == [0, 16, 32, 4])
     }
 
+    @Test func aSmallGroupHoldsUpTheNextForLess() {
+        var schedule = WritePace.Schedule(intervalMs: 32)
+        let waits = [1.0 / 16, 1, 1].map { schedule.reserve(nowMs: 0, slackMs: 10_000, share: $0) }
+        #expect(waits == [0, 2, 34])
+    }
+
     @Test func aQuietTimeAllowsNoBurst() {
         var schedule = WritePace.Schedule(intervalMs: 16)
         let waits = [0, 60_000, 60_000].map { schedule.reserve(nowMs: $0, slackMs: 10_000) }
@@ -18,7 +24,7 @@ import Testing
     @Test func whatIsOverdueTakesNoTurnFromOthers() {
         var schedule = WritePace.Schedule(intervalMs: 16)
         let waits = [100, 16, -5, 100].map { schedule.reserve(nowMs: 0, slackMs: $0) }
-        #expect(waits == [0, nil, nil, 16])
+        #expect(waits == [0, nil, nil, 16] && schedule.overdue == 2)
     }
 
     @Test func everythingIsWrittenInOrderAndTheOverdueRestAtOnce() async {

@@ -324,8 +324,12 @@ extension ProcessTests {
                     for floor in [1, 7] {
                         let value = try await http.call("GET", "/key/energy:p\(floor):latest").json["value"]
                         #expect(value["piano"].number == Double(floor) && value["sensore2_kw"].number == kw)
+                        let newest = try await http.call("GET", "/floors/\(floor)/readings").json["items"].items.first
+                        #expect(floor == 1 || newest?["sensore2_kw"].number == kw)
                     }
                 }
+                let listed = try await http.call("GET", "/floors").text
+                #expect(listed.ranges(of: #""history":false"#).count == 2)
                 #expect(try await http.call("DELETE", "/floors/7").status == 204)
                 #expect(try await http.call("GET", "/key/energy:p7:latest").status == 404)
                 #expect(try await isKnown([1, 8], kw: 2.5))
@@ -338,6 +342,39 @@ extension ProcessTests {
                 try await eventually("old readings bring a floor back, too", processes) {
                     try await isKnown([1, 7, 8], kw: 2.5)
                 }
+            }
+        }
+
+        @Test func `a floor that is removed right after a burst of readings stays away`() async throws {
+            try await with([["ingestor", "--kept-floors", "1-1000"], ["detector"]]) { _, processes, http in
+                func report(secondsAgo: Double) async throws {
+                    let time = Date(timeIntervalSinceNow: -secondsAgo).formatted(.iso8601)
+                    let readings = (1...6_000).map { floor in
+                        """
+                        {"piano":\(floor),"sensore1_kwh":1000,"sensore2_kw":5,"sensore3_corrente":10,\
+                        "sensore3_tensione":230,"timestamp":"\(time)"}
+                        """
+                    }
+                    #expect(
+                        try await http.call("POST", "/readings", "[\(readings.joined(separator: ","))]").status == 202)
+                }
+                func shown(_ floors: String) async throws -> [JSON] {
+                    try await http.call("GET", "/floors?floors=\(floors)").json["items"].items
+                }
+                let (removed, witness) = (5_000, 5_001)
+                try await report(secondsAgo: 20)
+                var first: String?
+                try await eventually("the floors are shown", within: 60, processes) {
+                    first = try await shown("\(witness)").first?["latest"]["timestamp"].text
+                    return first != nil
+                }
+                try await report(secondsAgo: 0)
+                try await eventually("the floor is removed", within: 90, processes) {
+                    try await http.call("DELETE", "/floors/\(removed)").status == 204
+                }
+                // What could bring it back has been written.
+                #expect(try await shown("\(witness)").first?["latest"]["timestamp"].text != first)
+                #expect(try await shown("\(removed)").isEmpty)
             }
         }
 

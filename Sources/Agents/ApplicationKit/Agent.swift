@@ -28,6 +28,8 @@ package struct AgentContext: Sendable {
     package let client: StormoClient
     /// Where it logs.
     package let logger: Logger
+    /// What it counts.
+    package let statistics = AgentStatistics()
 
     package init(name: String, settings: ResolvedSettings, client: StormoClient, logger: Logger) {
         self.name = name

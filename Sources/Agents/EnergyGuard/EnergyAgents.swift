@@ -10,7 +10,9 @@ enum IngestorAgent: Agent {
     static let settings = EnergyGuardSettings.shared + EnergyGuardSettings.ingestor
 
     static func service(_ context: AgentContext) throws(ConfigurationError) -> any Service {
-        try Ingestor(context.settings, client: context.client, logger: context.logger)
+        let ingestor = try Ingestor(context.settings, client: context.client, logger: context.logger)
+        context.statistics.add { ingestor.statistics }
+        return ingestor
     }
 }
 
@@ -22,6 +24,7 @@ enum DetectorAgent: Agent {
 
     static func service(_ context: AgentContext) throws(ConfigurationError) -> any Service {
         let detector = try Detector(context.settings, client: context.client, logger: context.logger)
+        context.statistics.add { detector.statistics }
         guard let sender = try WebhookSender(context.settings, client: context.client, logger: context.logger) else {
             return detector
         }

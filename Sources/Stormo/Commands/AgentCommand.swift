@@ -31,14 +31,18 @@ struct RunAgent<Kind: Agent>: AsyncParsableCommand {
             ?? "\(Kind.name)-\(Hex.fixed(.random(in: 0 ... .max)).suffix(8))"
         let (credentials, renewal) = try await ServiceRunner.credentials(context, logger)
         let client = try ServiceRunner.client(context, credentials, role: .agent, name: name, logger: logger)
-        let service = try Kind.service(
-            AgentContext(name: name, settings: context.settings, client: client, logger: logger))
+        let agent = AgentContext(name: name, settings: context.settings, client: client, logger: logger)
+        let service = try Kind.service(agent)
         logger.info("starting", metadata: ["name": "\(name)"])
         let metrics = try ServiceRunner.metrics(context, credentials, logger) {
             var text = PrometheusText()
             let labels = [("agent", name), ("kind", Kind.name)]
             ClientMetrics.metrics.write(
                 [(labels, client.statistics + credentials.statistics + ProcessStatistics.items)], to: &text)
+            let own = agent.statistics.present
+            let items = own.map { NodeStatistics.Item(name: $0.name, value: UInt64(clamping: $0.value)) }
+            let descriptions = Dictionary(own.map { ($0.name, $0.help) }) { first, _ in first }
+            StatisticMetrics(prefix: "stormo_", descriptions: descriptions).write([(labels, items)], to: &text)
             return text.text
         }
         try await ServiceRunner.run(

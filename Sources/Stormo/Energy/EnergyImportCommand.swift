@@ -20,7 +20,7 @@ struct EnergyImportCommand: AsyncParsableCommand {
               stormo energy import smart-meter.csv --floor 4 --time Date --usage Usage_kWh --power none --nominal-voltage 230
               mosquitto_sub -t 'meters/#' | stormo energy import - --floor-column id --energy kwh --power w:W --voltage v
               mosquitto_sub -t tele/floor3/SENSOR | stormo energy import - --floor 3 --time Time --energy ENERGY.Total \
-                --power ENERGY.Power:W --current ENERGY.Current --voltage ENERGY.Voltage --time-zone Europe/Rome
+            --power ENERGY.Power:W --current ENERGY.Current --voltage ENERGY.Voltage --time-zone Europe/Rome
             """)
 
     @Argument(help: "The file, or - for standard input.") var file: String

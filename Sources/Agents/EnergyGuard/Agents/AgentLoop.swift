@@ -23,6 +23,18 @@ func untilReachable<Value: Sendable>(
     }
 }
 
+/// Does a step of work that is repeated anyway: a failure is logged as `failure`. Throws the client's error once it is closed.
+func attempt(
+    orLog failure: Logger.Message, _ logger: Logger, _ step: () async throws(ClientError) -> Void
+) async throws(ClientError) {
+    do throws(ClientError) {
+        try await step()
+    } catch {
+        if case .closed = error { throw error }
+        logger.debug(failure, metadata: ["error": "\(error)"])
+    }
+}
+
 /// Runs an agent's work until it ends. That it was cancelled, or its client closed, is a normal end; every other error
 /// is thrown.
 func untilEnded(_ work: @escaping @Sendable () async throws -> Void) async throws {

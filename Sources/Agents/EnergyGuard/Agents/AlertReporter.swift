@@ -123,16 +123,13 @@ final class AlertReporter: Sendable {
     /// Removes the oldest alerts whenever enough have come, until it is cancelled.
     func keepTrimming() async throws {
         while true {
-            try await Task.sleep(for: .milliseconds(store.settings.silenceCheckMs))
+            try await Task.sleep(for: .milliseconds(store.settings.trimCheckMs))
             let stored = state.withLock { state in
                 defer { state.storedAlerts = 0 }
                 return state.storedAlerts
             }
-            do throws(ClientError) {
+            try await attempt(orLog: "could not remove the oldest alerts", logger) { () throws(ClientError) in
                 try await store.trimNotifications(afterStoring: stored, isInBackground: true)
-            } catch {
-                if case .closed = error { throw error }
-                logger.debug("could not remove the oldest alerts", metadata: ["error": "\(error)"])
             }
         }
     }

@@ -15,10 +15,12 @@ struct ConsumptionQuarters: Equatable, Sendable {
     /// The quarters in the order of time.
     var sorted: [QuarterEnergy] { quarters.values.sorted { $0.startMs < $1.startMs } }
 
-    /// Whether it spans a day or more.
-    var spansADay: Bool {
-        guard let first = quarters.keys.min(), let last = quarters.keys.max() else { return false }
-        return last + QuarterEnergy.lengthMs - first >= CivilTime.dayMs
+    /// Whether it reaches from one day into the next, when days begin `shift` quarters before midnight (UTC).
+    func spansDays(shiftedBy shift: Int) -> Bool {
+        func day(_ startMs: Int64) -> Int64 {
+            CivilTime.floorDivide(startMs + Int64(shift) * QuarterEnergy.lengthMs, CivilTime.dayMs)
+        }
+        return quarters.keys.min().map(day) != quarters.keys.max().map(day)
     }
 
     /// Takes quarters in; of two the one stays that was measured better.

@@ -53,7 +53,9 @@ package final class Detector: Service, Sendable {
         package var learned = 0
         /// Readings that were learned before their state was stored, because too many waited.
         package var learnedEarly = 0
-        /// Register values that their floor cannot have reached.
+        /// Readings read again from a checkpoint.
+        package var replayed = 0
+        /// Register values that gave no energy at once: their floor cannot have reached them, or they ended a time of wrong ones.
         package var doubtfulRegisters = 0
     }
 
@@ -161,10 +163,12 @@ package final class Detector: Service, Sendable {
     ) async throws(ClientError) {
         guard let first = records.first?.position, let last = records.last?.position else { return }
         let end = RecordPosition(partition: last.partition, offset: last.offset + 1)
-        memory.end = end.offset
+        memory.end = first.offset
         let nowMs = EnergyTime.nowMs()
-        let readings = readable(records, nowMs: nowMs)
-        let left = try await load(readings.map(\.reading.piano), into: &memory, end)
+        let readable = readable(records, nowMs: nowMs)
+        let floors = readable.map(\.received.reading.piano)
+        let left = try await load(floors, into: &memory, end)
+        let readings = readable.filter { !memory.hasLoaded($0.received, at: $0.position) }.map(\.received)
         // Before the states that have them are stored again.
         if !configuration.isDryRun { try await reporter.report(left) }
         let before = memory.engine.counters
@@ -172,6 +176,7 @@ package final class Detector: Service, Sendable {
         if configuration.isDryRun {
             reporter.rehearse(found.allAlerts)
             for floor in found.floors { memory.learned(floor: floor) }
+            memory.end = end.offset
         } else {
             try await reporter.report(found.alerts(ofLateReadings: true))
             let alerts = found.alerts(ofLateReadings: false)
@@ -182,6 +187,7 @@ package final class Detector: Service, Sendable {
                 try await reporter.report(alerts, from: first)
             }
             try await storePast(of: found, &memory, end)
+            memory.end = end.offset
             if memory.storesAtOnce { try await keep(memory.floorsToStore(nowMs: nowMs), [:], of: &memory, end) }
             // The first one must be there before the group commits what no state has; the others have time.
             if memory.checkpoint == nil { try await storeCheckpoint(of: &memory, end) }
@@ -191,8 +197,8 @@ package final class Detector: Service, Sendable {
             state.counters.evaluated += after.evaluated - before.evaluated
             state.counters.ignored += after.late + after.duplicates - before.late - before.duplicates
             state.counters.doubtfulRegisters += after.doubtfulRegisters - before.doubtfulRegisters
-            state.counters.unreadable += records.count - readings.count
-            watch(found.floors, of: memory, end.partition, &state)
+            state.counters.unreadable += records.count - readable.count
+            watch(floors, of: memory, end.partition, &state)
         }
         if configuration.isDryRun { return }
         if memory.storesAtOnce {
@@ -268,6 +274,7 @@ package final class Detector: Service, Sendable {
             next = fetched.nextOffset
         }
         if next > checkpoint.offset {
+            state.withLock { $0.counters.replayed += Int(clamping: next - checkpoint.offset) }
             logger.info(
                 "evaluated readings again that stored states lacked",
                 metadata: ["partition": "\(partition)", "readings": "\(next - checkpoint.offset)"])
@@ -301,9 +308,9 @@ package final class Detector: Service, Sendable {
         var watched: WatchedTime?
         while true {
             try await Task.sleep(for: .milliseconds(store.settings.silenceCheckMs))
-            do throws(ClientError) {
+            try await attempt(orLog: "could not look at silent meters", logger) { () throws(ClientError) in
                 // Those that were silent before this process began have sent it nothing. Most of the others are read for their partitions.
-                if !isListed, state.withLock({ $0.loading > 0 }) { continue }
+                if !isListed, state.withLock({ $0.loading > 0 }) { return }
                 if !isListed { try await listMeters() }
                 isListed = true
                 let watchedSinceMs = try await store.extendWatch(&watched)
@@ -318,9 +325,6 @@ package final class Detector: Service, Sendable {
                         try await lookAt(some, of: partition, watchedSinceMs: watchedSinceMs)
                     }
                 }
-            } catch {
-                if case .closed = error { throw error }
-                logger.debug("could not look at silent meters", metadata: ["error": "\(error)"])
             }
         }
     }
@@ -374,23 +378,17 @@ package final class Detector: Service, Sendable {
 
     private func writeBesideEvaluation() async throws {
         while true {
-            do throws(ClientError) { try await reporter.clearMarks() } catch {
-                if case .closed = error { throw error }
-                logger.debug("could not note that alerts are published", metadata: ["error": "\(error)"])
-            }
+            try await attempt(orLog: "could not note that alerts are published", logger, reporter.clearMarks)
             let partitions = state.withLock { $0.memories.keys.sorted() }
             if partitions.isEmpty { try await Task.sleep(for: .milliseconds(store.settings.statesEveryMs)) }
             for partition in partitions {
                 // One after the other, so that an alert does not find the writes of all of them before it.
                 try await Task.sleep(for: .milliseconds(store.settings.statesEveryMs / UInt64(partitions.count)))
-                do throws(ClientError) {
-                    guard let writes = try await beginWriting(of: partition) else { continue }
+                try await attempt(orLog: "could not store states", logger) { () throws(ClientError) in
+                    guard let writes = try await beginWriting(of: partition) else { return }
                     defer { writing.give(partition) }
                     let outcome = await writes.run(on: store)
                     state.withLock { $0.written[partition] = outcome }
-                } catch {
-                    if case .closed = error { throw error }
-                    logger.debug("could not store states", metadata: ["error": "\(error)"])
                 }
             }
         }
@@ -447,15 +445,17 @@ package final class Detector: Service, Sendable {
     // MARK: Reading and writing
 
     /// The readings in records, with the time at which each was received.
-    private func readable(_ records: [PositionedRecord], nowMs: Int64) -> [DetectorMemory.Received] {
-        var readings: [DetectorMemory.Received] = []
+    private func readable(
+        _ records: [PositionedRecord], nowMs: Int64
+    ) -> [(received: DetectorMemory.Received, position: RecordPosition)] {
+        var readings: [(received: DetectorMemory.Received, position: RecordPosition)] = []
         readings.reserveCapacity(records.count)
         for record in records {
             do throws(EnergyInputError) {
                 let reading = try IngestPlan.reading(
                     record.record.value, nowMs: nowMs, limits: store.settings.rules.reading)
                 let isHistory = record.record.headers.contains { $0.name == EnergyTopics.historyHeader }
-                readings.append((reading, Int64(clamping: record.record.timestampMs), isHistory))
+                readings.append(((reading, Int64(clamping: record.record.timestampMs), isHistory), record.position))
             } catch {
                 logger.debug(
                     "not a reading", metadata: ["position": "\(record.position)", "error": "\(error)"])
@@ -483,9 +483,7 @@ package final class Detector: Service, Sendable {
         var left: [AlertDocument] = []
         for (floor, value) in zip(floors, stored) {
             let document = store.decode(DetectorDocument.self, value?.value, EnergyKeys.detector(floor: floor))
-            memory.load(
-                floor: floor, state: document?.state, waiting: document?.waiting?.observations ?? [],
-                version: value?.version)
+            memory.load(floor: floor, document, version: value?.version)
             left += document?.alerts ?? []
         }
         return left
@@ -514,7 +512,7 @@ package final class Detector: Service, Sendable {
             guard let state = memory.engine.state(floor: floor) else { return nil }
             let found = alerts[floor].flatMap { $0.isEmpty ? nil : $0 }
             let document = DetectorDocument(
-                partition: end.partition, offset: end.offset, state: state, alerts: found,
+                partition: end.partition, offset: memory.end, state: state, alerts: found,
                 waiting: ObservationList(memory.waiting(floor: floor)))
             guard let value = store.bytes(of: document) else { return nil }
             return DetectorWrites.State(floor: floor, value: value, condition: memory.condition(floor: floor))

@@ -1,4 +1,5 @@
 import EnergyGuardRules
+import StormoClient
 import Wire
 
 /// What the detector keeps of one floor in the cluster, under `energy:p{n}:detector`.
@@ -8,7 +9,7 @@ import Wire
 struct DetectorDocument: Equatable, Sendable, Codable {
     /// Partition of the readings topic that the floor's readings are in.
     var partition: UInt32
-    /// The offset behind the last reading evaluated.
+    /// Readings before this offset are in the state, and what late ones among them say about the past is stored.
     var offset: UInt64
     /// The rules' memory.
     var state: FloorState
@@ -36,6 +37,8 @@ struct DetectorMemory: Sendable {
     // Nil for a floor that has no document yet.
     private var versions: [Int: Ballot?] = [:]
     private var waiting: [Int: [Observation]] = [:]
+    // How far the states went when they were loaded.
+    private var loaded: [Int: (end: RecordPosition, receivedMs: Int64)] = [:]
     private var unsaved = UnsavedStates()
     // Floors with enough observations for their baselines, and floors whose baselines are being written.
     private var ready: Set<Int> = []
@@ -44,7 +47,7 @@ struct DetectorMemory: Sendable {
     private var storedUntilMs: Int64 = 0
     private let settings: EnergyAgentSettings
 
-    /// The offset behind the last reading evaluated; 0 before the first.
+    /// The offset behind the last reading that is done with: evaluated, and stored as the past if it is late. 0 before the first.
     var end: UInt64 = 0
 
     /// The checkpoint that is stored, and when that was done, in ms since 1970; nil when there is none.
@@ -241,6 +244,7 @@ struct DetectorMemory: Sendable {
         ready.removeAll()
         versions.removeAll(keepingCapacity: true)
         waiting.removeAll(keepingCapacity: true)
+        loaded.removeAll()
         engine.forgetAll()
     }
 
@@ -281,6 +285,24 @@ struct DetectorMemory: Sendable {
     func weekdaysToLoad(floor: Int, atMs: Int64) -> Set<Int> {
         engine.knowsPatterns(floor: floor, atMs: atMs + settings.patternsAheadMs)
             ? [] : FloorPatterns.weekdays(atMs: atMs, zone: settings.rules.baseline.zone)
+    }
+
+    /// Takes over a floor's document, nil for none.
+    mutating func load(floor: Int, _ document: DetectorDocument?, version: Ballot?) {
+        load(floor: floor, state: document?.state, waiting: document?.waiting?.observations ?? [], version: version)
+        loaded[floor] = document.flatMap { stored in
+            stored.state.clock.receivedMs.map {
+                (RecordPosition(partition: stored.partition, offset: stored.offset), $0)
+            }
+        }
+    }
+
+    /// Whether a reading was in its floor's state when that was loaded, as half of those behind a checkpoint are. Evaluated again, each
+    /// would count as late, and cost a write of the floor's consumption.
+    func hasLoaded(_ received: Received, at position: RecordPosition) -> Bool {
+        guard let (end, newestMs) = loaded[received.reading.piano] else { return false }
+        // Offsets alone would do, but a topic that was made again counts from zero.
+        return position.partition == end.partition && position.offset < end.offset && received.receivedMs <= newestMs
     }
 
     /// Takes over a floor's stored state, nil for none, and what was waiting to be learned.

@@ -8,9 +8,9 @@ package struct EnergyAgentSettings: Sendable {
     /// How long a reading stays in the history, ms: 30 days.
     package var historyTTLMs: UInt64 = 30 * 86_400_000
 
-    /// Floors whose history is kept when none are named: the first ten thousand seen, a write for each of their readings. Beyond
-    /// that the topic's retention is the history.
-    package var keptFloorsMax = 10_000
+    /// Floors whose history is kept when none are named: the first so many seen, and all with a number up to this. Each of their readings is a key:
+    /// 173 million of 2,000 floors in 30 days of readings every 30 s. Beyond that the topic's retention is the history.
+    package var keptFloorsMax = 2_000
 
     /// The time between two documents with the newest readings of other floors that are written of one partition, ms: with 100,000
     /// floors a partition has a hundred of them, and each is written every ten seconds.
@@ -20,10 +20,13 @@ package struct EnergyAgentSettings: Sendable {
 
     /// How long the ingestor may delay the writes of a reading to spread those of many meters over time, ms; 0 for not at all.
     package var ingestDelayMs: Int64 = 10_000
+    /// How long readings gather for the ingestor where more floors report than have a history, ms. Fetched one batch at a time, they would
+    /// take the processors in just the moments when the detector needs them.
+    package var ingestGatherMs: Int64 = 500
     /// Floors whose history and newest reading are written together.
     package var floorsPerGroup = 16
-    /// The time between two such groups, ms: 10,000 floors that report at the same moment take ten seconds.
-    package var floorGroupEveryMs: UInt64 = 16
+    /// The time between two such groups, ms: 2,000 floors that report at the same moment take four seconds.
+    package var floorGroupEveryMs: UInt64 = 32
     /// Documents with the newest readings of other floors that are written together.
     package var pagesPerGroup = 2
     /// The time between two such groups, ms: 200 documents a second, twice as many as 100,000 floors need.
@@ -52,6 +55,8 @@ package struct EnergyAgentSettings: Sendable {
     package var trimScannedPerStep = 100
     /// Alerts that one step removes: 640 a second.
     package var trimRemovedPerStep = 16
+    /// How often it is looked whether a removal is due, ms.
+    package var trimCheckMs: UInt64 = 1_000
     /// After this time a removal makes no more pauses, ms: alerts may come faster than it goes.
     package var trimPatienceMs: Int64 = 300_000
 
@@ -67,7 +72,7 @@ package struct EnergyAgentSettings: Sendable {
     package var patternsLoadedMax = 64
 
     /// How long what is usual on a floor must be known ahead when its baseline learns, ms: longer than until it learns again.
-    package var patternsAheadMs: Int64 = 3_600_000
+    package var patternsAheadMs: Int64 = 65 * 60_000
 
     /// How often meters are looked at that do not report, and silences that have ended, ms.
     package var silenceCheckMs: UInt64 = 1_000
@@ -86,17 +91,17 @@ package struct EnergyAgentSettings: Sendable {
     package var returnedTogetherMax = 1_000
 
     /// Observations of a floor that wait before its baseline learns them: between half of this and the whole, another
-    /// number for each floor, so that floors which report together are not written together. The 9 KiB of a weekday are
-    /// then written every 15 to 30 minutes of readings each 30 s, and a detector's state carries at most 4 KiB of
-    /// observations until that is done.
-    package var baselineEvery = 60 {
+    /// number for each floor, so that floors which report together are not written together. The 15 KiB of a weekday and the series are
+    /// then written every 30 to 60 minutes of readings each 30 s, and a detector's state carries about 2 KiB of
+    /// observations at most until that is done.
+    package var baselineEvery = 120 {
         didSet { baselineEvery = max(1, baselineEvery) }
     }
 
-    /// Baselines of one partition, 10 KiB each, that learn beside the evaluation at once.
-    package var lessonsAtOnceMax = 8
+    /// Baselines of one partition, 15 KiB each, that learn beside the evaluation at once.
+    package var lessonsAtOnceMax = 16
 
-    /// Observations of one floor that may wait in its stored state, 16 KiB; with more, when a consumer catches up, the
+    /// Observations of one floor that may wait in its stored state, 16 KiB at most; with more, when a consumer catches up, the
     /// baseline learns them before the state is stored.
     package var baselineWaitingMax = 240
 
@@ -107,15 +112,15 @@ package struct EnergyAgentSettings: Sendable {
     /// Floors of one partition whose states are stored with every batch of readings.
     package var statesStoredAtOnceMax = 100
 
-    /// With more floors, the time between two states without news that are stored, ms: a partition has 50 of them written a second,
-    /// however many floors report and whenever they do. 12,500 floors, an eighth of 100,000, are stored every four minutes; as much
+    /// With more floors, the time between two states without news that are stored, ms: a partition has 25 of them written a second,
+    /// however many floors report and whenever they do. 12,500 floors, an eighth of 100,000, are stored every eight minutes; as much
     /// is read again when a detector dies.
-    package var statePauseMs: Int64 = 20
+    package var statePauseMs: Int64 = 40
     /// How much of that time may be made up for at once, ms, when nothing was stored for longer.
     package var statePausesSavedMs: Int64 = 1_000
 
-    /// How often it is looked whether states without news are to be stored, ms: those of a quarter of a second go to the disks together.
-    package var statesEveryMs: UInt64 = 250
+    /// How often it is looked whether states without news are to be stored, ms: those of half a second go to the disks together.
+    package var statesEveryMs: UInt64 = 500
 
     /// How often it is stored from where a detector that takes over has to read again, ms.
     package var checkpointEveryMs: Int64 = 5_000
@@ -147,6 +152,13 @@ package struct EnergyAgentSettings: Sendable {
 
     /// How long who brings them in waits for detectors at a time, ms.
     package var catchUpMs: UInt64 = 10_000
+
+    /// How long the removal of a floor waits for agents to finish with the readings before it, ms: those of 100,000 floors gather for ten
+    /// seconds, and may be delayed by another ten.
+    package var removalWaitMs: UInt64 = 25_000
+
+    /// How often those who wait for agents look at them, ms.
+    package var catchUpCheckMs: UInt64 = 50
 
     /// Readings that one call of the API may carry: more do not fit into its body of 1 MiB.
     package var inputMax = 10_000

@@ -70,10 +70,11 @@ extension EnergyStore {
     }
 
     /// Takes a floor whose meter is gone out of the list, with all that is known of it; its alerts stay, and those that last end. False
-    /// when there is no such floor. It comes back with its next reading.
+    /// when there is no such floor. It comes back with its next reading. Throws `overloaded`, and removes nothing, while agents are far behind.
     package func removeFloor(_ floor: Int) async throws(ClientError) -> Bool {
+        // Also for a floor that is not listed yet: its first readings may be on their way.
+        try await waitForAgents()
         guard try await client.get(EnergyKeys.floor(floor)) != nil else { return false }
-        await waitForAgents()
         // In place of the state, so that a detector neither stores the one that it has in memory nor rebuilds it from the topic.
         let stateKey = EnergyKeys.detector(floor: floor)
         let tombstone = DetectorDocument(partition: 0, offset: 0, state: FloorState(removedMs: EnergyTime.nowMs()))
@@ -96,19 +97,20 @@ extension EnergyStore {
     }
 
     /// Waits until the agents have consumed the readings published so far, which would otherwise bring back parts of a removed floor.
-    /// Gives up after `catchUpMs`.
-    private func waitForAgents() async {
-        let deadlineMs = SystemClock.monotonicMs + settings.catchUpMs
-        for name in [IngestorConfiguration().group, DetectorConfiguration().group] {
-            var ends: [UInt32: Offset]?
-            while SystemClock.monotonicMs < deadlineMs, let group = try? await client.group(name),
-                !group.members.isEmpty
-            {
+    private func waitForAgents() async throws(ClientError) {
+        let deadlineMs = SystemClock.monotonicMs + settings.removalWaitMs
+        var ends: [UInt32: Offset]?
+        let ingestor = IngestorConfiguration()
+        for name in [ingestor.group, ingestor.latestGroup, DetectorConfiguration().group] {
+            let hasCaughtUp = await wait(forGroup: name, untilMs: deadlineMs) { group in
                 let known =
-                    ends ?? Dictionary(uniqueKeysWithValues: group.partitions.map { ($0.partition, $0.end ?? 0) })
+                    ends ?? Dictionary(group.partitions.map { ($0.partition, $0.end ?? 0) }, uniquingKeysWith: max)
                 ends = known
-                let isBehind = group.partitions.contains { $0.committed ?? 0 < known[$0.partition] ?? 0 }
-                guard isBehind, (try? await Task.sleep(for: .milliseconds(50))) != nil else { break }
+                return group.partitions.contains { $0.committed ?? 0 < known[$0.partition] ?? 0 }
+            }
+            guard hasCaughtUp else {
+                throw .overloaded(
+                    "\(name) has readings before it that could bring the floor back; try again when it has caught up")
             }
         }
     }

@@ -12,10 +12,18 @@ extension EnergyStore {
 
     /// The newest readings of several floors, in their order.
     package func latest(floors: [Int]) async throws(ClientError) -> [ReadingDocument?] {
+        try await latestWithHistory(floors: floors).map(\.reading)
+    }
+
+    /// The same, each with whether it has gone to its floor's history; true where there is no reading.
+    package func latestWithHistory(
+        floors: [Int]
+    ) async throws(ClientError) -> [(reading: ReadingDocument?, hasHistory: Bool)] {
         let pages = try await latestPages(of: floors)
         return try await pipelined(floors, inFlightMax: settings.inFlightMax) { floor throws(ClientError) in
             let own = try await ownLatest(floor: floor)
-            return newer(in: pages, than: own, floor: floor) ?? own
+            let shared = newer(in: pages, than: own, floor: floor)
+            return (shared ?? own, shared == nil)
         }
     }
 

@@ -88,12 +88,20 @@ package struct EnergyStore: Sendable {
     /// behind all of them. Without detectors, or when they stand still, it goes on after a while.
     package func letDetectorsCatchUp() async throws {
         let deadlineMs = SystemClock.monotonicMs + settings.catchUpMs
-        while SystemClock.monotonicMs < deadlineMs {
-            guard let group = try? await client.group(DetectorConfiguration().group), !group.members.isEmpty,
-                group.lagRecords ?? 0 > settings.catchUpRecords
-            else { return }
-            try await Task.sleep(for: .milliseconds(50))
+        _ = await wait(forGroup: DetectorConfiguration().group, untilMs: deadlineMs) {
+            $0.lagRecords ?? 0 > settings.catchUpRecords
         }
+        try Task.checkCancellation()
+    }
+
+    /// Waits while a consumer group has members and is behind. False when it still is at `untilMs` (monotonic), or the task is cancelled.
+    func wait(forGroup name: String, untilMs: UInt64, while isBehind: (GroupState) -> Bool) async -> Bool {
+        while let group = try? await client.group(name), !group.members.isEmpty, isBehind(group) {
+            guard SystemClock.monotonicMs < untilMs,
+                (try? await Task.sleep(for: .milliseconds(settings.catchUpCheckMs))) != nil
+            else { return false }
+        }
+        return true
     }
 
     /// A floor's reading of one moment, ms since 1970.
@@ -102,15 +110,19 @@ package struct EnergyStore: Sendable {
         return decode(ReadingDocument.self, try await client.get(key)?.value, key)
     }
 
-    /// A floor's readings, newest first, at most `limit` (and at most 1,000). Bounds are inclusive, ms since 1970.
+    /// A floor's readings, newest first, at most `limit` (and at most 1,000). Bounds are inclusive, ms since 1970. Of a floor whose history is
+    /// not kept there is only the newest one.
     package func readings(
         floor: Int, limit: Int = 100, sinceMs: Int64? = nil, untilMs: Int64? = nil
     ) async throws(ClientError) -> [ReadingDocument] {
         let limit = min(limit, settings.listMax)
         let items = try await history(floor: floor, limit: limit, sinceMs: sinceMs, untilMs: untilMs, keysOnly: false)
-        return items.compactMap { item in
+        let kept = items.compactMap { item in
             VersionedValue(item.cell).flatMap { decode(ReadingDocument.self, $0.value, item.key) }
         }
+        guard kept.isEmpty, let newest = try await latestFromPage(floor: floor) else { return kept }
+        let atMs = newest.reading.timestampMs
+        return atMs >= sinceMs ?? .min && atMs <= untilMs ?? .max ? [newest] : []
     }
 
     /// The last 500 timestamps of a floor, newest last; empty for a floor without readings.

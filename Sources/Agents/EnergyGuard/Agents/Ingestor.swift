@@ -13,6 +13,9 @@ package struct IngestorConfiguration: Sendable {
     /// Floors whose history is kept; nil for the first ones seen, up to the settings' bound.
     package var keptFloors: [Int]?
 
+    /// The group that writes the newest readings of the other floors.
+    var latestGroup: String { group + "-latest" }
+
     package init() {}
 }
 
@@ -34,6 +37,8 @@ package final class Ingestor: Service, Sendable {
         package var dead = 0
         /// Times the memory of `latest` was full and cleared.
         package var overflows = 0
+        /// Groups of writes that had no time left to wait for their turn.
+        package var overdue = 0
     }
 
     private struct State {
@@ -55,7 +60,7 @@ package final class Ingestor: Service, Sendable {
         self.configuration = configuration
         self.logger = logger
         floors = ReportingFloors(store: store, kept: configuration.keptFloors)
-        others = LatestPageWriter(store: store, floors: floors, group: configuration.group + "-latest", logger: logger)
+        others = LatestPageWriter(store: store, floors: floors, group: configuration.latestGroup, logger: logger)
         pace = WritePace(intervalMs: store.settings.floorGroupEveryMs)
         state = Mutex(State(latest: LatestCache(floorsMax: store.settings.floorsInMemoryMax)))
     }
@@ -65,6 +70,7 @@ package final class Ingestor: Service, Sendable {
         state.withLock { state in
             var counters = state.counters
             counters.overflows = state.latest.overflows
+            counters.overdue = pace.overdue + others.overdue
             return counters
         }
     }
@@ -80,7 +86,12 @@ package final class Ingestor: Service, Sendable {
                 try await self.store.makeTopics()
             }
             try await withThrowingTaskGroup(of: Void.self) { group in
-                group.addTask { try await consumer.run { records in try await self.ingest(records) } }
+                group.addTask {
+                    try await consumer.run { records in
+                        try await self.ingest(records)
+                        await self.letReadingsGather(behind: records)
+                    }
+                }
                 group.addTask { try await self.others.run() }
                 try await group.next()
                 group.cancelAll()
@@ -108,6 +119,15 @@ package final class Ingestor: Service, Sendable {
             state.counters.duplicates += plan.duplicates
             state.counters.dead += plan.dead.count
         }
+    }
+
+    /// Pauses where few of the readings are its work. The time counts from when the last one was received: who is behind goes on at once.
+    private func letReadingsGather(behind records: [PositionedRecord]) async {
+        guard records.contains(where: { $0.floor.map(floors.isBeyondKept) ?? false }) else { return }
+        let gatherMs = min(store.settings.ingestGatherMs, store.settings.ingestDelayMs)
+        let ageMs = max(0, EnergyTime.nowMs() - Int64(clamping: records.last?.record.timestampMs ?? 0))
+        // When it is cancelled what was written is committed all the same.
+        if ageMs < gatherMs { try? await Task.sleep(for: .milliseconds(gatherMs - ageMs)) }
     }
 
     /// What is written of a reading.

@@ -26,11 +26,14 @@ package struct KeptFloors: Equatable, Sendable, Codable {
         return index < floors.count && floors[index] == floor
     }
 
-    /// Adds those of `seen` that are new, in their order, while there are fewer than `most`; true when it grew.
+    /// Whether a floor that is new would be added: while there are fewer than `most`, and always when its number is at most that. Floors that
+    /// report together come in any order, and people look at the low numbers first.
+    func hasRoom(for floor: Int, most: Int) -> Bool { floor <= most || floors.count < most }
+
+    /// Adds those of `seen` that are new and for which there is room, in their order; true when it grew.
     mutating func add(_ seen: [Int], most: Int) -> Bool {
         var grew = false
-        for floor in seen {
-            guard floors.count < most else { break }
+        for floor in seen where hasRoom(for: floor, most: most) {
             let index = insertionIndex(of: floor)
             if index < floors.count, floors[index] == floor { continue }
             floors.insert(floor, at: index)

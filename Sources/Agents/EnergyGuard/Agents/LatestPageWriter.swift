@@ -27,6 +27,9 @@ final class LatestPageWriter: Sendable {
         pace = WritePace(intervalMs: store.settings.pageGroupEveryMs)
     }
 
+    /// See ``WritePace/overdue``.
+    var overdue: Int { pace.overdue }
+
     /// Writes until it is cancelled.
     func run() async throws {
         let consumer = GroupConsumer(

@@ -83,10 +83,10 @@ struct LearnedBaseline: Equatable, Sendable {
         meter = present
     }
 
-    /// Removes and returns the energy use once it spans a day, to be stored in the monthly documents. Those are large, so they are not
-    /// written more often.
-    mutating func takeConsumption() -> [QuarterEnergy] {
-        guard consumption.spansADay else { return [] }
+    /// Removes and returns the energy use once a day, to be stored in the monthly documents. Those are large, so they are not
+    /// written more often, and each floor has its own time of day for it.
+    mutating func takeConsumption(floor: Int) -> [QuarterEnergy] {
+        guard consumption.spansDays(shiftedBy: floor) else { return [] }
         defer { consumption = ConsumptionQuarters() }
         return consumption.sorted
     }

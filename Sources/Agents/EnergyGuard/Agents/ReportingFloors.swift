@@ -1,4 +1,5 @@
 import EnergyGuardRules
+import Logging
 import StormoClient
 import Synchronization
 import Wire
@@ -54,7 +55,15 @@ final class ReportingFloors: Sendable {
             return .set(value)
         }
         let result = configured ?? floors
-        state.withLock { $0.kept = result }
+        let hadRoom = state.withLock { state in
+            defer { state.kept = result }
+            return state.kept.floors.count < keptMax
+        }
+        if hadRoom, result.floors.count >= keptMax {
+            store.logger.notice(
+                "further floors with high numbers have no history of single readings; --kept-floors names those that shall",
+                metadata: ["floors": "\(result.floors.count)"])
+        }
         return result
     }
 
@@ -62,7 +71,7 @@ final class ReportingFloors: Sendable {
     func kept(knowing seen: [Int]) async throws(ClientError) -> KeptFloors {
         if let configured { return configured }
         let known = state.withLock { $0.kept }
-        guard hasRoom(known), !seen.allSatisfy(known.contains) else { return known }
+        guard seen.contains(where: { !known.contains($0) && hasRoom(known, for: $0) }) else { return known }
         let key = EnergyKeys.floors
         let floors = store.decode(KeptFloors.self, try await store.client.get(key)?.value, key) ?? KeptFloors()
         state.withLock { $0.kept = floors }
@@ -72,12 +81,12 @@ final class ReportingFloors: Sendable {
     /// Whether a floor's history is not kept, and will not be.
     func isBeyondKept(_ floor: Int) -> Bool {
         let known = configured ?? state.withLock { $0.kept }
-        return !known.contains(floor) && !hasRoom(known)
+        return !known.contains(floor) && !hasRoom(known, for: floor)
     }
 
     /// They only grow, up to a bound.
-    private func hasRoom(_ kept: KeptFloors) -> Bool {
-        configured == nil && kept.floors.count < keptMax
+    private func hasRoom(_ kept: KeptFloors, for floor: Int) -> Bool {
+        configured == nil && kept.hasRoom(for: floor, most: keptMax)
     }
 }
 

@@ -11,14 +11,20 @@ final class WritePace: Sendable {
         /// The time between two groups, ms.
         let intervalMs: UInt64
         private var nextMs: UInt64 = 0
+        /// Groups that took no turn.
+        private(set) var overdue = 0
 
         init(intervalMs: UInt64) { self.intervalMs = intervalMs }
 
         /// How long a group waits that may be delayed by `slackMs` at most, ms. Nil when its turn would come too late: it takes none.
-        mutating func reserve(nowMs: UInt64, slackMs: Int64) -> UInt64? {
+        /// One that is only a `share` of a whole group takes as much less time from the next.
+        mutating func reserve(nowMs: UInt64, slackMs: Int64, share: Double = 1) -> UInt64? {
             let turnMs = max(nowMs, nextMs)
-            guard Int64(clamping: turnMs - nowMs) < slackMs else { return nil }
-            nextMs = turnMs + intervalMs
+            guard Int64(clamping: turnMs - nowMs) < slackMs else {
+                overdue += 1
+                return nil
+            }
+            nextMs = turnMs + UInt64((Double(intervalMs) * share).rounded(.up))
             return turnMs - nowMs
         }
     }
@@ -28,11 +34,13 @@ final class WritePace: Sendable {
     /// A pace of one group every `intervalMs`, shared by all callers.
     init(intervalMs: UInt64) { schedule = Mutex(Schedule(intervalMs: intervalMs)) }
 
+    /// Groups that had no time left to wait for their turn.
+    var overdue: Int { schedule.withLock { $0.overdue } }
+
     /// Waits for the next turn, unless that is `slackMs` or more away or the task is cancelled: then it returns false.
-    func wait(slackMs: Int64) async -> Bool {
-        guard let waitMs = schedule.withLock({ $0.reserve(nowMs: SystemClock.monotonicMs, slackMs: slackMs) }) else {
-            return false
-        }
+    func wait(slackMs: Int64, share: Double = 1) async -> Bool {
+        let waitMs = schedule.withLock { $0.reserve(nowMs: SystemClock.monotonicMs, slackMs: slackMs, share: share) }
+        guard let waitMs else { return false }
         if waitMs > 0 { try? await Task.sleep(for: .milliseconds(waitMs)) }
         return !Task.isCancelled
     }
@@ -44,7 +52,8 @@ final class WritePace: Sendable {
     ) async throws(Failure) {
         var rest = items[...]
         while let first = rest.first {
-            let hasTurn = await wait(slackMs: deadlineMs(first) - EnergyTime.nowMs())
+            let share = min(1, Double(rest.count) / Double(groupMax))
+            let hasTurn = await wait(slackMs: deadlineMs(first) - EnergyTime.nowMs(), share: share)
             let group = rest.prefix(hasTurn ? groupMax : rest.count)
             try await write(Array(group))
             rest = rest.dropFirst(group.count)

@@ -111,6 +111,7 @@ extension Operation {
                     .page(
                         of: .object([
                             .required("piano", .floor(rules)), .optional("name", .text), .optional("hidden", .flag),
+                            .optional("history", .flag, "False when only its newest reading is kept."),
                             .required("latest", .reading(rules).orNull),
                         ]), [.required("count", .count, "Those of this page.")]))
             ])
@@ -119,7 +120,8 @@ extension Operation {
     static func readReadings(_ rules: EnergySettings, _ limits: GatewayLimits) -> Operation {
         Operation(
             "readReadings", .meters, "Reads what a floor's meter has reported, the newest first.",
-            details: "A floor that has not reported has an empty list.",
+            details:
+                "A floor that has not reported has an empty list, and one whose history is not kept its newest reading only.",
             parameters: [floor(rules), .limit(limits)] + span,
             answers: [.json(.counted(.reading(rules))), noFloor])
     }

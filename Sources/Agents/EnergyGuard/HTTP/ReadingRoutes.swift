@@ -64,9 +64,9 @@ struct ReadingRoutes {
             page = try await energy.floors(after: after, limit: limit + 1, find: find)
         }
         let shown = page.prefix(limit)
-        let latest = try await energy.latest(floors: shown.map(\.piano))
-        var items: [(floor: ListedFloor, latest: [UInt8]?)] = []
-        for (floor, document) in zip(shown, latest) { items.append((floor, document?.encoded())) }
+        let latest = try await energy.latestWithHistory(floors: shown.map(\.piano))
+        var items: [(floor: ListedFloor, latest: [UInt8]?, hasHistory: Bool)] = []
+        for (floor, found) in zip(shown, latest) { items.append((floor, found.reading?.encoded(), found.hasHistory)) }
         return Response.object(capacity: 256 + items.count * 256) {
             $0.member("count", items.count)
             $0.name("items")
@@ -76,6 +76,7 @@ struct ReadingRoutes {
                         $0.member("piano", item.floor.piano)
                         if let name = item.floor.document.name { $0.member("name", name) }
                         if item.floor.document.hidden { $0.member("hidden", true) }
+                        if !item.hasHistory { $0.member("history", false) }
                         $0.name("latest")
                         if let latest = item.latest { $0.raw(latest) } else { $0.null() }
                     }

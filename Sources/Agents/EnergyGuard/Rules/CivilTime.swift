@@ -7,7 +7,7 @@ package enum CivilTime {
     package static let dayMs: Int64 = 86_400_000
 
     /// Quotient rounded towards minus infinity.
-    static func floorDivide(_ value: Int64, _ divisor: Int64) -> Int64 {
+    package static func floorDivide(_ value: Int64, _ divisor: Int64) -> Int64 {
         let quotient = value / divisor
         return value % divisor < 0 ? quotient - 1 : quotient
     }

@@ -82,6 +82,7 @@ extension Detector {
         let cooldownMs = Int64(clamping: try settings.value(EnergyGuardSettings.cooldown))
         shared.rules.notifications.suppressMs = max(shared.rules.notifications.suppressMs, cooldownMs)
         shared.rules.notifications.remindMs = Int64(clamping: try settings.value(EnergyGuardSettings.remind))
+        shared.statePauseMs = Int64(clamping: try settings.value(EnergyGuardSettings.statePause))
         var configuration = DetectorConfiguration()
         configuration.isDryRun = try settings.value(EnergyGuardSettings.dryRun)
         if let path = try settings.optional(EnergyGuardSettings.thresholds) {

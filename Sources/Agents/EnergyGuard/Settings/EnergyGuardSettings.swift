@@ -56,7 +56,8 @@ enum EnergyGuardSettings {
 
     static let keptFloors = Setting.floors(
         .energy, "kept-floors",
-        "Floors whose history is kept. Default: the first ten thousand that report.")
+        "Floors whose history is kept. Default: floors 0 to 2000, and others while there are fewer than 2000. Each reading of theirs is a key."
+    )
 
     static let ingestDelay = Setting.duration(
         .energy, "ingest-delay", default: "10s", in: 0...60_000,
@@ -89,6 +90,10 @@ enum EnergyGuardSettings {
     static let webhookCA = Setting.path(
         .energy, "webhook-ca",
         "File with certificate authorities (PEM) that webhooks are verified with, beside those of the system.")
+    static let statePause = Setting.duration(
+        .energy, "state-pause", default: "40ms", in: 1...1_000,
+        "With thousands of floors, the time between two writes of floors' states without news, in each partition. Half of it doubles "
+            + "these writes, and halves what a detector has to read again when it takes over.")
     static let dryRun = Setting.toggle(
         .energy, "dry-run",
         "Log the alerts that would be raised, and raise none.")
@@ -109,7 +114,7 @@ enum EnergyGuardSettings {
     /// Those of `detector` alone.
     static let detector: [SettingDefinition] = [
         cooldown.definition, remind.definition, thresholds.definition, webhooks.definition,
-        webhookSecret.definition, webhookCA.definition, dryRun.definition,
+        webhookSecret.definition, webhookCA.definition, statePause.definition, dryRun.definition,
     ]
     /// In the order of the reference.
     static let all = shared + gateway + sensorSim + ingestor + detector

@@ -15,6 +15,8 @@ const READINGS_MAX = 500;
 /** For how long a floor can be silenced here. */
 const silenceHours = { 1: "1 hour", 4: "4 hours", 12: "12 hours", 72: "3 days" };
 
+export const NO_HISTORY = "Earlier readings of this floor are not kept (energy.kept-floors).";
+
 let chart = null;
 /** Draws the chart of the open dialog again; null while none is open. */
 let draw = null;
@@ -23,16 +25,17 @@ onThemeChange(() => draw?.());
 let zone = "UTC";
 
 /** Opens the dialog for a floor, whose card has its name. */
-export async function openDetails(Chart, floor, { name, isHidden }, thresholds, silences) {
+export async function openDetails(Chart, floor, { name, isHidden, hasHistory }, thresholds, silences) {
     const dialog = byId("floor-details");
     const power = el("div", { class: "chart" });
+    const notes = hasHistory ? [] : [el("p", { class: "muted" }, NO_HISTORY)];
     const use = el("section", { class: "consumption" }, el("h3", {}, "Consumption"));
     const week = el("section", {}, el("h3", {}, "Usual power through the week"));
     const close = el("button", { type: "button" }, "Close");
     close.addEventListener("click", () => dialog.close());
     dialog.replaceChildren(
         el("header", {}, el("h2", { id: "details-title" }, name ? `${name} (floor ${floor})` : `Floor ${floor}`), close),
-        el("section", {}, el("h3", {}, "Power, with what is usual and the alerts"), power), use, week,
+        el("section", {}, el("h3", {}, "Power, with what is usual and the alerts"), ...notes, power), use, week,
         ...(session.mayOperate ? [silenceForm(dialog, floor, silences), nameForm(dialog, floor, name, isHidden)] : []));
     dialog.onclose = () => {
         chart?.close();
@@ -150,7 +153,7 @@ async function showConsumption(place, floor, name, by, until = "") {
             return bar;
         }));
         ends.replaceChildren(
-            el("span", {}, periodName(items[0].from, by)), el("span", {}, items.some(({ kwh }) => typeof kwh === "number") ? `highest ${number(most, 1)} kWh` : "nothing known"),
+            el("span", {}, periodName(items[0].from, by)), el("span", {}, items.some(({ kwh }) => typeof kwh === "number") ? `highest ${number(most, most < 10 ? 2 : 1)} kWh` : "nothing known"),
             el("span", {}, periodName(items.at(-1).from, by)));
         numbers.replaceChildren(...items.toReversed().map(({ from, kwh, complete }) => el(
             "tr", {}, el("td", {}, periodName(from, by)),
@@ -240,7 +243,7 @@ function nameForm(dialog, floor, name, isHidden) {
     hide.addEventListener("click", () => change(() => call("PUT", `/floors/${floor}`, { body: { hidden: !isHidden } })));
     remove.addEventListener("click", () => {
         const text = `Remove floor ${floor} with all its readings and its consumption, for ever? To keep them, hide it. `
-            + "It is listed again, empty, if its meter still reports.";
+            + "Its own thresholds and its silences stay. It is listed again, empty, if its meter still reports.";
         if (window.confirm(text)) change(() => call("DELETE", `/floors/${floor}`));
     });
     return el("section", {}, form);

@@ -6,7 +6,7 @@ import { age, fixed, nothing, number } from "./format.js";
 import { get, serverNow } from "./api.js";
 import { report, resolved } from "./problems.js";
 import { PowerChart } from "./energy-chart.js";
-import { openDetails } from "./energy-details.js";
+import { NO_HISTORY, openDetails } from "./energy-details.js";
 import { floorsByNumber, orders, urgencyOf } from "./energy-ranking.js";
 import { alertType, breaches, energyStep, joinReadings, measures, thresholdsOf, usualPause, withoutPast } from "./energy-rules.js";
 
@@ -78,10 +78,11 @@ export class Floors {
     show(items) {
         this.#isLoaded = true;
         const isGrown = items.some(({ piano }) => !this.#cards.has(piano));
-        for (const { piano, latest, name, hidden } of items) {
+        for (const { piano, latest, name, hidden, history } of items) {
             const card = this.card(piano);
             card.setLatest(latest ?? null);
             card.setName(name, hidden === true);
+            card.hasHistory = history !== false;
             card.node.hidden = card.isHidden && !this.#showsHidden;
         }
         // Others were removed, or are not what is looked for.
@@ -185,6 +186,8 @@ class FloorCard {
     isBreached = false;
     isSilent = false;
     isHidden = false;
+    /** False when the cluster keeps only its newest reading. */
+    hasHistory = true;
     /** What people call the floor; null for its number. */
     name = null;
     #floors;
@@ -275,7 +278,9 @@ class FloorCard {
         const path = `/floors/${this.#floor}/readings?limit=`;
         if (this.#readings.length > 0) {
             const { items } = await get(path + REFRESH_COUNT);
-            const joined = joinReadings(this.#readings, items, HISTORY_MAX);
+            // Without a history there is only the newest reading: the card collects them.
+            const joined = this.hasHistory
+                ? joinReadings(this.#readings, items, HISTORY_MAX) : joinReadings([], [...this.#readings, ...items], HISTORY_MAX);
             if (joined) {
                 this.#readings = joined;
                 return;
@@ -291,7 +296,8 @@ class FloorCard {
         const readings = lacksLatest ? [this.#latest, ...this.#readings] : this.#readings;
         const newest = readings[0];
         const found = newest ? breaches(newest, readings[1], limits, usualPause(readings)) : [];
-        this.isBreached = found.length > 0;
+        // One reading does not show too much energy, and the alert does.
+        this.isBreached = found.length > 0 || (readings.length === 1 && this.#floors.firingOn(this.#floor).includes("dkwh_over"));
         this.#renderState(newest, found, readings);
         if (!this.#isVisible) {
             this.rows = newest ? 1 : 0;
@@ -324,7 +330,8 @@ class FloorCard {
         else if (found.length > 0) {
             text = found.map(({ measure, side }) => `${measures[measure].label.toLowerCase()} ${side}`).join(", ");
             tone = "bad";
-        } else if (other) [text, tone] = [other.startsWith("pattern_") ? alertType(other).text.toLowerCase() : "alert lasts", "warn"];
+        } else if (this.isBreached) [text, tone] = [`${measures.dkwh.label.toLowerCase()} over`, "bad"];
+        else if (other) [text, tone] = [other.startsWith("pattern_") ? alertType(other).text.toLowerCase() : "alert lasts", "warn"];
         else if (!this.#floors.thresholds) [text, tone] = ["thresholds unknown", ""];
         else if (!this.#floors.knowsAllFiring) [text, tone] = ["within limits", ""];
         setText(state, text);
@@ -357,6 +364,9 @@ class FloorCard {
         if (shown.length === 0) {
             const none = el("td", { colspan: String(columns.length + 1), class: "muted" }, "No readings yet.");
             this.#parts.rows.append(el("tr", {}, none));
+        } else if (!this.hasHistory && shown.length < this.#floors.count) {
+            const why = el("td", { colspan: String(columns.length + 1), class: "muted note" }, NO_HISTORY);
+            this.#parts.rows.append(el("tr", {}, why));
         }
     }
 

@@ -1,0 +1,18 @@
+import Synchronization
+
+/// What the parts of an agent count, for its metrics.
+package final class AgentStatistics: Sendable {
+    /// One number with its name, as in `detector_readings_total`, and a sentence that says what it is.
+    package typealias Statistic = (name: String, value: Int, help: String)
+
+    private let sources = Mutex<[@Sendable () -> [Statistic]]>([])
+
+    /// Statistics without a source.
+    package init() {}
+
+    /// Adds a source, which is asked whenever somebody reads the metrics.
+    package func add(_ source: @escaping @Sendable () -> [Statistic]) { sources.withLock { $0.append(source) } }
+
+    /// The present values of all sources.
+    package var present: [Statistic] { sources.withLock { $0 }.flatMap { $0() } }
+}
