@@ -6,7 +6,7 @@
 
 Prints the time from the call that brings the overload to its event on the stream of alerts, and how much processor time and memory each
 process of the cluster took (on this machine)."""
-import argparse, http.client, json, multiprocessing, os, random, threading, time, urllib.parse
+import argparse, http.client, json, multiprocessing, os, random, sys, threading, time, urllib.parse
 from datetime import datetime, timezone
 
 from processes import usage
@@ -19,6 +19,8 @@ parser.add_argument("--seconds", type=float, default=120)
 parser.add_argument("--warm-up", type=float, default=30, help="seconds that are not measured")
 parser.add_argument("--batches", type=float, default=10, help="a second, in which the readings come")
 parser.add_argument("--outage", type=float, default=0, help="seconds at the end of the warm-up in which no meter reports")
+parser.add_argument("--past", type=int, default=0, help="readings of each floor that are brought in first: from 60 on baselines are written")
+parser.add_argument("--past-hours", type=float, help="that those are spread over; 24 makes the baseline of a weekday as large as it gets")
 parser.add_argument("--token", default=os.environ.get("TOKEN"))
 options = parser.parse_args()
 address = urllib.parse.urlparse(options.gateway)
@@ -27,16 +29,33 @@ if options.token: headers["Authorization"] = "Bearer " + options.token
 
 def connect(): return http.client.HTTPConnection(address.hostname, address.port, timeout=60)
 
-def reading(floor, kw):
-    now = datetime.now(timezone.utc).isoformat(timespec="milliseconds")
-    kwh = 1000 + kw * (time.time() % 1e6) / 3600
-    return {"piano": floor, "sensore1_kwh": round(kwh, 4), "sensore2_kw": kw, "sensore3_corrente": kw * 4.3, "sensore3_tensione": 230, "timestamp": now}
+def readings(floors, moment, kw=None):
+    """Floors draw about 5 kW, with the noise and the digits of real meters."""
+    stamp = datetime.fromtimestamp(moment, timezone.utc).isoformat(timespec="milliseconds")
+    kwh = 5 * (moment - 1.7e9) / 3600
+    def one(floor):
+        noise = random.random()
+        power = kw or 4.5 + noise
+        return (f'{{"piano":{floor},"sensore1_kwh":{kwh + noise / 200:.3f},"sensore2_kw":{power:.3f},"sensore3_corrente":{power * 4.3:.2f},'
+                f'"sensore3_tensione":{232 - 4 * noise:.1f},"timestamp":"{stamp}"}}')
+    return "[" + ",".join(map(one, floors)) + "]"
 
-def post(connection, readings):
-    connection.request("POST", "/readings", json.dumps(readings), headers)
+def post(connection, body):
+    connection.request("POST", "/readings", body, headers)
     answer = connection.getresponse()
     body = answer.read()
     if answer.status != 202: raise SystemExit(f"{answer.status}: {body[:300]}")
+
+def bring_in_past():
+    """25,000 readings a second; the first ones of each floor take longer."""
+    connection, end = connect(), time.time()
+    pause = 3600 * options.past_hours / options.past if options.past_hours else options.interval
+    for turn in range(options.past):
+        if sys.stderr.isatty(): print(f"the past: {turn + 1} of {options.past}", end="\r", file=sys.stderr, flush=True)
+        for first in range(4, options.floors + 1, 2000):
+            floors, began = range(first, min(first + 2000, options.floors + 1)), time.monotonic()
+            post(connection, readings(floors, end - (options.past - turn) * pause))
+            time.sleep(max(0, began + len(floors) / (25_000 if turn else 4_000) - time.monotonic()))
 
 def is_outage(second): return 0 < options.warm_up - second <= options.outage
 
@@ -50,7 +69,7 @@ def send(report):
     while time.monotonic() < begin + options.warm_up + options.seconds:
         first = number % batches * size
         if is_outage(time.monotonic() - begin): connection.close()
-        else: post(connection, [reading(1 + first + index, 5.0) for index in range(min(size, options.floors - first))])
+        else: post(connection, readings(range(1 + first, 1 + min(first + size, options.floors)), time.time()))
         sent += size
         number += 1
         pause = begin + number * options.interval / batches - time.monotonic()
@@ -71,6 +90,7 @@ def listen():
             began = probes.pop(event["piano"], None)
             if began: delays.append(time.monotonic() - began)
 
+bring_in_past()
 # In a process of its own: this one would notice alerts late while it writes thousands of readings.
 report = multiprocessing.Queue()
 multiprocessing.Process(target=send, args=(report,), daemon=True).start()
@@ -87,7 +107,7 @@ while (now := time.monotonic()) < begin + options.warm_up + options.seconds:
     # The first three have simulated meters.
     floor = 4 + number % 900 * (options.floors // 900)
     probes[floor] = time.monotonic()
-    post(connection, [reading(floor, 18.0)])
+    post(connection, readings([floor], time.time(), kw=18))
     number += 1
     time.sleep(random.uniform(0, 0.2))
 rate, late = report.get()
