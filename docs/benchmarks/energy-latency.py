@@ -57,6 +57,11 @@ def bring_in_past():
             post(connection, readings(floors, end - (options.past - turn) * pause))
             time.sleep(max(0, began + len(floors) / (25_000 if turn else 4_000) - time.monotonic()))
 
+def ticks():
+    """Of all processors so far: in all, and those in which the host of a virtual machine ran something else ("steal" in proc(5))."""
+    with open("/proc/stat") as file: counts = [int(count) for count in file.readline().split()[1:9]]
+    return sum(counts), counts[7]
+
 def is_outage(second): return 0 < options.warm_up - second <= options.outage
 
 def send(report):
@@ -98,7 +103,7 @@ threading.Thread(target=listen, daemon=True).start()
 connection, number, before = connect(), 0, None
 begin = time.monotonic()
 while (now := time.monotonic()) < begin + options.warm_up + options.seconds:
-    if before is None and now > begin + options.warm_up: before, delays[:] = (now, usage()), []
+    if before is None and now > begin + options.warm_up: before, delays[:] = (now, usage(), ticks()), []
     if is_outage(now - begin):
         connection.close()
         time.sleep(0.1)
@@ -118,5 +123,7 @@ def at(share): return f"{1000 * delays[min(len(delays) - 1, int(share * len(dela
 print(f"{rate:.0f} readings a second of {options.floors} floors, sender late by at most {late:.1f} s")
 if delays: print(f"{len(delays)} alerts, {len(probes)} missing: p50 {at(.5)}, p90 {at(.9)}, p99 {at(.99)}, longest {at(1)}")
 else: print("no alert came")
+total, stolen = (last - first for first, last in zip(before[2], ticks()))
+print(f"the host has withheld {100 * stolen / total:.0f} % of the processors' time")
 for name, (seconds, memory) in sorted(after.items()):
     if name in before[1]: print(f"{name:28} {100 * (seconds - before[1][name][0]) / elapsed:5.0f} % of a core {memory:6} MiB")
