@@ -111,9 +111,15 @@ import Testing
 
 /// Signals while nobody waits for them.
 @Suite(.serialized) struct EndingSignalTests {
+    /// A signal that is still pending would end the process with all its tests. Ignoring it discards it (sigaction(2)).
+    private func release(_ numbers: [Int32]) {
+        for number in numbers { signal(number, SIG_IGN) }
+        EndingSignals.release(numbers)
+    }
+
     @Test func `a signal is kept until somebody asks for it`() async throws {
         let signals = try EndingSignals.take([SIGUSR1])
-        defer { EndingSignals.release([SIGUSR1]) }
+        defer { release([SIGUSR1]) }
         // At once, before anything can have begun to wait.
         kill(getpid(), SIGUSR1)
         kill(getpid(), SIGUSR1)
@@ -124,7 +130,7 @@ import Testing
     @Test func `a signal that the process was started to ignore stays ignored`() async throws {
         signal(SIGUSR2, SIG_IGN)
         let signals = try EndingSignals.take([SIGUSR2, SIGUSR1])
-        defer { EndingSignals.release([SIGUSR2, SIGUSR1]) }
+        defer { release([SIGUSR2, SIGUSR1]) }
         kill(getpid(), SIGUSR2)
         kill(getpid(), SIGUSR1)
         var found = signals.makeAsyncIterator()
