@@ -55,7 +55,7 @@ package final class Detector: Service, Sendable {
         package var learnedEarly = 0
         /// Readings read again from a checkpoint.
         package var replayed = 0
-        /// Register values that gave no energy at once: their floor cannot have reached them, or they ended a time of wrong ones.
+        /// Implausible register values, and those that end a run of wrong ones.
         package var doubtfulRegisters = 0
     }
 
@@ -166,7 +166,7 @@ package final class Detector: Service, Sendable {
         memory.end = first.offset
         let nowMs = EnergyTime.nowMs()
         let readable = readable(records, nowMs: nowMs)
-        let floors = readable.map(\.received.reading.piano)
+        let floors = Array(Set(readable.map(\.received.reading.piano)))
         let left = try await load(floors, into: &memory, end)
         let readings = readable.filter { !memory.hasLoaded($0.received, at: $0.position) }.map(\.received)
         // Before the states that have them are stored again.

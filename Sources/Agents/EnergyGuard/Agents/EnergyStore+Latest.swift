@@ -29,8 +29,8 @@ extension EnergyStore {
 
     /// A floor's newest reading if that is in a page, and not under the floor's own key.
     package func latestFromPage(floor: Int) async throws(ClientError) -> ReadingDocument? {
-        let pages = try await latestPages(of: [floor])
-        return newer(in: pages, than: try await ownLatest(floor: floor), floor: floor)
+        let found = try await latestWithHistory(floors: [floor])[0]
+        return found.hasHistory ? nil : found.reading
     }
 
     private func ownLatest(floor: Int) async throws(ClientError) -> ReadingDocument? {

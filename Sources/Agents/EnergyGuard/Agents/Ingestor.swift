@@ -103,7 +103,7 @@ package final class Ingestor: Service, Sendable {
     func ingest(_ records: [PositionedRecord]) async throws(ClientError) {
         let settings = store.settings
         // The others' readings need not even be parsed here.
-        let records = records.filter { !($0.floor.map(floors.isBeyondKept) ?? false) }
+        let records = records.filter { !floors.isBeyondKept($0) }
         guard !records.isEmpty else { return }
         let plan = IngestPlan(records, settings)
         try await DeadReadings(store: store, group: configuration.group, logger: logger).send(plan.dead, of: records)
@@ -123,9 +123,9 @@ package final class Ingestor: Service, Sendable {
 
     /// Pauses where few of the readings are its work. The time counts from when the last one was received: who is behind goes on at once.
     private func letReadingsGather(behind records: [PositionedRecord]) async {
-        guard records.contains(where: { $0.floor.map(floors.isBeyondKept) ?? false }) else { return }
+        guard records.contains(where: floors.isBeyondKept) else { return }
         let gatherMs = min(store.settings.ingestGatherMs, store.settings.ingestDelayMs)
-        let ageMs = max(0, EnergyTime.nowMs() - Int64(clamping: records.last?.record.timestampMs ?? 0))
+        let ageMs = records.ageMs
         // When it is cancelled what was written is committed all the same.
         if ageMs < gatherMs { try? await Task.sleep(for: .milliseconds(gatherMs - ageMs)) }
     }

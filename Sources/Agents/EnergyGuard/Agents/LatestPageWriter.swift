@@ -50,7 +50,7 @@ final class LatestPageWriter: Sendable {
         guard !records.isEmpty else { return 0 }
         let plan = IngestPlan(records, store.settings)
         // The ingestor has seen the others.
-        let dead = plan.dead.filter { records[$0.index].floor.map(floors.isBeyondKept) ?? false }
+        let dead = plan.dead.filter { floors.isBeyondKept(records[$0.index]) }
         try await DeadReadings(store: store, group: group, logger: logger).send(dead, of: records)
 
         let newest = plan.newest.filter { !kept.contains($0.reading.piano) }
@@ -104,8 +104,7 @@ final class LatestPageWriter: Sendable {
     /// Lets readings gather, unless there are many to catch up with. The time since the writing began counts (`sinceMs`, monotonic).
     private func pause(afterWriting pages: Int, of records: [PositionedRecord], sinceMs: UInt64) async {
         let pauses = store.settings.latestPausesMs
-        let ageMs = EnergyTime.nowMs() - Int64(clamping: records.last?.record.timestampMs ?? 0)
-        guard ageMs < Int64(pauses.upperBound) else { return }
+        guard records.ageMs < Int64(pauses.upperBound) else { return }
         let wanted = UInt64(pages) * store.settings.latestPagePauseMs
         let untilMs = sinceMs + min(max(wanted, pauses.lowerBound), pauses.upperBound)
         // When it is cancelled what was written is committed all the same.

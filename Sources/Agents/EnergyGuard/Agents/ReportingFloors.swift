@@ -78,8 +78,9 @@ final class ReportingFloors: Sendable {
         return floors
     }
 
-    /// Whether a floor's history is not kept, and will not be.
-    func isBeyondKept(_ floor: Int) -> Bool {
+    /// Whether a record is keyed by a floor whose history is not kept, and will not be.
+    func isBeyondKept(_ record: PositionedRecord) -> Bool {
+        guard let floor = record.floor else { return false }
         let known = configured ?? state.withLock { $0.kept }
         return !known.contains(floor) && !hasRoom(known, for: floor)
     }
@@ -93,4 +94,9 @@ final class ReportingFloors: Sendable {
 extension PositionedRecord {
     /// The floor that a reading's record is keyed by; nil when it has another key or none.
     var floor: Int? { record.key.flatMap { Int(String(decoding: $0, as: UTF8.self)) } }
+}
+
+extension [PositionedRecord] {
+    /// Time since the last record was received, ms; 0 when its producer's clock is ahead.
+    var ageMs: Int64 { Swift.max(0, EnergyTime.nowMs() - Int64(clamping: last?.record.timestampMs ?? 0)) }
 }
