@@ -90,6 +90,16 @@ def check_order():
         expect(path, lambda: call(path)["count"], count)
 
 
+def check_reload():
+    on("#reading-count [value='10']", "click()")
+    browser.open(browser.evaluate("location.href"))
+    expect("the first card after a reload", lambda: on("#floors > article", "dataset.floor"), str(OVERLOADED))
+    expect("the number of readings", lambda: on("#reading-count :checked", "value"), "10")
+    browser.open(URL + "/dashboard/energy?order=none&readings=7&find=15")
+    expect("the card that an address asks for", lambda: on("#floors > article", "dataset.floor"), "15")
+    expect("the order in place of an unknown one", lambda: on("#floor-order", "value"), "number")
+
+
 call("/readings", [reading(SILENT, minutes_ago=minutes) for minutes in [12, 11, 10]])
 call("/readings", [reading(floor) for floor in range(EDITED, EDITED + 1_200)])
 call("/readings", reading(STOPPED, minutes_ago=300))
@@ -98,4 +108,5 @@ with Browser(1400, 900) as browser:
     check_cards()
     check_thresholds()
     check_order()
+    check_reload()
     sys.exit("\n".join(filter(is_fault, browser.messages)) or None)

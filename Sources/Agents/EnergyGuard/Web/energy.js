@@ -13,6 +13,7 @@ import { Alerts } from "./energy-alerts.js";
 import { Ranking } from "./energy-ranking.js";
 import { Silences } from "./energy-silences.js";
 import { Thresholds } from "./energy-thresholds.js";
+import { remember, restoreView } from "./energy-view.js";
 
 /** How often the floors' latest readings, the unread count and the thresholds are asked for (ms). */
 const FLOORS_EVERY_MS = 4_000;
@@ -26,17 +27,21 @@ const SETTLE_MS = 1_000;
 const FLOORS_STEP = 60;
 const FLOORS_MAX = 1_000;
 
+restoreView();
+
 /** Counts the stream's connections: a list is current when it was read since the last one began. */
 let connection = 0;
 let floorsAsOf = -1;
 let alertsAsOf = -1;
 let floorsWanted = FLOORS_STEP;
 /** What is looked for among the floors; "" for all of them. */
-let floorsSought = "";
+let floorsSought = byId("floor").value.trim();
 
 const silences = new Silences({ onChange: () => alerts.redraw() });
 const firingOn = (floor) => alerts.firingOn(floor);
 const floors = new Floors(silences, firingOn);
+floors.count = Number(byId("reading-count").querySelector("input:checked").value);
+floors.arrange(byId("floor-order").value);
 const ranking = new Ranking(firingOn);
 const thresholds = new Thresholds({
     onChange: () => {
@@ -115,6 +120,7 @@ onThemeChange(() => floors.redrawCharts());
 for (const choice of byId("reading-count").querySelectorAll("input")) {
     choice.addEventListener("change", () => {
         floors.count = Number(choice.value);
+        remember("readings", choice.value);
         floors.render();
     });
 }
@@ -124,6 +130,7 @@ byId("more-floors").addEventListener("click", () => {
 });
 const find = () => {
     floorsSought = byId("floor").value.trim();
+    remember("find", floorsSought);
     floorsPoll.now();
 };
 byId("find-floor").addEventListener("submit", (event) => {
@@ -136,6 +143,7 @@ byId("floor").addEventListener("input", () => {
 });
 byId("floor-order").addEventListener("change", (event) => {
     floors.arrange(event.target.value);
+    remember("order", event.target.value);
     byId("floors-sorting").hidden = false;
     floorsPoll.now();
 });
