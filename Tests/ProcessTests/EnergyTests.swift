@@ -378,6 +378,48 @@ extension ProcessTests {
             }
         }
 
+        @Test func `a floor is not removed while its readings wait for an ingestor`() async throws {
+            try await with([["ingestor"]]) { cluster, processes, http in
+                try await post(http, floor: 1, kw: 2, secondsAgo: 10)
+                try await eventually("the floor is listed", processes) {
+                    try await http.call("GET", "/floors").json["items"].items.count == 1
+                }
+                try await processes[1].killNow()
+                try await eventually("the ingestor has lost its partitions", within: 60, [processes[0]]) {
+                    try await http.call("GET", "/groups/energyguard-ingestor").json["members"] == .array([])
+                }
+                try await post(http, floor: 1, kw: 3)
+                #expect(try await http.call("DELETE", "/floors/1").status == 503)
+                let next = try StormoProcess(
+                    "ingestor", ["agent", "ingestor", "--seeds", cluster.seeds.joined(separator: ",")],
+                    log: cluster.directory.newPath("ingestor.log"))
+                defer { next.signal(9) }
+                try await eventually("the floor is removed", within: 60, [next]) {
+                    try await http.call("DELETE", "/floors/1").status == 204
+                }
+                #expect(try await http.call("GET", "/floors").json["items"].items.isEmpty)
+            }
+        }
+
+        @Test func `ingestors and detectors count readings and alerts in their metrics`() async throws {
+            let ports = try FreePorts.take(2)
+            let agents = zip(["ingestor", "detector"], ports).map { [$0, "--metrics", "127.0.0.1:\($1)"] }
+            try await with(agents) { _, processes, http in
+                try await post(http, floor: 1, kw: 2, secondsAgo: 10)
+                try await post(http, floor: 1, kw: 18)
+                let expected = [
+                    (ports[0], "ingestor_readings_total", 2), (ports[1], "detector_readings_total", 2),
+                    (ports[1], "detector_alerts_total", 1),
+                ]
+                for (port, name, count) in expected {
+                    try await eventually("\(name) is \(count)", processes) {
+                        try await HTTPCaller(port: port).call("GET", "/metrics").text.split(separator: "\n")
+                            .contains { $0.hasPrefix("stormo_\(name){") && $0.hasSuffix("} \(count)") }
+                    }
+                }
+            }
+        }
+
         @Test func `who listened before the first alert of all loses none`() async throws {
             try await with([], environment: ["INTERNAL_BROADCAST_TOKEN": "of this test"]) { _, processes, http in
                 let before = try await EventStream(http, "/anomalies/stream")

@@ -70,7 +70,7 @@ extension EnergyStore {
     }
 
     /// Takes a floor whose meter is gone out of the list, with all that is known of it; its alerts stay, and those that last end. False
-    /// when there is no such floor. It comes back with its next reading. Throws `overloaded`, and removes nothing, while agents are far behind.
+    /// when there is no such floor. It comes back with its next reading. Throws `overloaded`, and removes nothing, while agents are far behind or stopped.
     package func removeFloor(_ floor: Int) async throws(ClientError) -> Bool {
         // Also for a floor that is not listed yet: its first readings may be on their way.
         try await waitForAgents()
@@ -102,7 +102,7 @@ extension EnergyStore {
         var ends: [UInt32: Offset]?
         let ingestor = IngestorConfiguration()
         for name in [ingestor.group, ingestor.latestGroup, DetectorConfiguration().group] {
-            let hasCaughtUp = await wait(forGroup: name, untilMs: deadlineMs) { group in
+            let hasCaughtUp = try await wait(forGroup: name, untilMs: deadlineMs) { group in
                 let known =
                     ends ?? Dictionary(group.partitions.map { ($0.partition, $0.end ?? 0) }, uniquingKeysWith: max)
                 ends = known
@@ -110,7 +110,8 @@ extension EnergyStore {
             }
             guard hasCaughtUp else {
                 throw .overloaded(
-                    "\(name) has readings before it that could bring the floor back; try again when it has caught up")
+                    "\(name) has not read readings that could bring the floor back; try again when its agent runs and has caught up"
+                )
             }
         }
     }

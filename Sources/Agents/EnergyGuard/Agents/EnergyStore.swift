@@ -88,16 +88,19 @@ package struct EnergyStore: Sendable {
     /// behind all of them. Without detectors, or when they stand still, it goes on after a while.
     package func letDetectorsCatchUp() async throws {
         let deadlineMs = SystemClock.monotonicMs + settings.catchUpMs
-        _ = await wait(forGroup: DetectorConfiguration().group, untilMs: deadlineMs) {
+        _ = try? await wait(forGroup: DetectorConfiguration().group, untilMs: deadlineMs) {
             $0.lagRecords ?? 0 > settings.catchUpRecords
         }
         try Task.checkCancellation()
     }
 
-    /// Waits while a consumer group has members and is behind. False when it still is at `untilMs` (monotonic), or the task is cancelled.
-    func wait(forGroup name: String, untilMs: UInt64, while isBehind: (GroupState) -> Bool) async -> Bool {
-        while let group = try? await client.group(name), !group.members.isEmpty, isBehind(group) {
-            guard SystemClock.monotonicMs < untilMs,
+    /// Waits while a consumer group is behind; one that does not exist is not. False when it still is at `untilMs` (monotonic), has no
+    /// members to catch up, or the task is cancelled.
+    func wait(
+        forGroup name: String, untilMs: UInt64, while isBehind: (GroupState) -> Bool
+    ) async throws(ClientError) -> Bool {
+        while let group = try await client.group(name), isBehind(group) {
+            guard !group.members.isEmpty, SystemClock.monotonicMs < untilMs,
                 (try? await Task.sleep(for: .milliseconds(settings.catchUpCheckMs))) != nil
             else { return false }
         }
