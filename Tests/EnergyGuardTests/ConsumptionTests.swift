@@ -1,6 +1,7 @@
 import EnergyGuardRules
 import Foundation
 import Testing
+import Wire
 
 @testable import EnergyGuardAgents
 
@@ -59,13 +60,13 @@ import Testing
         #expect(hours().dropFirst(8).prefix(7) == [2, 2, 2, 2, 2, 2, 2])
     }
 
-    /// The day of a meter that reports each minute, whose readings come in some deliveries. It draws 6 kW, from 04:00 to 08:00 none, and its
-    /// register may be reset.
-    private func day(deliveries: [ClosedRange<Int64>], resetAt: Int64 = .max, inOneBatch: Bool = false) throws
-        -> Consumption?
-    {
+    /// The periods of a day of a meter that reports each minute, whose readings come in some deliveries. `used` gives kWh up to a minute.
+    /// Its register may be reset.
+    private func periods(
+        _ period: ConsumptionPeriod, deliveries: [ClosedRange<Int64>], resetAt: Int64 = .max, inOneBatch: Bool = false,
+        used: (Int64) -> Double
+    ) throws -> [Consumption] {
         let start = try ms("2024-05-06T00:00:00Z")
-        func used(_ minute: Int64) -> Double { Double(min(minute, 240) + max(0, minute - 480)) / 10 }
         var memory = DetectorMemory(settings: EnergyAgentSettings())
         var known = ConsumptionQuarters()
         let nowMs = start + 2 * 86_400_000
@@ -83,8 +84,69 @@ import Testing
         }
         let learned = LearnedBaseline.learning(
             memory.waiting(floor: 1), stored: nil, partition: 0, offset: 0, settings: EnergySettings())
-        known.add(learned?.consumption.sorted ?? [])
-        return Consumption.list(known.sorted, by: .day, fromMs: start, toMs: start + 1, zone: .utc).first
+        known.add(inOrder: learned?.consumption.sorted ?? [])
+        known = try EnergyJSON.decode(ConsumptionQuarters.self, EnergyJSON.encode(known))
+        return Consumption.list(known.sorted, by: period, fromMs: start, toMs: start + 86_400_000, zone: .utc)
+    }
+
+    /// The day of a floor that draws 6 kW, and from 04:00 to 08:00 none.
+    private func day(deliveries: [ClosedRange<Int64>], resetAt: Int64 = .max, inOneBatch: Bool = false) throws
+        -> Consumption?
+    {
+        try periods(.day, deliveries: deliveries, resetAt: resetAt, inOneBatch: inOneBatch) {
+            Double(min($0, 240) + max(0, $0 - 480)) / 10
+        }.first
+    }
+
+    /// kWh up to a minute of a floor that draws 6 kW, and in every other 25 minutes 1.2 kW.
+    private func pulsing(_ minute: Int64) -> Double {
+        let high: Int64 = minute / 50 * 25 + min(minute % 50, 25)
+        return Double(minute + 4 * high) / 50
+    }
+
+    @Test(
+        arguments: [
+            [0...157, 203...1_440, 158...202], [0...157, 203...203, 158...202, 204...1_440],
+            [0...157, 203...204, 158...170, 205...300, 171...202, 301...1_440], [0...165, 195...1_440, 150...200],
+            [0...157, 203...227, 262...1_440, 158...202, 228...261],
+        ] as [[ClosedRange<Int64>]], [Int64.max, 175])
+    func theBacklogOfAShortGapMakesItsHoursExact(deliveries: [ClosedRange<Int64>], resetAt: Int64) throws {
+        let hours = try periods(.hour, deliveries: deliveries, resetAt: resetAt, used: pulsing)
+        for (hour, found) in zip(Int64(0)..., hours) {
+            let expected = pulsing(60 * hour + 60) - pulsing(60 * hour)
+            #expect(abs((found.kwh ?? 0) - expected) < 1e-3 && found.isComplete, "hour \(hour): \(found)")
+        }
+    }
+
+    /// Gaps follow each other closely, and of their backlogs all, a part or nothing comes, soon or much later.
+    @Test(arguments: UInt64(1)...40, [false, true])
+    func aConnectionThatComesAndGoesLosesNothing(seed: UInt64, hasWholeKwh: Bool) throws {
+        var random = SplitMix64(seed: seed)
+        var (deliveries, waiting) = ([0...Int64(20)], [ClosedRange<Int64>]())
+        var next: Int64 = 21
+        while next < 1_300 {
+            let back = next + .random(in: 1...55, using: &random)
+            let end = back + .random(in: 0...40, using: &random)
+            deliveries.append(back...end)
+            switch Int.random(in: 0..<6, using: &random) {
+            case 0: break
+            case 1: deliveries.append(next...Int64.random(in: next..<back, using: &random))
+            case 2: deliveries.append(Int64.random(in: next..<back, using: &random)...back)
+            default: deliveries.append(next...back - 1)
+            }
+            if !hasWholeKwh, Int.random(in: 0..<5, using: &random) == 0 { waiting.append(next...back - 1) }
+            next = end + 1
+        }
+        let found = try periods(.day, deliveries: deliveries + [next...1_440] + waiting) {
+            hasWholeKwh ? pulsing($0).rounded(.down) : pulsing($0)
+        }
+        let expected = hasWholeKwh ? pulsing(1_440).rounded(.down) : pulsing(1_440)
+        #expect(abs((found.first?.kwh ?? 0) - expected) < 1e-3 && found.first?.isComplete == true, "\(found)")
+    }
+
+    @Test func readingsThatComeAgainLeaveAGapBetweenThemAsItIs() throws {
+        let found = try day(deliveries: [0...200, 500...1_440, 100...100, 900...900])
+        #expect(abs((found?.kwh ?? 0) - 120) < 1e-3)
     }
 
     @Test(

@@ -5,7 +5,7 @@ import Wire
 /// floor's baseline.
 ///
 /// In JSON `kwh` has a value for every quarter of an hour from the first known one on, null where there is none; the other lists have the
-/// places of those that were not measured from beginning to end.
+/// places of those of another quality than `measured`.
 struct ConsumptionQuarters: Equatable, Sendable {
     private var quarters: [Int64: QuarterEnergy] = [:]
 
@@ -29,11 +29,20 @@ struct ConsumptionQuarters: Equatable, Sendable {
             quarters[quarter.startMs] = quarter
         }
     }
+
+    /// Takes in quarters of readings that came in order. They fit each other, so they also replace what late readings have measured
+    /// just as well.
+    mutating func add(inOrder new: [QuarterEnergy]) {
+        add(new)
+        for quarter in new where quarter.quality == .measured {
+            if quarters[quarter.startMs]?.isBetter(than: quarter) == false { quarters[quarter.startMs] = quarter }
+        }
+    }
 }
 
 extension ConsumptionQuarters: Codable {
     private enum CodingKeys: String, CodingKey {
-        case kwh, estimated, partial
+        case kwh, estimated, partial, corrected
         case measuredBegin = "measured_begin"
         case measuredEnd = "measured_end"
         case fromMs = "from_ms"
@@ -41,6 +50,7 @@ extension ConsumptionQuarters: Codable {
 
     private static let lists: [(CodingKeys, QuarterEnergy.Quality)] = [
         (.estimated, .estimated), (.partial, .partial), (.measuredBegin, .measuredBegin), (.measuredEnd, .measuredEnd),
+        (.corrected, .corrected),
     ]
 
     func encode(to encoder: any Encoder) throws {

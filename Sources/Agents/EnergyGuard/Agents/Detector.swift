@@ -539,7 +539,7 @@ package final class Detector: Service, Sendable {
         let floors = Set(found.pastEnergy.keys).union(found.past.keys).sorted()
         try await settle(Array(found.past.keys), of: &memory, end.partition)
         _ = try await pipelined(floors, inFlightMax: store.settings.inFlightMax) { floor throws(ClientError) in
-            try await self.store.add(found.pastEnergy[floor] ?? [], floor: floor)
+            try await self.store.add(found.pastEnergy[floor] ?? [], areLate: true, floor: floor)
             guard let past = found.past[floor] else { return }
             guard try await self.store.learn(past: past, floor: floor) else { throw self.overtaken(floor: floor) }
         }

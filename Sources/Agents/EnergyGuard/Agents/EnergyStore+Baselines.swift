@@ -87,7 +87,7 @@ extension EnergyStore {
             observations, stored: stored.baseline, partition: partition, offset: offset, settings: settings.rules)
         guard var learned else { return (true, stored.baseline) }
         // First, since they may be added twice, and what the baseline has learned does not come again.
-        try await add(learned.takeConsumption(floor: floor), floor: floor)
+        try await add(learned.takeConsumption(floor: floor), areLate: false, floor: floor)
         let isStored = try await replace(stored, by: learned, floor: floor)
         return (isStored, learned)
     }

@@ -3,14 +3,14 @@ package import StormoClient
 import Wire
 
 extension EnergyStore {
-    /// Adds quarters to what is known of a floor.
-    func add(_ quarters: [QuarterEnergy], floor: Int) async throws(ClientError) {
+    /// Adds quarters to what is known of a floor: those of late readings, or of readings that came in order.
+    func add(_ quarters: [QuarterEnergy], areLate: Bool, floor: Int) async throws(ClientError) {
         for (month, new) in Dictionary(grouping: quarters, by: { EnergyTime.month(atMs: $0.startMs) }) {
             let key = EnergyKeys.consumption(floor: floor, month: month)
             try await client.update(key, attemptsMax: settings.casAttemptsMax) { stored in
                 var present = decode(ConsumptionQuarters.self, stored?.value, key) ?? ConsumptionQuarters()
                 let known = present
-                present.add(new)
+                if areLate { present.add(new) } else { present.add(inOrder: new) }
                 guard present != known, let value = bytes(of: present) else { return .keep }
                 return .set(value)
             }
@@ -37,7 +37,7 @@ extension EnergyStore {
             }
         }
         // What the detector has seen since quarters were noted.
-        known.add(learned?.consumption.sorted ?? [])
+        known.add(inOrder: learned?.consumption.sorted ?? [])
         known.add(learned?.meter?.current.map { [$0] } ?? [])
         return Consumption.list(known.sorted, by: period, fromMs: fromMs, toMs: toMs, zone: zone)
     }

@@ -4,7 +4,7 @@ package enum ClockText {
     /// `31.12.2026 8:15`, `31/12/2026 8:15 PM` or `20261231 0815`; `24:00` ends a day, and a date alone begins it. Nil for anything else.
     /// - Parameter isMonthFirst: whether the month is before the day where the year is last.
     package static func milliseconds(_ text: some StringProtocol, isMonthFirst: Bool = false) -> Int64? {
-        var parts = text.split { $0 == " " || $0 == "T" || $0 == "\t" }.map(Substring.init)
+        var parts = String(text).split { $0 == " " || $0 == "T" || $0 == "\t" }
         if parts.count == 1, [12, 14].contains(parts[0].count), parts[0].allSatisfy(\.isNumber) {
             parts = [parts[0].prefix(8), parts[0].dropFirst(8)]
         }

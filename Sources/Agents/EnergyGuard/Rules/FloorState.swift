@@ -24,6 +24,9 @@ package struct FloorState: Equatable, Codable, Sendable {
     /// The last long time without readings.
     var gap: MeterGap?
 
+    /// The last shorter ones; nil when there were none lately.
+    private var shortGaps: ShortGaps?
+
     /// What was used between the last of the late readings and those that were known.
     var energyBehindPast: [QuarterEnergy] { energyUpToFirst + energyUpToGapEnd }
 
@@ -69,8 +72,11 @@ package struct FloorState: Equatable, Codable, Sendable {
         let joined = beginsGap || reading.timestampMs < past?.atMs ?? .min ? energyBehindPast : []
         if let known = first { first = past?.first(before: reading, known) ?? known }
         if beginsGap { past = gap?.start }
-        if past == nil { past = PastReadings(reading) }
-        return joined + (past?.take(reading) ?? [])
+        // Spread over a gap and the time around it, their energy would be a worse estimate than the gap's own.
+        let skipsGap = past.flatMap { gap?.startLies(between: $0, and: reading) } ?? false
+        if past == nil || skipsGap && !beginsGap { past = PastReadings(reading) }
+        let quarters = past?.take(reading) ?? []
+        return joined + (shortGaps?.take(reading) ?? quarters)
     }
 
     /// Takes in the register of the newest reading, which counts at `atMs` (ms since 1970). Gives the energy since the reading before, nil
@@ -91,14 +97,17 @@ package struct FloorState: Equatable, Codable, Sendable {
         let endsGap = atMs - meter.atMs > QuarterMeter.estimatedFromMs
         // The gap before is joined to its backlog first: that may have come in the same batch.
         var joined = endsGap ? energyUpToGapEnd : []
-        if endsGap {
-            let end = FirstReading(atMs: atMs, kwh: reading.kwh, usedKwh: usedKwh)
-            gap = MeterGap(register: before, quarters: meter, end: end)
-        }
+        let end = FirstReading(atMs: atMs, kwh: reading.kwh, usedKwh: usedKwh)
+        if endsGap { gap = MeterGap(register: before, quarters: meter, end: end) }
+        var short = shortGaps ?? ShortGaps()
+        defer { shortGaps = short.isEmpty ? nil : short }
+        let lacksReading = clock.intervalMs.map { atMs - meter.atMs > $0 + $0 / 2 } ?? false
+        if endsGap || lacksReading { short.add(register: before, quarters: meter, end: end) }
         guard step != nil else { return (nil, joined) }
         let completesFirst = first?.follow(meter, toMs: atMs, usedKwh: usedKwh) ?? false
         let completesGap = gap?.end.follow(meter, toMs: atMs, usedKwh: usedKwh) ?? false
         joined += (completesFirst ? energyUpToFirst : []) + (completesGap || endsGap ? energyUpToGapEnd : [])
+        joined += short.follow(meter, toMs: atMs, usedKwh: usedKwh)
         _ = meter.pass(atMs: atMs, usedKwh: usedKwh)
         quarters = meter
         return (step, joined)

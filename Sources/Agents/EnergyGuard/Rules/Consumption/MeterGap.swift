@@ -25,6 +25,11 @@ struct MeterGap: Equatable, Codable, Sendable {
         return past.map { !(start.atMs...atMs).contains($0.atMs) } ?? true
     }
 
+    /// Whether it begins between the late readings so far and the next one.
+    func startLies(between past: PastReadings, and reading: Reading) -> Bool {
+        past.atMs < start.atMs && start.atMs < reading.timestampMs
+    }
+
     /// What was used between late readings and the gap's end, once they have come close enough for that to be no estimate.
     func quarters(behind past: PastReadings) -> [QuarterEnergy] {
         end.atMs - past.atMs <= QuarterMeter.estimatedFromMs ? past.quarters(upTo: end) : []

@@ -18,6 +18,8 @@ package struct QuarterEnergy: Equatable, Sendable {
         case measuredBegin
         /// And at its very end.
         case measuredEnd
+        /// Measured, with late readings in a short gap whose energy had been spread evenly.
+        case corrected
 
         /// Of a quarter whose borders are known so well.
         fileprivate init(begin: Self, end: Self) {
@@ -32,10 +34,10 @@ package struct QuarterEnergy: Equatable, Sendable {
         }
 
         /// Whether a sum that begins with the quarter is exact there.
-        var beginsExactly: Bool { self == .measured || self == .measuredBegin }
+        var beginsExactly: Bool { self >= .measured || self == .measuredBegin }
 
         /// Whether a sum that ends with the quarter is exact there.
-        var endsExactly: Bool { self == .measured || self == .measuredEnd }
+        var endsExactly: Bool { self >= .measured || self == .measuredEnd }
 
         private var rank: Int {
             switch self {
@@ -43,6 +45,7 @@ package struct QuarterEnergy: Equatable, Sendable {
             case .estimated: 1
             case .measuredBegin, .measuredEnd: 2
             case .measured: 3
+            case .corrected: 4
             }
         }
 
@@ -65,10 +68,10 @@ package struct QuarterEnergy: Equatable, Sendable {
     }
 
     /// Whether it says more about the same quarter than `other`. Of two that were measured as well, energy that was left out at first is
-    /// taken from the other.
+    /// taken from the other. A correction replaces the one before, which had fewer readings.
     package func isBetter(than other: QuarterEnergy) -> Bool {
         guard quality == other.quality else { return quality > other.quality }
-        return kwh > other.kwh && (quality == .partial || other.kwh == 0)
+        return quality == .corrected || kwh > other.kwh && (quality == .partial || other.kwh == 0)
     }
 }
 
