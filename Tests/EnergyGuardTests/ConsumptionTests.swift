@@ -118,6 +118,44 @@ import Wire
         }
     }
 
+    /// A sender that has missed an answer repeats readings: some minutes before a gap, and some behind it.
+    @Test(arguments: [Int64(0), 1, 5, 10, 30], [Int64(0), 1, 3, 30])
+    func aBacklogMayOverlapWhatIsKnown(before: Int64, behind: Int64) throws {
+        for back in [Int64(173), 397] {
+            let backlog = (131 - before)...(back - 1 + behind)
+            let present = back + max(behind, 4)
+            for deliveries in [
+                [0...130, back...1_440, backlog], [0...130, back...present, backlog, (present + 1)...1_440],
+                [back...1_440, 0...backlog.upperBound],
+                [back...present, 0...backlog.upperBound, (present + 1)...1_440],
+                [127...130, back...1_440, 0...backlog.upperBound],
+            ] {
+                let hours = try periods(.hour, deliveries: deliveries, used: pulsing)
+                let wrong = zip(Int64(0)..., hours).filter { hour, found in
+                    abs((found.kwh ?? 0) - pulsing(60 * hour + 60) + pulsing(60 * hour)) > 1e-3 || !found.isComplete
+                }
+                #expect(wrong.isEmpty, "\(deliveries)")
+            }
+        }
+    }
+
+    @Test func whatIsUsedWhileAClockIsBehindCountsWhenItHasCaughtUp() {
+        var memory = DetectorMemory(settings: EnergyAgentSettings())
+        let start: Int64 = 1_714_953_600_000
+        for minute in Int64(0)...240 {
+            let nowMs = start + minute * 60_000
+            let reading = Reading(
+                piano: 1, kwh: 500 + Double(minute) / 10, kw: 6, amp: 9, volt: 230,
+                timestampMs: minute > 120 ? nowMs - 3_600_000 : nowMs)
+            _ = memory.handle(reading, receivedMs: nowMs, rules: BuildingRules(), nowMs: nowMs)
+        }
+        let learned = LearnedBaseline.learning(
+            memory.waiting(floor: 1), stored: nil, partition: 0, offset: 0, settings: EnergySettings())
+        let hours = Consumption.list(
+            learned?.consumption.sorted ?? [], by: .hour, fromMs: start, toMs: start + 3 * 3_600_000, zone: .utc)
+        #expect(hours.map { $0.kwh?.rounded() } == [6, 6, 12])
+    }
+
     /// Gaps follow each other closely, and of their backlogs all, a part or nothing comes, soon or much later.
     @Test(arguments: UInt64(1)...40, [false, true])
     func aConnectionThatComesAndGoesLosesNothing(seed: UInt64, hasWholeKwh: Bool) throws {

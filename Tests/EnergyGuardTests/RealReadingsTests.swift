@@ -132,6 +132,33 @@ import Testing
         }
     }
 
+    @Test(arguments: [3, 30, 400] as [Int64])
+    func aFirstReadingUnderAWrongDateIsNoReset(daysBefore: Int64) {
+        var register = EnergyRegister(kwh: 14_820.5, atMs: 0)
+        for (quarter, kwh) in zip(Int64(0)..., [14_819, 14_819.5, 14_820, 14_821, 14_821.5]) {
+            _ = register.take(kwh: kwh, kw: 2, atMs: daysBefore * 86_400_000 + quarter * 900_000)
+        }
+        #expect(register.usedKwh == 2.5)
+    }
+
+    @Test(arguments: [(5_000, 1), (90, 91)] as [(Double, Double)])
+    func aMeterThatIsExchangedInAnOutageCountsWhatItCanHaveMeasured(shown: Double, used: Double) {
+        var register = EnergyRegister(kwh: 14_819, atMs: 0)
+        for (quarter, kwh) in [(1, 14_819.5), (200, shown), (201, shown + 0.5)] as [(Int64, Double)] {
+            _ = register.take(kwh: kwh, kw: 2, atMs: quarter * 900_000)
+        }
+        #expect(register.usedKwh == used)
+    }
+
+    @Test(arguments: [(2.0, false), (0, true)])
+    func aFrozenRegisterMayCatchUpWithThePower(kw: Double, isAlert: Bool) throws {
+        var probe = EngineProbe()
+        for minute in Int64(0)..<70 { _ = probe.read(minute * 60, kw: kw, kwh: 100 + Double(min(minute, 10)) / 30) }
+        let state = try #require(probe.engine.state(floor: 1))
+        #expect(try EnergyJSON.decode(FloorState.self, EnergyJSON.encode(state)) == state)
+        #expect(probe.read(70 * 60, kw: 2, kwh: 100 + 70.0 / 30).story == (isAlert ? ["dkwh_over began"] : []))
+    }
+
     @Test func aRegisterThatIsStuckAtZeroSaysNothingUntilItIsBack() {
         var register = EnergyRegister(kwh: 1_000, atMs: 0)
         let steps = (1...8).map { register.take(kwh: $0 < 8 ? 0 : 1_008, kw: 4, atMs: Int64($0) * 900_000) }

@@ -44,11 +44,12 @@ final class LatestPageWriter: Sendable {
 
     /// Writes what one batch of one partition says of those floors, and gives the number of documents.
     func write(_ records: [PositionedRecord]) async throws(ClientError) -> Int {
-        let seen = records.compactMap(\.floor)
-        let kept = try await floors.kept(knowing: seen)
-        let records = records.filter { !($0.floor.map(kept.contains) ?? false) }
+        let known = floors.knownKept
+        let records = records.filter { !($0.floor.map(known.contains) ?? false) }
         guard !records.isEmpty else { return 0 }
         let plan = IngestPlan(records, store.settings)
+        // It may be ahead of the ingestor: a floor in a page would count as one without a history.
+        let kept = try await floors.kept(of: plan.newest.map(\.reading.piano))
         // The ingestor has seen the others.
         let dead = plan.dead.filter { floors.isBeyondKept(records[$0.index]) }
         try await DeadReadings(store: store, group: group, logger: logger).send(dead, of: records)

@@ -67,21 +67,13 @@ final class ReportingFloors: Sendable {
         return result
     }
 
-    /// The floors whose history is kept, as others have counted them in. Asks the cluster only when one of `seen` may have come to them.
-    func kept(knowing seen: [Int]) async throws(ClientError) -> KeptFloors {
-        if let configured { return configured }
-        let known = state.withLock { $0.kept }
-        guard seen.contains(where: { !known.contains($0) && hasRoom(known, for: $0) }) else { return known }
-        let key = EnergyKeys.floors
-        let floors = store.decode(KeptFloors.self, try await store.client.get(key)?.value, key) ?? KeptFloors()
-        state.withLock { $0.kept = floors }
-        return floors
-    }
+    /// The floors whose history is kept, as far as that is known without asking the cluster.
+    var knownKept: KeptFloors { configured ?? state.withLock { $0.kept } }
 
     /// Whether a record is keyed by a floor whose history is not kept, and will not be.
     func isBeyondKept(_ record: PositionedRecord) -> Bool {
         guard let floor = record.floor else { return false }
-        let known = configured ?? state.withLock { $0.kept }
+        let known = knownKept
         return !known.contains(floor) && !hasRoom(known, for: floor)
     }
 

@@ -62,6 +62,9 @@ package struct EnergyRegister: Equatable, Sendable {
     /// The least that it has ever moved by, kWh.
     private var leastStepKwh: Double?
 
+    /// What the power says was used while it has stood still at its present value, kWh.
+    private var stalledKwh = 0.0
+
     /// Energy used since the first reading, kWh: what consumption is made of.
     package private(set) var usedKwh = 0.0
 
@@ -111,24 +114,23 @@ package struct EnergyRegister: Equatable, Sendable {
             return Step(kwh: skipped, elapsedMs: atMs - last.atMs)
         }
         if goesOn {
-            defer { accept(kwh, atMs, step) }
+            let expected = stalledKwh + max(0, kw) * Double(atMs - last.atMs) / 3_600_000
+            // One that was frozen catches up with what the power has shown meanwhile.
+            let catchesUp = stalledKwh > expected / 2 && abs(step - expected) < expected / 3
+            defer {
+                accept(kwh, atMs, step)
+                if step == 0 { stalledKwh = expected }
+            }
             // A register of whole kWh stands still for many readings, and then shows at once what was used since it moved last.
             let isLeast = step > 0 && step < 1.5 * (leastStepKwh ?? step)
-            let sinceMs = isLeast ? movedMs ?? last.atMs : last.atMs
+            let sinceMs = isLeast || catchesUp ? movedMs ?? last.atMs : last.atMs
             // Most of its first kWh may have been used before the first reading: only the power says how long that took.
             let isFirstWhole = leastStepKwh == nil && step == 1 && last.atMs - sinceMs >= 2 * Self.leastMs
             return Step(kwh: step, elapsedMs: max(atMs - sinceMs, isFirstWhole ? Int64(3_600_000 / max(1, peakKw)) : 0))
         }
         // A register that is stuck at 0 or an error code confirms nothing: only one that moves has begun again.
         if let start = doubtful, kwh != start.kwh, canDraw(kwh - start.kwh, from: start, to: atMs) {
-            // Up to the restart: what was left to the register's end, or what a register that began at 0 shows. Counters that begin at 0 each
-            // day stop far from any end: what was left agrees with the power only where the register has rolled over.
-            let digits = last.kwh < 1 ? 0 : log10(last.kwh).rounded(.down) + 1
-            let rolledOver = pow(10, digits) - last.kwh + start.kwh
-            let usual = abs(kw) * Double(start.atMs - last.atMs) / 3_600_000
-            let isNearEnd = digits >= Self.digitsMin && last.kwh >= Self.nearEnd * pow(10, digits)
-            let before = isNearEnd && rolledOver <= 3 * usual + Self.roundedKwh ? rolledOver : start.kwh
-            let used = canDraw(before, from: last, to: start.atMs) ? before : 0
+            let used = usedUpToRestart(at: start, kw: kw, peakKw: peakKw)
             let since = kwh - start.kwh
             abandoned = Earlier(value: last, usedKwh: usedKwh)
             defer { accept(kwh, atMs, used + since) }
@@ -137,6 +139,23 @@ package struct EnergyRegister: Equatable, Sendable {
         }
         doubtful = Value(kwh: kwh, atMs: atMs)
         return nil
+    }
+
+    /// What was used between the last value and the first one of a register that has begun again, kWh: what was left to the register's end,
+    /// or what one that began at 0 shows. Nothing when it cannot have begun at 0, as that of a meter that has served elsewhere.
+    private func usedUpToRestart(at start: Value, kw: Double, peakKw: Double) -> Double {
+        let elapsedMs = start.atMs - last.atMs
+        // A first value that nothing has confirmed may be the same register's under a wrong date.
+        guard earlier != nil || elapsedMs <= CivilTime.dayMs else { return 0 }
+        let hours = Double(max(Self.leastMs, elapsedMs)) / 3_600_000
+        // Counters that begin at 0 each day stop far from any end: what was left agrees with the power only where the register has
+        // rolled over.
+        let digits = last.kwh < 1 ? 0 : log10(last.kwh).rounded(.down) + 1
+        let rolledOver = pow(10, digits) - last.kwh + start.kwh
+        let isNearEnd = digits >= Self.digitsMin && last.kwh >= Self.nearEnd * pow(10, digits)
+        let used = isNearEnd && rolledOver <= 3 * abs(kw) * hours + Self.roundedKwh ? rolledOver : start.kwh
+        // Over days, what any floor may draw would explain every value.
+        return used <= max(Self.leastKw * min(1, hours), Self.peakFactor * peakKw * hours) ? used : 0
     }
 
     /// What has not been counted if a value goes on from the abandoned one, kWh; negative for what was counted too much. Nil when it does
@@ -158,6 +177,7 @@ package struct EnergyRegister: Equatable, Sendable {
         if kwh != last.kwh {
             earlier = Earlier(value: last, usedKwh: usedKwh)
             movedMs = atMs
+            stalledKwh = 0
             if kwh > last.kwh { leastStepKwh = min(leastStepKwh ?? .infinity, kwh - last.kwh) }
         }
         last = Value(kwh: kwh, atMs: atMs)
@@ -170,9 +190,10 @@ extension EnergyRegister: Codable {
     /// Writes its numbers as one text (``PackedFields``).
     package func encode(to encoder: any Encoder) throws {
         let values = [last, earlier?.value, doubtful].flatMap { [$0?.kwh, $0.map { Double($0.atMs) }] }
-        let left = abandoned.map { [$0.value.kwh, Double($0.value.atMs), $0.usedKwh] } ?? []
+        let left = [abandoned?.value.kwh, abandoned.map { Double($0.value.atMs) }, abandoned?.usedKwh]
+        let rare = stalledKwh > 0 ? left + [stalledKwh] : abandoned == nil ? [] : left
         try PackedFields.encode(
-            values + [earlier?.usedKwh, peakKw, movedMs.map(Double.init), leastStepKwh, usedKwh] + left, to: encoder)
+            values + [earlier?.usedKwh, peakKw, movedMs.map(Double.init), leastStepKwh, usedKwh] + rare, to: encoder)
     }
 
     /// Reads them; what no such state has is refused.
@@ -192,8 +213,9 @@ extension EnergyRegister: Codable {
         movedMs = try fields.nextMs()
         leastStepKwh = try fields.next()
         usedKwh = try fields.nextKnown()
-        if !fields.isAtEnd, let left = try nextValue() {
-            abandoned = Earlier(value: left, usedKwh: try fields.nextKnown())
-        }
+        if fields.isAtEnd { return }
+        let (left, usedByThenKwh) = (try nextValue(), try fields.next())
+        if let left, let usedByThenKwh { abandoned = Earlier(value: left, usedKwh: usedByThenKwh) }
+        if !fields.isAtEnd { stalledKwh = try fields.nextKnown() }
     }
 }

@@ -68,8 +68,11 @@ package struct FloorState: Equatable, Codable, Sendable {
     mutating func countEnergy(ofLate reading: Reading) -> [QuarterEnergy] {
         guard !reading.hasRegisterError else { return [] }
         let beginsGap = gap?.begins(with: reading, after: past) ?? false
+        // A backlog may end with readings that are known. It stays before them until their quarter is over and it can be joined.
+        let reached = [first, gap?.end].compactMap(\.self).filter { past?.reaches($0, with: reading) ?? false }
+        if !beginsGap, reached.contains(where: { $0.restKwh == nil }) { return shortGaps?.take(reading) ?? [] }
         // Late readings so far are joined before others take their place: they may have come in the same batch.
-        let joined = beginsGap || reading.timestampMs < past?.atMs ?? .min ? energyBehindPast : []
+        let joined = beginsGap || !reached.isEmpty || reading.timestampMs < past?.atMs ?? .min ? energyBehindPast : []
         if let known = first { first = past?.first(before: reading, known) ?? known }
         if beginsGap { past = gap?.start }
         // Spread over a gap and the time around it, their energy would be a worse estimate than the gap's own.

@@ -8,6 +8,8 @@ struct FirstReading: Equatable, Sendable {
     private let usedKwh: Double
     /// What was used from then to the end of its quarter of an hour, kWh; nil until that is over.
     private(set) var restKwh: Double?
+    /// Whether that quarter ended in a long time without readings.
+    private(set) var isRestEstimated = false
 
     init(atMs: Int64, kwh: Double, usedKwh: Double = 0) {
         self.atMs = atMs
@@ -25,13 +27,14 @@ struct FirstReading: Equatable, Sendable {
     mutating func follow(_ meter: QuarterMeter, toMs: Int64, usedKwh nextKwh: Double) -> Bool {
         guard meter.atMs < quarterEndMs, quarterEndMs <= toMs else { return false }
         restKwh = max(0, meter.usedKwh(atMs: quarterEndMs, nextMs: toMs, nextKwh: nextKwh) - usedKwh)
+        isRestEstimated = toMs - meter.atMs > QuarterMeter.estimatedFromMs && toMs != quarterEndMs
         return true
     }
 }
 
 extension FirstReading: Codable {
     func encode(to encoder: any Encoder) throws {
-        try PackedFields.encode([Double(atMs), kwh, usedKwh, restKwh], to: encoder)
+        try PackedFields.encode([Double(atMs), kwh, usedKwh, restKwh] + (isRestEstimated ? [1] : []), to: encoder)
     }
 
     init(from decoder: any Decoder) throws {
@@ -39,5 +42,6 @@ extension FirstReading: Codable {
         atMs = try fields.nextKnownMs()
         kwh = try fields.nextKnown()
         (usedKwh, restKwh) = fields.isAtEnd ? (0, nil) : (try fields.nextKnown(), try fields.next())
+        isRestEstimated = !fields.isAtEnd
     }
 }

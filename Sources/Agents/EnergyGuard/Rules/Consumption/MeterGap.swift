@@ -20,6 +20,8 @@ struct MeterGap: Equatable, Codable, Sendable {
     /// Whether a late reading is the first of the gap's, behind the late ones so far.
     func begins(with reading: Reading, after past: PastReadings?) -> Bool {
         let atMs = reading.timestampMs
+        // A backlog may begin with readings that are known, and then lacks the beginning of their quarter.
+        if atMs == start.atMs { return start.beginsQuarterExactly }
         guard atMs > start.atMs, atMs - start.atMs <= QuarterMeter.estimatedFromMs, reading.kwh <= kwhMax ?? .infinity
         else { return false }
         return past.map { !(start.atMs...atMs).contains($0.atMs) } ?? true

@@ -24,6 +24,14 @@ struct PastReadings: Equatable, Codable, Sendable {
     /// Time of the newest of them, ms since 1970.
     var atMs: Int64 { quarters.atMs }
 
+    /// Whether it is known what had been used when the quarter of the newest of them began.
+    var beginsQuarterExactly: Bool { quarters.beginQuality == .measured }
+
+    /// Whether a reading goes from the newest of them to a known one, or beyond it.
+    func reaches(_ known: FirstReading, with reading: Reading) -> Bool {
+        meets(known) && known.atMs <= reading.timestampMs
+    }
+
     /// Takes in the next reading, and gives the quarters that it says something about. One that is older than the one before
     /// begins again.
     mutating func take(_ reading: Reading) -> [QuarterEnergy] {
@@ -56,6 +64,8 @@ struct PastReadings: Equatable, Codable, Sendable {
         var whole = self
         let quarters = whole.take(Reading(piano: 0, kwh: first.kwh, kw: 0, amp: 0, volt: 0, timestampMs: first.atMs))
         guard whole.atMs == first.atMs, let restKwh = first.restKwh else { return quarters }
-        return quarters + whole.quarters.pass(atMs: first.quarterEndMs, usedKwh: whole.register.usedKwh + restKwh)
+        let usedKwh = whole.register.usedKwh + restKwh
+        return quarters
+            + whole.quarters.pass(atMs: first.quarterEndMs, usedKwh: usedKwh, isEstimate: first.isRestEstimated)
     }
 }

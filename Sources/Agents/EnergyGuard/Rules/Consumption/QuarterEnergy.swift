@@ -87,7 +87,7 @@ package struct QuarterMeter: Equatable, Sendable {
     private var usedKwh: Double
     /// What had been used when the quarter of the newest reading began, or when its first reading was made.
     private var beginKwh: Double
-    private var beginQuality: QuarterEnergy.Quality
+    private(set) var beginQuality: QuarterEnergy.Quality
 
     /// A meter at its first reading: `usedKwh` is what it has counted by then.
     package init(atMs: Int64, usedKwh: Double) {
@@ -110,7 +110,9 @@ package struct QuarterMeter: Equatable, Sendable {
     }
 
     /// Takes in a reading, and gives the quarters that have ended since the one before. An older reading changes nothing.
-    package mutating func pass(atMs nextMs: Int64, usedKwh nextKwh: Double) -> [QuarterEnergy] {
+    /// - Parameter isEstimate: whether the reading was not made, but estimated.
+    package mutating func pass(atMs nextMs: Int64, usedKwh nextKwh: Double, isEstimate: Bool = false) -> [QuarterEnergy]
+    {
         guard nextMs > atMs else { return [] }
         // Energy was taken back: more than this quarter's cannot be, unless it is so little that what follows makes up for it.
         if nextKwh < beginKwh - Self.jitterKwh {
@@ -122,7 +124,7 @@ package struct QuarterMeter: Equatable, Sendable {
         var endMs = (CivilTime.floorDivide(atMs, QuarterEnergy.lengthMs) + 1) * QuarterEnergy.lengthMs
         while endMs <= nextMs {
             let kwh = usedKwh(atMs: endMs, nextMs: nextMs, nextKwh: nextKwh)
-            let quality = isLong && endMs != nextMs ? QuarterEnergy.Quality.estimated : .measured
+            let quality = isEstimate || isLong && endMs != nextMs ? QuarterEnergy.Quality.estimated : .measured
             quarters.append(
                 QuarterEnergy(
                     startMs: endMs - QuarterEnergy.lengthMs, kwh: max(0, kwh - beginKwh),
