@@ -90,6 +90,12 @@ class Session extends EventTarget {
         }
     }
 
+    /** Notes that the gateway wants a token: the one that somebody had is no longer valid. */
+    lose() {
+        if (this.isSignedIn) this.#become(null, null, null);
+        this.dispatchEvent(new Event("needed"));
+    }
+
     #become(token, role, username) {
         this.changes += 1;
         this.token = token;
@@ -137,7 +143,7 @@ export async function send(path, options = {}) {
     learn(response);
     if (response.ok) return response;
     const problem = await Problem.from(response);
-    if (problem.status === 401 && path !== "/login" && session.changes === changes) session.dispatchEvent(new Event("needed"));
+    if (problem.status === 401 && path !== "/login" && session.changes === changes) session.lose();
     throw problem;
 }
 
