@@ -100,6 +100,38 @@ def check_reload():
     expect("the order in place of an unknown one", lambda: on("#floor-order", "value"), "number")
 
 
+def listed():
+    return browser.evaluate("document.querySelectorAll('#alerts > li').length")
+
+
+def check_many_alerts():
+    overloaded = range(1_000, 1_100)
+    call("/readings", [reading(floor, kw=11) for floor in overloaded])
+    find("", first=1)
+    expect("whether floors without a card are counted", lambda: int(on("#floors-breached", "textContent").strip("+–") or 0) > len(overloaded), True)
+    expect("the alerts at first", listed, 60)
+    on("#more-alerts", "click()")
+    expect("whether there are more", lambda: listed() > len(overloaded), True)
+    on(f'#alerts [data-find="{OVERLOADED}"]', "click()")
+    expect("the card that an alert leads to", lambda: on("#floors > article", "dataset.floor"), str(OVERLOADED))
+    floors = "[...new Set([...document.querySelectorAll('#alerts [data-find]')].map(({ dataset }) => dataset.find))]"
+    expect("the floors of the alerts beside it", lambda: browser.evaluate(floors), [str(OVERLOADED)])
+
+
+def check_chart():
+    on("#floors > article h3 button", "click()")
+    expect("whether the chart has the overload", lambda: "900" in (on("#floor-details canvas", "ariaLabel") or ""), True)
+    on("#floor-details", "close()")
+
+
+def check_ended_session():
+    browser.evaluate("""import("/web/api.js").then(({ session, get }) => {
+        session.token = "ended";
+        get("/notifications").catch(() => {});
+    })""")
+    expect("the header's button", lambda: on("#sign-in", "textContent"), "Sign in")
+
+
 call("/readings", [reading(SILENT, minutes_ago=minutes) for minutes in [12, 11, 10]])
 call("/readings", [reading(floor) for floor in range(EDITED, EDITED + 1_200)])
 call("/readings", reading(STOPPED, minutes_ago=300))
@@ -109,4 +141,8 @@ with Browser(1400, 900) as browser:
     check_thresholds()
     check_order()
     check_reload()
-    sys.exit("\n".join(filter(is_fault, browser.messages)) or None)
+    check_many_alerts()
+    check_chart()
+    faults = list(filter(is_fault, browser.messages))
+    check_ended_session()
+    sys.exit("\n".join(faults) or None)

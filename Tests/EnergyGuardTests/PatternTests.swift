@@ -63,7 +63,8 @@ import Wire
         let finding = try #require(night.first)
         let expected = try #require(finding.expected)
         #expect(expected.low < 1 && (1..<finding.value).contains(expected.high) && finding.anomaly == .outlier)
-        #expect(try #require(finding.score) > PatternSettings().alertScore && finding.readings?.count == 1)
+        #expect(try #require(finding.score) > PatternSettings().alertScore)
+        #expect(finding.readings?.count == 5 && finding.readings?.last?.value == finding.value)
     }
 
     @Test(arguments: [5, 15]) func anOutlierDoesNotHideThatOfTheNextWeek(minutes: Int) throws {

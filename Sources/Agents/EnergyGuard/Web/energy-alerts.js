@@ -6,8 +6,10 @@ import { call, get, session } from "./api.js";
 import { report, resolved } from "./problems.js";
 import { alertType } from "./energy-rules.js";
 
-/** Alerts listed; and those marked by one press of "mark all" (what the gateway keeps). */
-const ALERTS_MAX = 60;
+/** Alerts listed: at first and with each press of "more", and at most (one page of the list). */
+const ALERTS_STEP = 60;
+const ALERTS_MAX = 1_000;
+/** Alerts marked by one press of "mark all" (what the gateway keeps). */
 const MARKED_MAX = 1_000;
 /** Firing alerts that are read to mark and order the cards: one page of the list. */
 const FIRING_MAX = 1_000;
@@ -18,11 +20,20 @@ const ANNOUNCE_EVERY_MS = 5_000;
 
 const tones = { info: "info", warning: "warn", critical: "bad" };
 
-/** The list and its count of unread. `onStale()` asks for both to be read again soon, `nameOf(floor)` gives a floor's name. */
+/**
+ * The list and its count of unread. `onStale()` asks for both to be read again soon, `nameOf(floor)` gives a floor's name, and
+ * `onFind(floor)` asks for a floor to be shown.
+ */
 export class Alerts {
     /** Whether a floor without a known alert about its values has none. */
     knowsAllFiring = false;
+    /** Whether a floor without a known alert about its silence has none. */
+    knowsAllSilent = false;
     #alerts = new Map();
+    #wanted = ALERTS_STEP;
+    #hasMore = false;
+    /** The floor whose alerts are listed; null for all. */
+    #floor = null;
     #firing = new Map();
     #fresh = new Set();
     #announced = 0;
@@ -35,20 +46,20 @@ export class Alerts {
     #render = throttled(250, () => this.#draw());
     #announce = throttled(ANNOUNCE_EVERY_MS, () => this.#speak());
 
-    constructor({ silences, nameOf, onStale }) {
+    constructor({ silences, nameOf, onStale, onFind }) {
         this.#onStale = onStale;
         this.#silences = silences;
         this.#nameOf = nameOf;
-        this.#unreadOnly.addEventListener("change", () => {
-            this.#alerts.clear();
-            this.#isLoaded = false;
-            this.#render();
+        this.#unreadOnly.addEventListener("change", () => this.#startOver());
+        byId("more-alerts").addEventListener("click", () => {
+            this.#wanted = Math.min(ALERTS_MAX, this.#wanted + ALERTS_STEP);
             onStale();
         });
         byId("mark-all").addEventListener("click", () => this.#markAll());
         // Delegated: the rows are drawn again with every alert.
         this.#list.addEventListener("click", (event) => {
-            const { mark, acknowledge, silence } = event.target.closest("button")?.dataset ?? {};
+            const { mark, acknowledge, silence, find } = event.target.closest("button")?.dataset ?? {};
+            if (find) onFind(find);
             if (mark) this.#mark([mark]);
             if (acknowledge) this.#act("acknowledging", `/notifications/${encodeURIComponent(acknowledge)}/acknowledge`);
             const silenced = this.#alerts.get(silence);
@@ -67,6 +78,34 @@ export class Alerts {
         return this.#firing.get(floor) ?? [];
     }
 
+    /** The floors that have firing alerts, whether those are listed or not. */
+    get firingFloors() {
+        return [...this.#firing.keys()];
+    }
+
+    /** Lists the alerts of one floor only; null for all. */
+    showFloor(floor) {
+        if (floor === this.#floor) return;
+        this.#floor = floor;
+        this.#startOver();
+    }
+
+    #startOver() {
+        this.#alerts.clear();
+        [this.#wanted, this.#hasMore, this.#isLoaded] = [ALERTS_STEP, false, false];
+        this.#render();
+        this.#onStale();
+    }
+
+    /** The query for the alerts that are asked for. */
+    #filter(isUnreadOnly = this.#unreadOnly.checked) {
+        return `${isUnreadOnly ? "&unread=true" : ""}${this.#floor === null ? "" : `&piano=${this.#floor}`}`;
+    }
+
+    #concerns({ piano }) {
+        return this.#floor === null || piano === this.#floor;
+    }
+
     /** Draws the list again soon. */
     redraw() {
         this.#render();
@@ -74,6 +113,7 @@ export class Alerts {
 
     /** Takes in an alert from the stream. */
     apply(alert) {
+        if (!this.#concerns(alert)) return;
         const known = this.#alerts.has(alert.id);
         // An alert that has become worse, or still lasts, wants to be read again.
         const isNews = ["began", "escalated", "reminder"].includes(alert.cause);
@@ -86,18 +126,20 @@ export class Alerts {
 
     /** Reads the newest alerts. What the stream brought and the list does not have yet stays. */
     async load() {
-        const filter = this.#unreadOnly.checked;
-        const path = `/notifications?limit=${ALERTS_MAX}${filter ? "&unread=true" : ""}`;
+        const [filter, wanted] = [this.#filter(), this.#wanted];
+        const path = `/notifications?limit=${Math.min(ALERTS_MAX, wanted + 1)}${filter}`;
         // Those that last may have begun long before the newest.
         const [newest, lasting] = await Promise.all([get(path), firingAlerts()]);
         this.knowsAllFiring = lasting.isComplete;
+        this.knowsAllSilent = lasting.items.length < FIRING_MAX && lasting.isComplete;
         this.#firing = new Map();
         for (const { piano, type } of lasting.items) this.#firing.set(piano, [...this.firingOn(piano), type]);
-        if (filter !== this.#unreadOnly.checked) return;
+        if (filter !== this.#filter()) return;
         for (const alert of [...lasting.items, ...newest.items]) {
-            if (!filter || isUnread(alert)) this.#alerts.set(alert.id, alert);
+            if (this.#concerns(alert) && (!this.#unreadOnly.checked || isUnread(alert))) this.#alerts.set(alert.id, alert);
             else this.#alerts.delete(alert.id);
         }
+        this.#hasMore = this.#alerts.size > wanted || newest.items.length === ALERTS_MAX;
         this.#isLoaded = true;
         this.#render();
     }
@@ -107,17 +149,18 @@ export class Alerts {
         const { unread } = await get("/notifications/unread_count");
         setText(byId("unread"), number(unread));
         setData(byId("unread"), "some", unread > 0);
+        setText(byId("to-alerts"), unread > 0 ? `Alerts (${number(unread)} unread)` : "Alerts");
         byId("mark-all").disabled = unread === 0;
         setData(document.body, "unread", unread);
         document.title = unread > 0 ? `(${unread}) Energy · Stormo` : "Energy · Stormo";
     }
 
     #shown() {
-        // What lasts and concerns people comes first.
-        const isOpen = (alert) => alert.state === "firing" && !alert.silenced;
-        const newest = [...this.#alerts.values()].sort((a, b) => isOpen(b) - isOpen(a) || (
+        // What lasts and concerns people comes first, and of that what is critical.
+        const rank = (alert) => (alert.state !== "firing" || alert.silenced ? 0 : alert.severity === "critical" ? 2 : 1);
+        const newest = [...this.#alerts.values()].sort((a, b) => rank(b) - rank(a) || (
             a.timestamp < b.timestamp ? 1 : a.timestamp > b.timestamp ? -1 : a.id < b.id ? 1 : -1));
-        for (const alert of newest.splice(ALERTS_MAX)) this.#alerts.delete(alert.id);
+        for (const alert of newest.splice(this.#wanted)) this.#alerts.delete(alert.id);
         return this.#unreadOnly.checked ? newest.filter(isUnread) : newest;
     }
 
@@ -128,6 +171,9 @@ export class Alerts {
             alert, this.#fresh.has(alert.id), this.#nameOf(alert.piano), this.#silences.covering(alert.piano, alert.type))));
         this.#fresh.clear();
         if (focused) this.#list.querySelector(`[data-mark="${CSS.escape(focused)}"]`)?.focus();
+        setText(byId("alerts-title"), this.#floor === null ? "Alerts" : `Alerts of ${this.#nameOf(this.#floor)}`);
+        byId("more-alerts").hidden = !this.#hasMore || this.#wanted >= ALERTS_MAX;
+        byId("alerts-cut").hidden = !this.#hasMore || this.#wanted < ALERTS_MAX;
         const empty = byId("alerts-empty");
         empty.hidden = shown.length > 0;
         const none = this.#unreadOnly.checked ? "Nothing unread." : "No alerts yet.";
@@ -170,7 +216,7 @@ export class Alerts {
         const button = byId("mark-all");
         button.disabled = true;
         try {
-            const { items } = await get(`/notifications?unread=true&limit=${MARKED_MAX}`);
+            const { items } = await get(`/notifications?limit=${MARKED_MAX}${this.#filter(true)}`);
             await this.#mark(items.map((alert) => alert.id));
         } catch (problem) {
             report("marking as read", problem);
@@ -210,7 +256,7 @@ function alertRow(alert, isFresh, name, silence) {
         el(
             "div", { class: "line" },
             el("span", { class: `chip ${tones[alert.severity] ?? ""}` }, String(alert.severity ?? "alert")),
-            el("strong", {}, name),
+            el("button", { type: "button", class: "link name", title: "Show this floor", data: { find: alert.piano } }, name),
             isOver ? el("span", { class: "chip good" }, "resolved") : null,
             alert.silenced ? el("span", { class: "chip", title: "A silence covered it, or it was imported from the past" }, "not notified") : null,
             timeElement(alert.timestamp)),
@@ -220,6 +266,7 @@ function alertRow(alert, isFresh, name, silence) {
                 "p", {}, text, el("span", { class: "muted numeric" }, ` ${measured(alert)}`),
                 by ? el("span", { class: "muted" }, `, acknowledged by ${by}`) : null),
             null),
+        evidence(alert),
         actions.length > 0 ? el("div", { class: "line actions" }, ...actions) : null);
 }
 
@@ -231,6 +278,13 @@ const anomalies = {
     flat_line: "does not change (the meter may be stuck)",
     drift: "the day's mean has drifted over weeks",
 };
+
+/** The readings behind an alert about a pattern; null where there are none but its own. */
+function evidence({ type, readings = [] }) {
+    if (readings.length < 2) return null;
+    const values = readings.map(({ value }) => number(value, 2)).join(" → ");
+    return el("p", { class: "muted numeric" }, `Since ${localTime(Date.parse(readings[0].timestamp))}: ${values} ${alertType(type).unit}`);
+}
 
 /** The value with what it was held against. */
 function measured({ type, value, threshold, expected, score, anomaly }) {

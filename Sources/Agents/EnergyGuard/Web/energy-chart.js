@@ -40,7 +40,7 @@ export class PowerChart {
                         backgroundColor: `${accent}1f`,
                         pointRadius: (context) => (context.dataset.data.length === 1 ? 3.2 : isOver(context) ? this.#dotRadius : 0),
                         pointBackgroundColor: dotColor, pointBorderColor: dotColor, pointHoverRadius: 4,
-                        pointHoverBackgroundColor: dotColor,
+                        pointHoverBackgroundColor: dotColor, clip: 4,
                     },
                     {
                         label: "threshold", data: [], borderColor: bad, borderWidth: 1.2, borderDash: [6, 4],
@@ -49,16 +49,17 @@ export class PowerChart {
                     { label: "usual, from", data: [], borderWidth: 0, pointRadius: 0, pointHitRadius: 0, fill: false },
                     {
                         label: "usual, to", data: [], borderWidth: 0, pointRadius: 0, pointHitRadius: 0, fill: "-1",
-                        backgroundColor: `${muted}2e`,
+                        backgroundColor: `${themeColor("--good")}45`,
                     },
                     {
                         label: "alerts", data: [], showLine: false, pointStyle: "triangle", pointRadius: 6,
-                        pointBackgroundColor: bad, pointBorderColor: bad, pointHitRadius: 0,
+                        pointBackgroundColor: bad, pointBorderColor: bad, pointHitRadius: 0, clip: 8,
                     },
                 ],
             },
             options: {
                 animation: false, parsing: false, normalized: true, maintainAspectRatio: false,
+                layout: { padding: { right: 8 } },
                 interaction: { mode: "nearest", axis: "x", intersect: false },
                 scales: {
                     x: {
@@ -89,6 +90,10 @@ export class PowerChart {
                                 const value = `${fixed(raw.y, measures.kw.digits)} kW`;
                                 return raw.y > raw.limit ? `${value}, over the threshold` : value;
                             },
+                            afterLabel: ({ dataIndex, chart }) => {
+                                const [low, high] = [2, 3].map((set) => chart.data.datasets[set].data[dataIndex]?.y);
+                                return Number.isFinite(low) ? `usual: ${fixed(low, 2)} to ${fixed(high, 2)} kW` : "";
+                            },
                         },
                     },
                 },
@@ -107,6 +112,7 @@ export class PowerChart {
             .reverse();
         const [power, threshold, low, high, marks] = this.#chart.data.datasets;
         power.data = points;
+        power.fill = usual ? false : "origin";
         this.#dotRadius = alerts ? 0 : points.filter((point) => point.y > limit).length > 25 ? 1.8 : 3.2;
         // A single reading stands in the middle of a few minutes.
         const margin = points.length === 1 ? 2 * MINUTE : 0;

@@ -4,14 +4,18 @@ import { byId, el, onThemeChange, setText } from "./dom.js";
 import { fixed, localTime, number } from "./format.js";
 import { call, get, serverNow, session } from "./api.js";
 import { PowerChart } from "./energy-chart.js";
-import { thresholdsOf, withoutPast } from "./energy-rules.js";
+import { thresholdsOf } from "./energy-rules.js";
 
 /** Periods shown, by the name that the gateway knows them by. */
 const periods = { hour: "hours", day: "days", week: "weeks", month: "months" };
 const weekdays = ["Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun"];
 /** Standard deviations on either side of the mean that count as usual in the chart. */
 const USUAL_DEVIATIONS = 3;
-const READINGS_MAX = 500;
+/** Times that the chart can show, in hours up to the newest reading. */
+const chartHours = { 1: "1 hour", 6: "6 hours", 24: "1 day", 168: "1 week" };
+/** Readings in one answer, and answers for one chart. */
+const READINGS_MAX = 1_000;
+const PAGES_MAX = 5;
 /** For how long a floor can be silenced here. */
 const silenceHours = { 1: "1 hour", 4: "4 hours", 12: "12 hours", 72: "3 days" };
 
@@ -25,9 +29,13 @@ onThemeChange(() => draw?.());
 let zone = "UTC";
 
 /** Opens the dialog for a floor, whose card has its name. */
-export async function openDetails(Chart, floor, { name, isHidden, hasHistory }, thresholds, silences) {
+export async function openDetails(Chart, floor, { name, isHidden, hasHistory, newestMs }, thresholds, silences) {
     const dialog = byId("floor-details");
     const power = el("div", { class: "chart" });
+    const span = el("select", { "aria-label": "Time shown" }, ...Object.entries(chartHours).map(([value, text]) => (
+        el("option", { value }, text))));
+    span.value = "24";
+    const legend = el("span", { class: "muted" });
     const notes = hasHistory ? [] : [el("p", { class: "muted" }, NO_HISTORY)];
     const use = el("section", { class: "consumption" }, el("h3", {}, "Consumption"));
     const week = el("section", {}, el("h3", {}, "Usual power through the week"));
@@ -35,32 +43,57 @@ export async function openDetails(Chart, floor, { name, isHidden, hasHistory }, 
     close.addEventListener("click", () => dialog.close());
     dialog.replaceChildren(
         el("header", {}, el("h2", { id: "details-title" }, name ? `${name} (floor ${floor})` : `Floor ${floor}`), close),
-        el("section", {}, el("h3", {}, "Power, with what is usual and the alerts"), ...notes, power), use, week,
+        el("section", {}, el("h3", {}, "Power, with what is usual and the alerts"), el("div", { class: "line" }, span, legend), ...notes, power),
+        use, week,
         ...(session.mayOperate ? [silenceForm(dialog, floor, silences), nameForm(dialog, floor, name, isHidden)] : []));
     dialog.onclose = () => {
         chart?.close();
         chart = draw = null;
     };
     dialog.showModal();
-    const [readings, baseline, alerts] = await Promise.all([
-        get(`/floors/${floor}/readings?limit=${READINGS_MAX}`).catch(() => ({ items: [] })),
+    const [baseline, alerts] = await Promise.all([
         get(`/floors/${floor}/baseline`).catch(() => null),
         get(`/notifications?limit=200&piano=${floor}`).catch(() => ({ items: [] })),
     ]);
     if (!dialog.open) return;
-    if (Chart) {
+    const showPower = async () => {
+        const hours = span.value;
+        const { items, note } = await readingsSince(floor, (newestMs || serverNow()) - Number(hours) * 3_600_000);
+        if (!power.isConnected || !dialog.open || hours !== span.value) return;
+        setText(legend, `Green is usual at that time of the week, triangles are alerts. ${note}`);
         draw = () => {
             chart?.close();
             chart = new PowerChart(Chart, power);
-            chart.show(withoutPast(readings.items), thresholdsOf(floor, thresholds).kw, {
+            chart.show(items, thresholdsOf(floor, thresholds).kw, {
                 usual: baseline ? usualPower(baseline) : null,
                 alerts: alerts.items.filter(({ metric }) => metric === "kw"),
             });
         };
         draw();
+    };
+    if (Chart) {
+        span.addEventListener("change", showPower);
+        showPower();
     }
     week.append(baseline ? heatMap(baseline) : el("p", { class: "muted" }, "Nothing has been learned yet."));
     showConsumption(use, floor, name, "day");
+}
+
+/** A floor's readings from a moment on, newest first, and a note for people when those are not all. */
+async function readingsSince(floor, sinceMs) {
+    const query = new URLSearchParams({ limit: READINGS_MAX, since: new Date(sinceMs).toISOString() });
+    const items = [];
+    try {
+        for (let page = 0; page < PAGES_MAX; page += 1) {
+            const found = (await get(`/floors/${floor}/readings?${query}`)).items;
+            items.push(...found);
+            if (found.length < READINGS_MAX) return { items, note: "" };
+            query.set("until", new Date(Date.parse(found.at(-1).timestamp) - 1).toISOString());
+        }
+        return { items, note: `Only the newest ${number(items.length)} readings are shown.` };
+    } catch (problem) {
+        return { items, note: `Readings are missing: ${problem.title}.` };
+    }
 }
 
 /** What is usual at a moment, from the means and deviations of its half hour of the week. */

@@ -33,7 +33,6 @@ export class Floors {
     count = 5;
     thresholds = null;
     Chart = null;
-    knowsAllFiring = false;
     #cards = new Map();
     /** Names of floors that have alerts and no card. */
     #names = new Map();
@@ -42,6 +41,9 @@ export class Floors {
     #isLoaded = false;
     #order = "number";
     #showsHidden = false;
+    #isSearch = false;
+    /** Whether the building has floors behind those that are shown. */
+    #isPart = false;
     #arrangedAt = 0;
     #silences;
     #place = byId("floors");
@@ -51,9 +53,9 @@ export class Floors {
         }
     }, { rootMargin: "150px" });
 
-    /** `firingOn(floor)` gives the types of a floor's firing alerts. */
-    constructor(silences, firingOn) {
-        this.firingOn = firingOn;
+    /** `alerts` knows which floors have firing alerts. */
+    constructor(silences, alerts) {
+        this.alerts = alerts;
         this.#silences = silences;
     }
 
@@ -74,23 +76,24 @@ export class Floors {
         return [...this.#cards.keys()];
     }
 
-    /** Takes in the floors with their latest readings, as `GET /floors` has them. */
-    show(items) {
+    /** Takes in the floors with their latest readings, as `GET /floors` has them. Of a search, hidden floors are shown too. */
+    show(items, { isSearch, hasMore }) {
         this.#isLoaded = true;
+        [this.#isSearch, this.#isPart] = [isSearch, hasMore && !isSearch];
         const isGrown = items.some(({ piano }) => !this.#cards.has(piano));
         for (const { piano, latest, name, hidden, history } of items) {
             const card = this.card(piano);
             card.setLatest(latest ?? null);
             card.setName(name, hidden === true);
             card.hasHistory = history !== false;
-            card.node.hidden = card.isHidden && !this.#showsHidden;
+            card.node.hidden = card.isHidden && !this.#showsHidden && !isSearch;
         }
         // Others were removed, or are not what is looked for.
         const listed = new Set(items.map(({ piano }) => piano));
         for (const [floor, card] of this.#cards) if (!listed.has(floor)) this.#remove(floor, card);
         const hidden = items.filter(({ hidden }) => hidden).length;
         if (this.#order !== "number" && (isGrown || Date.now() - this.#arrangedAt > ARRANGE_EVERY_MS)) this.arrange(this.#order);
-        byId("hidden-floors").hidden = hidden === 0;
+        byId("hidden-floors").hidden = hidden === 0 || isSearch;
         setText(byId("hidden-floors").querySelector("span"), `${number(hidden)} hidden`);
         this.render();
     }
@@ -98,7 +101,7 @@ export class Floors {
     /** Shows hidden floors too, or not. */
     showHidden(isShown) {
         this.#showsHidden = isShown;
-        for (const card of this.#cards.values()) card.node.hidden = card.isHidden && !isShown;
+        for (const card of this.#cards.values()) card.node.hidden = card.isHidden && !isShown && !this.#isSearch;
     }
 
     /** Puts the cards in order as they are now; new ones come by number. */
@@ -142,12 +145,20 @@ export class Floors {
             else power += card.power;
             if (card.isBreached) breached += 1;
         }
+        // Of floors without a card, the alerts say what is wrong.
+        for (const floor of this.#isPart ? this.alerts.firingFloors : []) {
+            const types = this.#cards.has(floor) ? [] : this.alerts.firingOn(floor);
+            if (types.includes("no_data")) silent += 1;
+            if (types.some((type) => type !== "no_data" && !type.startsWith("pattern_"))) breached += 1;
+        }
+        const counted = (count, isAll) => (this.#isLoaded ? `${number(count)}${this.#isPart && !isAll ? "+" : ""}` : "–");
+        byId("floors-all").hidden = !this.#isPart;
         byId("floors-empty").hidden = this.#cards.size > 0;
         // Before the first list nothing is known, which is not the same as none.
         setText(byId("floor-count"), this.#isLoaded ? number(shown) : "–");
-        setText(byId("floors-breached"), this.#isLoaded ? number(breached) : "–");
+        setText(byId("floors-breached"), counted(breached, this.alerts.knowsAllFiring));
         setData(byId("floors-breached"), "some", breached > 0);
-        setText(byId("floors-silent"), this.#isLoaded ? number(silent) : "–");
+        setText(byId("floors-silent"), counted(silent, this.alerts.knowsAllSilent));
         setData(byId("floors-silent"), "some", silent > 0);
         setText(byId("floors-power"), this.#isLoaded ? `${fixed(power, 1)} kW` : "–");
         setData(document.body, "floors", this.#cards.size);
@@ -246,6 +257,11 @@ class FloorCard {
         return this.#floor;
     }
 
+    /** The time of the latest reading, ms since 1970; NaN when there is none. */
+    get newestMs() {
+        return Date.parse(this.#latest?.timestamp);
+    }
+
     /** The latest power, kW; nothing of a meter that is silent. */
     get power() {
         return this.isSilent ? 0 : this.#latest?.[measures.kw.field] ?? 0;
@@ -253,7 +269,7 @@ class FloorCard {
 
     /** The more somebody should look at it, the higher. */
     get urgency() {
-        return Math.max(this.isBreached ? 3 : this.isSilent ? 2 : 0, urgencyOf(this.#floors.firingOn(this.#floor)));
+        return Math.max(this.isBreached ? 3 : this.isSilent ? 2 : 0, urgencyOf(this.#floors.alerts.firingOn(this.#floor)));
     }
 
     setVisible(isVisible) {
@@ -297,7 +313,7 @@ class FloorCard {
         const newest = readings[0];
         const found = newest ? breaches(newest, readings[1], limits, usualPause(readings)) : [];
         // One reading does not show too much energy, and the alert does.
-        this.isBreached = found.length > 0 || (readings.length === 1 && this.#floors.firingOn(this.#floor).includes("dkwh_over"));
+        this.isBreached = found.length > 0 || (readings.length === 1 && this.#floors.alerts.firingOn(this.#floor).includes("dkwh_over"));
         this.#renderState(newest, found, readings);
         if (!this.#isVisible) {
             this.rows = newest ? 1 : 0;
@@ -321,7 +337,7 @@ class FloorCard {
         // Somebody may bring in old readings; those of a clock that is a little behind count as new.
         const isNew = Date.now() - this.#changedAt <= patience && sinceReading < NEW_MAX_MS;
         const isSilent = newest !== undefined && sinceReading > patience && !isNew;
-        const firing = this.#floors.firingOn(this.#floor);
+        const firing = this.#floors.alerts.firingOn(this.#floor);
         const other = firing.find((type) => type !== "no_data");
         this.isSilent = isSilent && (usualPause(readings) > 0 || firing.includes("no_data") || sinceReading > UNREAD_SILENT_MS);
         let [text, tone] = ["normal", "good"];
@@ -333,7 +349,7 @@ class FloorCard {
         } else if (this.isBreached) [text, tone] = [`${measures.dkwh.label.toLowerCase()} over`, "bad"];
         else if (other) [text, tone] = [other.startsWith("pattern_") ? alertType(other).text.toLowerCase() : "alert lasts", "warn"];
         else if (!this.#floors.thresholds) [text, tone] = ["thresholds unknown", ""];
-        else if (!this.#floors.knowsAllFiring) [text, tone] = ["within limits", ""];
+        else if (!this.#floors.alerts.knowsAllFiring) [text, tone] = ["within limits", ""];
         setText(state, text);
         state.className = `chip ${tone}`;
         power.classList.toggle("over", found.some(({ measure }) => measure === "kw"));
@@ -375,6 +391,8 @@ class FloorCard {
         this.#parts.chart.hidden = !Chart;
         if (!Chart) return;
         this.#chart ??= new PowerChart(Chart, this.#parts.chart);
-        this.#chart.show(withoutPast(readings), limits.kw);
+        // A backfill has its readings further apart, and would leave no room for those of the present.
+        const fromMs = Date.parse(readings[0]?.timestamp) - HISTORY_MAX * usualPause(readings);
+        this.#chart.show(withoutPast(readings).filter(({ timestamp }) => !(Date.parse(timestamp) < fromMs)), limits.kw);
     }
 }

@@ -179,7 +179,9 @@ export class Thresholds {
         let elsewhere = problem.fields.length === 0;
         for (const { name, reason } of problem.fields) {
             const target = this.#inputs.get(name.split(/[./]/).at(-1));
-            if (target) target.problem.textContent = reason;
+            // A change of the default may contradict what a floor has of its own.
+            const floor = name.match(/per_floor[./](\d+)/)?.[1];
+            if (target) target.problem.textContent = floor ? `Floor ${floor}: ${reason}` : reason;
             else elsewhere = true;
         }
         const whole = [problem.title, problem.detail].filter(Boolean).join(". ");

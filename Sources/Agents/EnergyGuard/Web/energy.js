@@ -38,23 +38,27 @@ let floorsWanted = FLOORS_STEP;
 let floorsSought = byId("floor").value.trim();
 
 const silences = new Silences({ onChange: () => alerts.redraw() });
-const firingOn = (floor) => alerts.firingOn(floor);
-const floors = new Floors(silences, firingOn);
-floors.count = Number(byId("reading-count").querySelector("input:checked").value);
-floors.arrange(byId("floor-order").value);
-const ranking = new Ranking(firingOn);
-const thresholds = new Thresholds({
-    onChange: () => {
-        floors.thresholds = thresholds.value;
-        floors.render();
-    },
-});
 const alerts = new Alerts({
     silences,
     nameOf: (floor) => floors.nameOf(floor),
     onStale: () => {
         alertsPoll.now();
         unreadPoll.now();
+    },
+    onFind: (floor) => {
+        byId("floor").value = floor;
+        find();
+        byId("floors-title").scrollIntoView({ block: "nearest" });
+    },
+});
+const floors = new Floors(silences, alerts);
+floors.count = Number(byId("reading-count").querySelector("input:checked").value);
+floors.arrange(byId("floor-order").value);
+const ranking = new Ranking((floor) => alerts.firingOn(floor));
+const thresholds = new Thresholds({
+    onChange: () => {
+        floors.thresholds = thresholds.value;
+        floors.render();
     },
 });
 
@@ -67,10 +71,11 @@ const floorsPoll = poll("floors", FLOORS_EVERY_MS, async () => {
     const { items, hasMore } = await ranking.first(order, sought, floorsWanted);
     if (sought !== floorsSought || order !== byId("floor-order").value) return;
     byId("floors-sorting").hidden = true;
-    floors.show(items);
+    floors.show(items, { isSearch: sought !== "", hasMore });
+    const only = items.find(({ piano }) => String(piano) === sought) ?? (sought && items.length === 1 ? items[0] : null);
+    alerts.showFloor(only?.piano ?? null);
     thresholds.offer(floors.numbers, (floor) => floors.nameOf(floor));
     byId("more-floors").hidden = !hasMore || floorsWanted >= FLOORS_MAX;
-    // What is said of them all is said of these.
     byId("floors-first").hidden = !hasMore;
     setText(byId("served-by"), gateway.name ? `Served by ${gateway.name}` : "");
     setText(byId("floors-empty"), floorsSought
@@ -81,7 +86,6 @@ const floorsPoll = poll("floors", FLOORS_EVERY_MS, async () => {
 const alertsPoll = poll("alerts", ALERTS_EVERY_MS, async () => {
     const began = connection;
     await alerts.load();
-    floors.knowsAllFiring = alerts.knowsAllFiring;
     await floors.loadNames(alerts.floors);
     alerts.redraw();
     alertsAsOf = began;

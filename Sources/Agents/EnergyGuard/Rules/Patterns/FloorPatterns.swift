@@ -117,10 +117,12 @@ package struct FloorPatterns: Equatable, Sendable {
         let score = distance * settings.alertScore / settings.deviations
         if score < settings.alertScore { return score < settings.alertScore / 2 ? .cleared : .undecided }
         let width = usual.spread * settings.deviations
+        let reading = Alert.Evidence(timestampMs: atMs, value: value)
         return .beyond(
             Alert.Finding(
                 value: value, expected: usual.mean - width...usual.mean + width, score: score, anomaly: .outlier,
-                readings: [Alert.Evidence(timestampMs: atMs, value: value)], severity: settings.severity(score: score)))
+                readings: metric == .kw ? series.evidence(upTo: reading) : [reading],
+                severity: settings.severity(score: score)))
     }
 
     /// Mean and spread of a half hour that is known well enough.

@@ -25,6 +25,11 @@ package struct LearnedSeries: Equatable, Codable, Sendable {
         case lastMs = "last_ms"
     }
 
+    /// The means of the last steps, and behind them a reading that is newer.
+    func evidence(upTo reading: Alert.Evidence) -> [Alert.Evidence] {
+        recent.filter { $0.timestampMs < reading.timestampMs }.suffix(Self.evidenceMax - 1) + [reading]
+    }
+
     /// Takes in a floor's next observation, made in a half hour of the week (0 to 335).
     package mutating func learn(_ observation: Observation, halfHour: Int, settings: PatternSettings) {
         let atMs = observation.timestampMs
