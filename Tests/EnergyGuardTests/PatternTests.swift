@@ -57,6 +57,13 @@ import Wire
         #expect(try alerts(everyMinutes: minutes) { days.contains($0) && $1 > 3 ? $1 / 6 : $1 }.map(\.id) == [])
     }
 
+    @Test func anOutlierInTheFifthWeekDoesNotHideTheNextOne() throws {
+        let nights = try alerts(everyMinutes: 30) { day, kw in
+            (29.1..<29.15).contains(day) || (36.1..<36.15).contains(day) ? kw + 4.5 : kw
+        }
+        #expect(nights.filter { $0.cause == .began }.map(\.anomaly) == [.outlier, .outlier])
+    }
+
     @Test func whatRunsAtNightIsUnusualAndSaysWhy() throws {
         let night = try alerts(everyMinutes: 10) { (43.1..<43.2).contains($0) ? $1 + 4.5 : $1 }
         #expect(night.map(\.cause) == [.began, .resolved] && night.allSatisfy { $0.type == "pattern_outlier_kw" })

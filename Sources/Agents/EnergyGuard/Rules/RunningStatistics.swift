@@ -40,15 +40,16 @@ package struct RunningStatistics: Equatable, Sendable {
     }
 
     /// Takes a value in as if it were no further from the mean than four times the spread, once that is known: an outlier that
-    /// was alerted of must not become usual at once, and a lasting change does after a while.
+    /// was alerted of must not become usual at once, and a lasting change does after a while. The spread of the first few is less
+    /// certain, and allows twice as much.
     package mutating func addBounded(_ value: Double) {
-        let most = 4 * max(standardDeviation, Self.leastSpread * abs(mean))
+        let most = (count < 2 * Self.knownFrom ? 8 : 4) * max(standardDeviation, Self.leastSpread * abs(mean))
         guard count >= Self.knownFrom, most > 0 else { return add(value) }
         add(min(max(value, mean - most), mean + most))
     }
 
-    /// Values from which on the spread is known well enough to bound others.
-    private static let knownFrom = 8
+    /// Values from which on the spread is known well enough to bound others: as many as a half hour needs to raise alerts.
+    private static let knownFrom = 4
     /// The least spread that bounds values, as a share of the mean: a few values may be close together by chance.
     private static let leastSpread = 0.1
 
