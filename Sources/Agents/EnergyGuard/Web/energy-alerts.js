@@ -172,6 +172,8 @@ export class Alerts {
         this.#fresh.clear();
         if (focused) this.#list.querySelector(`[data-mark="${CSS.escape(focused)}"]`)?.focus();
         setText(byId("alerts-title"), this.#floor === null ? "Alerts" : `Alerts of ${this.#nameOf(this.#floor)}`);
+        byId("unread-of-all").hidden = this.#floor === null;
+        setText(byId("mark-all"), this.#floor === null ? "Mark all read" : "Mark this floor's read");
         byId("more-alerts").hidden = !this.#hasMore || this.#wanted >= ALERTS_MAX;
         byId("alerts-cut").hidden = !this.#hasMore || this.#wanted < ALERTS_MAX;
         const empty = byId("alerts-empty");

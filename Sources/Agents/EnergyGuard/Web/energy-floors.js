@@ -249,7 +249,7 @@ class FloorCard {
     setName(name, isHidden) {
         this.name = name ?? null;
         this.isHidden = isHidden;
-        setText(this.#parts.title, name ? `${name} (${this.#floor})` : `Floor ${this.#floor}`);
+        setText(this.#parts.title, `${name ? `${name} (${this.#floor})` : `Floor ${this.#floor}`}${isHidden ? ", hidden" : ""}`);
     }
 
     /** The floor's number. */

@@ -46,8 +46,7 @@ const alerts = new Alerts({
         unreadPoll.now();
     },
     onFind: (floor) => {
-        byId("floor").value = floor;
-        find();
+        find(floor);
         byId("floors-title").scrollIntoView({ block: "nearest" });
     },
 });
@@ -71,6 +70,7 @@ const floorsPoll = poll("floors", FLOORS_EVERY_MS, async () => {
     const { items, hasMore } = await ranking.first(order, sought, floorsWanted);
     if (sought !== floorsSought || order !== byId("floor-order").value) return;
     byId("floors-sorting").hidden = true;
+    byId("all-floors").hidden = sought === "";
     floors.show(items, { isSearch: sought !== "", hasMore });
     const only = items.find(({ piano }) => String(piano) === sought) ?? (sought && items.length === 1 ? items[0] : null);
     alerts.showFloor(only?.piano ?? null);
@@ -132,8 +132,8 @@ byId("more-floors").addEventListener("click", () => {
     floorsWanted = Math.min(FLOORS_MAX, floorsWanted + FLOORS_STEP);
     floorsPoll.now();
 });
-const find = () => {
-    floorsSought = byId("floor").value.trim();
+const find = (text = byId("floor").value) => {
+    floorsSought = byId("floor").value = text.trim();
     remember("find", floorsSought);
     floorsPoll.now();
 };
@@ -141,6 +141,7 @@ byId("find-floor").addEventListener("submit", (event) => {
     event.preventDefault();
     find();
 });
+byId("all-floors").addEventListener("click", () => find(""));
 // Emptied, also by the field's own button, it shows all floors again.
 byId("floor").addEventListener("input", () => {
     if (byId("floor").value === "") find();
