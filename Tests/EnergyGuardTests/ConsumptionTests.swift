@@ -108,9 +108,11 @@ import Wire
         arguments: [
             [0...157, 203...1_440, 158...202], [0...157, 203...203, 158...202, 204...1_440],
             [0...157, 203...204, 158...170, 205...300, 171...202, 301...1_440], [0...165, 195...1_440, 150...200],
+            [0...99, 200...1_440, 100...151, 152...199], [0...99, 290...1_440, 197...289, 100...196],
+            [0...99, 200...1_440, 100...151, 100...199], [0...99, 400...1_440, 310...399, 205...309, 100...204],
             [0...157, 203...227, 262...1_440, 158...202, 228...261],
         ] as [[ClosedRange<Int64>]], [Int64.max, 175])
-    func theBacklogOfAShortGapMakesItsHoursExact(deliveries: [ClosedRange<Int64>], resetAt: Int64) throws {
+    func theBacklogOfAGapMakesItsHoursExact(deliveries: [ClosedRange<Int64>], resetAt: Int64) throws {
         let hours = try periods(.hour, deliveries: deliveries, resetAt: resetAt, used: pulsing)
         for (hour, found) in zip(Int64(0)..., hours) {
             let expected = pulsing(60 * hour + 60) - pulsing(60 * hour)
@@ -154,6 +156,14 @@ import Wire
         let hours = Consumption.list(
             learned?.consumption.sorted ?? [], by: .hour, fromMs: start, toMs: start + 3 * 3_600_000, zone: .utc)
         #expect(hours.map { $0.kwh?.rounded() } == [6, 6, 12])
+    }
+
+    @Test(arguments: [Int64(140), 200, 400], [Int64(110), 133, 152, 181])
+    func aBacklogWhoseNewerPartComesFirstKeepsTheSum(back: Int64, split: Int64) throws {
+        let split = min(split, back - 20)
+        let deliveries = [0...99, back...1_440, split...back - 1, 100...split - 1]
+        let found = try #require(try periods(.day, deliveries: deliveries, used: pulsing).first)
+        #expect(abs((found.kwh ?? 0) - pulsing(1_440)) < 1e-3 && found.isComplete)
     }
 
     /// Gaps follow each other closely, and of their backlogs all, a part or nothing comes, soon or much later.

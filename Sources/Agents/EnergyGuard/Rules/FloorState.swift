@@ -67,6 +67,7 @@ package struct FloorState: Equatable, Codable, Sendable {
     /// Takes in the register of a late reading, and gives the quarters that it says something about.
     mutating func countEnergy(ofLate reading: Reading) -> [QuarterEnergy] {
         guard !reading.hasRegisterError else { return [] }
+        if let past, gap?.isFilled(upTo: reading, by: past) == true { return [] }
         let beginsGap = gap?.begins(with: reading, after: past) ?? false
         // A backlog may end with readings that are known. It stays before them until their quarter is over and it can be joined.
         let reached = [first, gap?.end].compactMap(\.self).filter { past?.reaches($0, with: reading) ?? false }
@@ -74,11 +75,12 @@ package struct FloorState: Equatable, Codable, Sendable {
         // Late readings so far are joined before others take their place: they may have come in the same batch.
         let joined = beginsGap || !reached.isEmpty || reading.timestampMs < past?.atMs ?? .min ? energyBehindPast : []
         if let known = first { first = past?.first(before: reading, known) ?? known }
-        if beginsGap { past = gap?.start }
+        if let past { gap?.shorten(to: past, before: reading) }
         // Spread over a gap and the time around it, their energy would be a worse estimate than the gap's own.
         let skipsGap = past.flatMap { gap?.startLies(between: $0, and: reading) } ?? false
-        if past == nil || skipsGap && !beginsGap { past = PastReadings(reading) }
-        let quarters = past?.take(reading) ?? []
+        var late = (beginsGap ? gap?.start : skipsGap ? nil : past) ?? PastReadings(reading)
+        let quarters = gap?.take(reading, into: &late) ?? late.take(reading)
+        past = late
         return joined + (shortGaps?.take(reading) ?? quarters)
     }
 

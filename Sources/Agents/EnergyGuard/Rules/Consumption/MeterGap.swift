@@ -27,6 +27,13 @@ struct MeterGap: Equatable, Codable, Sendable {
         return past.map { !(start.atMs...atMs).contains($0.atMs) } ?? true
     }
 
+    /// Whether late readings have gone through the gap from its start to beyond a reading. That one would change some of their quarters,
+    /// which would no longer fit the others.
+    func isFilled(upTo reading: Reading, by past: PastReadings) -> Bool {
+        past.start.atMs <= start.atMs && past.hasEstimates == nil && start.atMs <= reading.timestampMs
+            && reading.timestampMs <= min(past.atMs, end.atMs)
+    }
+
     /// Whether it begins between the late readings so far and the next one.
     func startLies(between past: PastReadings, and reading: Reading) -> Bool {
         past.atMs < start.atMs && start.atMs < reading.timestampMs
@@ -34,6 +41,27 @@ struct MeterGap: Equatable, Codable, Sendable {
 
     /// What was used between late readings and the gap's end, once they have come close enough for that to be no estimate.
     func quarters(behind past: PastReadings) -> [QuarterEnergy] {
-        end.atMs - past.atMs <= QuarterMeter.estimatedFromMs ? past.quarters(upTo: end) : []
+        isNearEnd(past) ? past.quarters(upTo: end).map(\.asCorrection) : []
+    }
+
+    /// Has late readings take in the next one. Near the end its quarters replace those that were joined without it.
+    func take(_ reading: Reading, into past: inout PastReadings) -> [QuarterEnergy] {
+        let corrects = isNearEnd(past) && reading.timestampMs < end.atMs
+        let quarters = past.take(reading)
+        return corrects ? quarters.map(\.asCorrection) : quarters
+    }
+
+    /// Ends the gap where late readings begin that have filled its last part, when an older one comes: a backlog may be sent newest part
+    /// first.
+    mutating func shorten(to past: PastReadings, before reading: Reading) {
+        let first = past.start
+        guard isNearEnd(past), end.restKwh != nil, first.restKwh != nil, reading.timestampMs < first.atMs,
+            start.atMs < first.atMs, first.atMs < end.atMs
+        else { return }
+        end = first
+    }
+
+    private func isNearEnd(_ past: PastReadings) -> Bool {
+        past.atMs >= start.atMs && end.atMs - past.atMs <= QuarterMeter.estimatedFromMs
     }
 }

@@ -5,7 +5,10 @@ struct PastReadings: Equatable, Codable, Sendable {
     private var register: EnergyRegister
     private var quarters: QuarterMeter
     /// The first of them.
-    private var start: FirstReading
+    private(set) var start: FirstReading
+
+    /// True once energy between two of them was spread by estimate; nil before.
+    private(set) var hasEstimates: Bool?
 
     /// Begins with a reading.
     init(_ reading: Reading) {
@@ -40,6 +43,7 @@ struct PastReadings: Equatable, Codable, Sendable {
             return []
         }
         guard register.take(kwh: reading.kwh, kw: reading.kw, atMs: reading.timestampMs) != nil else { return [] }
+        if reading.timestampMs - quarters.atMs > QuarterMeter.estimatedFromMs { hasEstimates = true }
         start.follow(quarters, toMs: reading.timestampMs, usedKwh: register.usedKwh)
         let ended = quarters.pass(atMs: reading.timestampMs, usedKwh: register.usedKwh)
         return ended + (quarters.current.map { [$0] } ?? [])

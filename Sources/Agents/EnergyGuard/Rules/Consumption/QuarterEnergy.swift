@@ -18,7 +18,7 @@ package struct QuarterEnergy: Equatable, Sendable {
         case measuredBegin
         /// And at its very end.
         case measuredEnd
-        /// Measured, with late readings in a short gap whose energy had been spread evenly.
+        /// Measured, with late readings where energy had been spread evenly over up to an hour.
         case corrected
 
         /// Of a quarter whose borders are known so well.
@@ -65,6 +65,11 @@ package struct QuarterEnergy: Equatable, Sendable {
         self.startMs = startMs
         self.kwh = kwh
         self.quality = quality
+    }
+
+    /// The same, to replace what was measured with fewer readings.
+    var asCorrection: QuarterEnergy {
+        QuarterEnergy(startMs: startMs, kwh: kwh, quality: quality == .measured ? .corrected : quality)
     }
 
     /// Whether it says more about the same quarter than `other`. Of two that were measured as well, energy that was left out at first is
