@@ -131,7 +131,7 @@ export class Alerts {
         // Those that last may have begun long before the newest.
         const [newest, lasting] = await Promise.all([get(path), firingAlerts()]);
         this.knowsAllFiring = lasting.isComplete;
-        this.knowsAllSilent = lasting.items.length < FIRING_MAX && lasting.isComplete;
+        this.knowsAllSilent = lasting.items.length < FIRING_MAX;
         this.#firing = new Map();
         for (const { piano, type } of lasting.items) this.#firing.set(piano, [...this.firingOn(piano), type]);
         if (filter !== this.#filter()) return;

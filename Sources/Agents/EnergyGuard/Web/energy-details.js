@@ -32,8 +32,7 @@ let zone = "UTC";
 export async function openDetails(Chart, floor, { name, isHidden, hasHistory, newestMs }, thresholds, silences) {
     const dialog = byId("floor-details");
     const power = el("div", { class: "chart" });
-    const span = el("select", { "aria-label": "Time shown" }, ...Object.entries(chartHours).map(([value, text]) => (
-        el("option", { value }, text))));
+    const span = select("Time shown", chartHours);
     span.value = "24";
     const legend = el("span", { class: "muted" });
     const notes = hasHistory ? [] : [el("p", { class: "muted" }, NO_HISTORY)];
@@ -77,6 +76,11 @@ export async function openDetails(Chart, floor, { name, isHidden, hasHistory, ne
     }
     week.append(baseline ? heatMap(baseline) : el("p", { class: "muted" }, "Nothing has been learned yet."));
     showConsumption(use, floor, name, "day");
+}
+
+/** A drop-down list of `options`, which has each value's text. */
+function select(label, options) {
+    return el("select", { "aria-label": label }, ...Object.entries(options).map(([value, text]) => el("option", { value }, text)));
 }
 
 /** A floor's readings from a moment on, newest first, and a note for people when those are not all. */
@@ -151,8 +155,7 @@ function endOfDay(day) {
 
 async function showConsumption(place, floor, name, by, until = "") {
     const path = `/floors/${floor}/consumption?by=${by}${until ? `&to=${endOfDay(until)}` : ""}`;
-    const choice = el("select", { "aria-label": "Summed up by" }, ...Object.entries(periods).map(([value, text]) => (
-        el("option", { value }, text))));
+    const choice = select("Summed up by", periods);
     choice.value = by;
     const end = el("input", { type: "date", value: until, "aria-label": "Up to this day" });
     for (const field of [choice, end]) {
@@ -243,8 +246,7 @@ function saveTable(floor, name, by, items) {
 
 /** Leaves people alone with a floor, for maintenance. */
 function silenceForm(dialog, floor, silences) {
-    const hours = el("select", { "aria-label": "For how long" }, ...Object.entries(silenceHours).map(([value, text]) => (
-        el("option", { value }, text))));
+    const hours = select("For how long", silenceHours);
     const form = el("form", {}, "No notifications of this floor for ", hours, el("button", { type: "submit" }, "Silence floor"));
     form.addEventListener("submit", (event) => {
         event.preventDefault();

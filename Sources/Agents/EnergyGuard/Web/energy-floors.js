@@ -7,7 +7,7 @@ import { get, serverNow } from "./api.js";
 import { report, resolved } from "./problems.js";
 import { PowerChart } from "./energy-chart.js";
 import { NO_HISTORY, openDetails } from "./energy-details.js";
-import { floorsByNumber, orders, urgencyOf } from "./energy-ranking.js";
+import { LIMIT_URGENCY, floorsByNumber, orders, urgencyOf } from "./energy-ranking.js";
 import { alertType, breaches, energyStep, joinReadings, measures, thresholdsOf, usualPause, withoutPast } from "./energy-rules.js";
 
 /** Readings kept of a floor on the screen: the chart's length. */
@@ -76,7 +76,7 @@ export class Floors {
         return [...this.#cards.keys()];
     }
 
-    /** Takes in the floors with their latest readings, as `GET /floors` has them. Of a search, hidden floors are shown too. */
+    /** Takes in the floors with their latest readings, as `GET /floors` has them. A search also shows hidden floors. */
     show(items, { isSearch, hasMore }) {
         this.#isLoaded = true;
         [this.#isSearch, this.#isPart] = [isSearch, hasMore && !isSearch];
@@ -86,7 +86,7 @@ export class Floors {
             card.setLatest(latest ?? null);
             card.setName(name, hidden === true);
             card.hasHistory = history !== false;
-            card.node.hidden = card.isHidden && !this.#showsHidden && !isSearch;
+            this.#applyHidden(card);
         }
         // Others were removed, or are not what is looked for.
         const listed = new Set(items.map(({ piano }) => piano));
@@ -101,7 +101,11 @@ export class Floors {
     /** Shows hidden floors too, or not. */
     showHidden(isShown) {
         this.#showsHidden = isShown;
-        for (const card of this.#cards.values()) card.node.hidden = card.isHidden && !isShown && !this.#isSearch;
+        for (const card of this.#cards.values()) this.#applyHidden(card);
+    }
+
+    #applyHidden(card) {
+        card.node.hidden = card.isHidden && !this.#showsHidden && !this.#isSearch;
     }
 
     /** Puts the cards in order as they are now; new ones come by number. */
@@ -149,7 +153,7 @@ export class Floors {
         for (const floor of this.#isPart ? this.alerts.firingFloors : []) {
             const types = this.#cards.has(floor) ? [] : this.alerts.firingOn(floor);
             if (types.includes("no_data")) silent += 1;
-            if (types.some((type) => type !== "no_data" && !type.startsWith("pattern_"))) breached += 1;
+            if (urgencyOf(types) === LIMIT_URGENCY) breached += 1;
         }
         const counted = (count, isAll) => (this.#isLoaded ? `${number(count)}${this.#isPart && !isAll ? "+" : ""}` : "–");
         byId("floors-all").hidden = !this.#isPart;
@@ -269,7 +273,7 @@ class FloorCard {
 
     /** The more somebody should look at it, the higher. */
     get urgency() {
-        return Math.max(this.isBreached ? 3 : this.isSilent ? 2 : 0, urgencyOf(this.#floors.alerts.firingOn(this.#floor)));
+        return Math.max(this.isBreached ? LIMIT_URGENCY : this.isSilent ? 2 : 0, urgencyOf(this.#floors.alerts.firingOn(this.#floor)));
     }
 
     setVisible(isVisible) {

@@ -20,9 +20,12 @@ export const orders = {
     name: (a, b) => !a.name - !b.name || (a.name ?? "").localeCompare(b.name ?? "") || a.piano - b.piano,
 };
 
+/** The urgency of a floor that is beyond a limit. */
+export const LIMIT_URGENCY = 3;
+
 /** How urgent firing alerts of these types are: 3 for a limit, 2 for a silent meter, 1 for a pattern, 0 for none. */
 export function urgencyOf(types) {
-    return Math.max(0, ...types.map((type) => (type.startsWith("pattern_") ? 1 : type === "no_data" ? 2 : 3)));
+    return Math.max(0, ...types.map((type) => (type.startsWith("pattern_") ? 1 : type === "no_data" ? 2 : LIMIT_URGENCY)));
 }
 
 /** Some floors with their latest readings, as `GET /floors` has them. */
