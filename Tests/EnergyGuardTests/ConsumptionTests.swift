@@ -166,7 +166,7 @@ import Wire
         #expect(abs((found.kwh ?? 0) - pulsing(1_440)) < 1e-3 && found.isComplete)
     }
 
-    /// Gaps follow each other closely, and of their backlogs all, a part or nothing comes, soon or much later.
+    /// Many gaps in a row. Each backlog comes in full, in part or not at all, soon or much later.
     @Test(arguments: UInt64(1)...40, [false, true])
     func aConnectionThatComesAndGoesLosesNothing(seed: UInt64, hasWholeKwh: Bool) throws {
         var random = SplitMix64(seed: seed)

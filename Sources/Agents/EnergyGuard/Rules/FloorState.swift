@@ -69,14 +69,14 @@ package struct FloorState: Equatable, Codable, Sendable {
         guard !reading.hasRegisterError else { return [] }
         if let past, gap?.isFilled(upTo: reading, by: past) == true { return [] }
         let beginsGap = gap?.begins(with: reading, after: past) ?? false
-        // A backlog may end with readings that are known. It stays before them until their quarter is over and it can be joined.
+        // A backlog may end with duplicates. Skip them until that quarter is over and the backlog can be joined.
         let reached = [first, gap?.end].compactMap(\.self).filter { past?.reaches($0, with: reading) ?? false }
         if !beginsGap, reached.contains(where: { $0.restKwh == nil }) { return shortGaps?.take(reading) ?? [] }
         // Late readings so far are joined before others take their place: they may have come in the same batch.
         let joined = beginsGap || !reached.isEmpty || reading.timestampMs < past?.atMs ?? .min ? energyBehindPast : []
         if let known = first { first = past?.first(before: reading, known) ?? known }
         if let past { gap?.shorten(to: past, before: reading) }
-        // Spread over a gap and the time around it, their energy would be a worse estimate than the gap's own.
+        // Interpolating across the gap and the time around it would replace the gap's estimate with a worse one.
         let skipsGap = past.flatMap { gap?.startLies(between: $0, and: reading) } ?? false
         var late = (beginsGap ? gap?.start : skipsGap ? nil : past) ?? PastReadings(reading)
         let quarters = gap?.take(reading, into: &late) ?? late.take(reading)

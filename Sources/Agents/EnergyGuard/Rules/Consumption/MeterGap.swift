@@ -20,15 +20,15 @@ struct MeterGap: Equatable, Codable, Sendable {
     /// Whether a late reading is the first of the gap's, behind the late ones so far.
     func begins(with reading: Reading, after past: PastReadings?) -> Bool {
         let atMs = reading.timestampMs
-        // A backlog may begin with readings that are known, and then lacks the beginning of their quarter.
+        // A backlog may begin with duplicates in the middle of a quarter. The start of the gap has the whole quarter.
         if atMs == start.atMs { return start.beginsQuarterExactly }
         guard atMs > start.atMs, atMs - start.atMs <= QuarterMeter.estimatedFromMs, reading.kwh <= kwhMax ?? .infinity
         else { return false }
         return past.map { !(start.atMs...atMs).contains($0.atMs) } ?? true
     }
 
-    /// Whether late readings have gone through the gap from its start to beyond a reading. That one would change some of their quarters,
-    /// which would no longer fit the others.
+    /// Whether late readings have gone through the gap from its start to beyond a reading. Counting it would change only some
+    /// quarters, and the sum would be wrong.
     func isFilled(upTo reading: Reading, by past: PastReadings) -> Bool {
         past.start.atMs <= start.atMs && past.hasEstimates == nil && start.atMs <= reading.timestampMs
             && reading.timestampMs <= min(past.atMs, end.atMs)
