@@ -4,7 +4,8 @@
     import Musl
 #endif
 
-/// Text for people and programs: results go to standard output, all else to standard error.
+/// Text for people and programs: results go to standard output, all else to standard error. A terminal receives
+/// both through ``TerminalText``; a pipe or a file receives the exact bytes.
 enum Console {
     /// Standard output.
     static let output = StandardOutput()
@@ -13,7 +14,7 @@ enum Console {
     @discardableResult
     static func line(_ text: String) -> Bool { bytes(Array((text + "\n").utf8)) }
 
-    /// Writes bytes to standard output as they are; false when they have not arrived. Then a command that only prints
+    /// Writes bytes to standard output; false when they have not arrived. Then a command that only prints
     /// ends, and one that changes something goes on: `StormoCommand.main` reports the failure in any case.
     @discardableResult
     static func bytes(_ bytes: [UInt8]) -> Bool { output.write(bytes) }
@@ -21,8 +22,10 @@ enum Console {
     /// Writes a line to standard error.
     static func error(_ text: String) { errorBytes(Array((JournalStream.prefix(priority: 3) + text + "\n").utf8)) }
 
-    /// Writes bytes to standard error as they are. That this fails can be reported nowhere.
-    static func errorBytes(_ bytes: [UInt8]) { try? Descriptor.writeAll(bytes, to: STDERR_FILENO) }
+    /// Writes bytes to standard error. A failure is ignored, because there is no other place to report it.
+    static func errorBytes(_ bytes: [UInt8]) {
+        try? Descriptor.writeAll(errorIsTerminal ? TerminalText.escaped(bytes) : bytes, to: STDERR_FILENO)
+    }
 
     /// Whether the process belongs to a terminal, whose end it notices.
     static var hasTerminal: Bool {
@@ -36,7 +39,7 @@ enum Console {
     static var outputIsTerminal: Bool { isatty(STDOUT_FILENO) == 1 }
 
     /// Whether a person sits in front of standard error.
-    static var errorIsTerminal: Bool { isatty(STDERR_FILENO) == 1 }
+    static let errorIsTerminal = isatty(STDERR_FILENO) == 1
 
     /// Whether a person sits in front of standard input.
     static var inputIsTerminal: Bool { isatty(STDIN_FILENO) == 1 }

@@ -28,5 +28,5 @@ enum PasswordPrompt {
         return line
     }
 
-    private static func write(_ text: String) { _ = Glibc.write(STDERR_FILENO, text, text.utf8.count) }
+    private static func write(_ text: String) { Console.errorBytes(Array(text.utf8)) }
 }

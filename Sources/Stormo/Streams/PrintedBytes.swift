@@ -42,6 +42,11 @@ enum PrintedBytes {
     /// `\n`, `\t` or `\x1B`.
     static func line(_ bytes: [UInt8]) -> String {
         guard !bytes.allSatisfy({ (0x20..<0x7F).contains($0) }) else { return String(decoding: bytes, as: UTF8.self) }
+        return text(bytes) { isControl($0) ? escaped($0.utf8) : nil }
+    }
+
+    /// Decodes UTF-8, escaping invalid bytes and substituting each character for which `replacement` returns a text.
+    static func text(_ bytes: [UInt8], replacement: (Unicode.Scalar) -> String?) -> String {
         var line = ""
         var rest = bytes.makeIterator()
         var at = 0
@@ -50,7 +55,7 @@ enum PrintedBytes {
             switch parser.parseScalar(from: &rest) {
             case .valid(let encoded):
                 let scalar = Unicode.UTF8.decode(encoded)
-                line += isControl(scalar) ? escaped(bytes[at..<at + encoded.count]) : String(scalar)
+                line += replacement(scalar) ?? String(scalar)
                 at += encoded.count
             case .error(let length):
                 line += escaped(bytes[at..<at + length])
@@ -79,14 +84,16 @@ enum PrintedBytes {
         return bytes
     }
 
-    private static func isControl(_ scalar: Unicode.Scalar) -> Bool {
+    /// Whether a character is a C0 or C1 control, DEL, or a line or paragraph separator.
+    static func isControl(_ scalar: Unicode.Scalar) -> Bool {
         switch scalar.properties.generalCategory {
         case .control, .lineSeparator, .paragraphSeparator: true
         default: false
         }
     }
 
-    private static func escaped(_ bytes: ArraySlice<UInt8>) -> String {
+    /// Writes each byte as `\t`, `\n`, `\r` or `\xNN`.
+    static func escaped(_ bytes: some Sequence<UInt8>) -> String {
         bytes.map { byte in
             switch byte {
             case 0x09: "\\t"

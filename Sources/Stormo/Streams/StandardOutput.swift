@@ -10,14 +10,26 @@ import Synchronization
 /// other failure is kept, and ends the process with an error whatever the command makes of it.
 final class StandardOutput: Sendable {
     private let descriptor: Int32
+    private let isTerminal: Bool
     /// The first failure. Held while bytes are written, so that those of two tasks do not mix.
     private let failure = Mutex<SystemError?>(nil)
 
     /// The output of this process; tests give another descriptor.
-    init(descriptor: Int32 = STDOUT_FILENO) { self.descriptor = descriptor }
+    init(descriptor: Int32 = STDOUT_FILENO) {
+        self.descriptor = descriptor
+        isTerminal = isatty(descriptor) == 1
+    }
 
-    /// Writes all bytes. False when they have not arrived: a command that only prints can stop then.
-    func write(_ bytes: [UInt8]) -> Bool {
+    /// Writes all bytes, escaped by ``TerminalText`` on a terminal and unchanged elsewhere. Returns false when they have not
+    /// arrived: a command that only prints can stop then.
+    func write(_ bytes: [UInt8]) -> Bool { writeUnescaped(isTerminal ? TerminalText.escaped(bytes) : bytes) }
+
+    /// Erases the terminal and writes `bytes` from its top left corner, in one write so that the screen does not flicker.
+    func replaceScreen(with bytes: [UInt8]) -> Bool {
+        writeUnescaped("\u{1B}[H\u{1B}[2J".utf8 + TerminalText.escaped(bytes))
+    }
+
+    private func writeUnescaped(_ bytes: [UInt8]) -> Bool {
         failure.withLock { failure in
             do throws(SystemError) {
                 try Descriptor.writeAll(bytes, to: descriptor)

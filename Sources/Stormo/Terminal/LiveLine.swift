@@ -43,6 +43,7 @@ struct LiveLine: Sendable {
     /// last, and nothing when it is nil.
     mutating func show(_ text: String, change: String?) {
         if let columns = Terminal.columns(of: descriptor) {
+            let text = TerminalText.line(text)
             shown = text
             write(Self.erasure + Self.fitted(text, columns: columns))
         } else if let change, change != lastPrinted, ContinuousClock.now >= nextPrintAt {
@@ -57,6 +58,8 @@ struct LiveLine: Sendable {
 
     /// Prints a line that stays, above the live one.
     func print(_ text: String) {
+        let text =
+            isatty(descriptor) == 1 ? String(decoding: TerminalText.escaped(Array(text.utf8)), as: UTF8.self) : text
         let line = (isStamped ? "\(Timestamp.rfc3339(milliseconds: SystemClock.wallMs)) " : "") + text + "\n"
         guard let shown, let columns = Terminal.columns(of: descriptor) else { return write(line) }
         write(Self.erasure + line + Self.fitted(shown, columns: columns))

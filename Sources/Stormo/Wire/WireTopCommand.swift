@@ -47,9 +47,8 @@ struct WireTopCommand: AsyncParsableCommand {
             let report = TopReport(await Self.ask(&probes, lines), names, lines: lines)
             guard !probes.isEmpty else { throw MessageError("no node answers any more") }
             if isLive {
-                // From the top left, then nothing below.
                 let text = report.lines(columns: Terminal.columns(of: 1) ?? Terminal.columnsUsual)
-                guard Console.bytes(Array(("\u{1B}[H\u{1B}[2J" + text.joined(separator: "\n") + "\n").utf8)) else {
+                guard Console.output.replaceScreen(with: Array((text.joined(separator: "\n") + "\n").utf8)) else {
                     return
                 }
             } else {
