@@ -3,7 +3,7 @@
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
 .PHONY: help up deb http-clients release static-libraries sample-data tests test test-long test-upgrade sim sim-mutants \
-  sim-mutants-recorded stormo-sim-with-mutants sim-long bench measure verify fix packages swift
+  sim-mutants-recorded stormo-sim-with-mutants sim-long bench measure verify fix packages swift lint test-packages test-tools
 
 # Flags for `stormo up`, as in: make up ARGS="--http 9000 --apps fleet"
 ARGS ?=
@@ -33,15 +33,19 @@ TEST := Tests/run swift test -c release --skip-build
 DECISIONS := '^(WireTests|SpecTests|MembershipTests|NodeCoreTests|SimulationTests|SampleDataTests|TidyTests)\.'
 
 MUTANTS := .build/mutants/release/stormo-sim mutants
-# What the simulator runs, and the sum of it when every broken rule was noticed last.
+RECORDED := Tests/SimulationTests/Fixtures/mutants.csv
+# The simulator's sources, and their checksum at the last run on this machine that caught every mutant.
 CORE := Sources/Wire/Wire Sources/Node/Membership Sources/Node/NodeCore Tests/Simulation
-NOTICED := Tests/SimulationTests/Fixtures/mutants.sha256
+CAUGHT := .build/mutants-caught
 
 # Suites that start whole clusters, break them, and open pages.
 PROCESSES := '^ProcessTests\.'
 
 SWIFT_MIN := 6.2
-PACKAGES := liblz4-dev libsqlite3-dev libssl-dev libjemalloc-dev libjs-leaflet libjs-chart.js
+PACKAGES := liblz4-dev libsqlite3-dev libssl-dev libjemalloc-dev libjs-leaflet libjs-chart.js tzdata ca-certificates
+TEST_PACKAGES := python3 strace sqlite3 openssl
+# Tools of the process tests. Debian starts some of them as services, so only `make test-tools` installs them.
+TOOL_PACKAGES := python3-venv xz-utils chromium iproute2 openssh-server tshark prometheus haproxy mosquitto mosquitto-clients systemd
 
 help:
 	@echo "make up      build and run a cluster with its applications on this machine (Ctrl-C stops it)"
@@ -49,12 +53,14 @@ help:
 	@echo "make deb     make a Debian package of the release build, in .build"
 	@echo "make test    build and run the tests of everything that runs within one process"
 	@echo "make test-long  test real clusters, faults and pages with the release build; STORMO_LONG=1 adds many more rounds"
+	@echo "make test-tools  install the browser, servers and HTTP clients that test-long uses"
 	@echo "make test-upgrade FROM=COMMIT  upgrade a cluster from an earlier commit (or a program: EARLIER=PATH) under load"
 	@echo "make sim     run the core through SEEDS random histories of faults, checked for linearizability and lost records"
 	@echo "make sim-mutants  break one rule of the core after the other: each must be noticed"
 	@echo "make sim-long  many more histories, and every broken rule until it is noticed"
 	@echo "make bench   measure the cluster that runs by 'make up'"
 	@echo "make measure how long clients wait when nodes are killed (REPETITIONS times each) or added to MEASURE_KEYS keys"
+	@echo "make lint    lint the Swift, Python, shell and JavaScript files added since the first release"
 	@echo "make verify  check format and rules; writes nothing"
 	@echo "make fix     renew what follows from the table of messages and the settings, format the sources"
 
@@ -69,7 +75,7 @@ release: packages static-libraries
 	$(BUILD) --product stormo
 
 # jemalloc goes in as an object: Swift hides the symbols of archives, and the C library must find the same malloc as the program.
-static-libraries:
+static-libraries: packages
 	@mkdir -p $(STATIC)
 	@for names in sqlite3:sqlite3 lz4:liblz4 crypto:libcrypto; do library=$${names%:*}; \
 	  for directory in /usr/lib/$$(uname -m)-linux-gnu /usr/lib64 /usr/lib; do \
@@ -84,7 +90,7 @@ static-libraries:
 deb: release
 	deploy/deb/build.sh $(RELEASE) "$$($(RELEASE) --version)" .build
 
-sample-data: swift
+sample-data: packages
 	swift run stormo-sample-data deploy/sample-data
 
 # Tests of decisions have both cores; those that open connections or measure time run one after another.
@@ -93,7 +99,7 @@ test: tests sim-mutants-recorded
 	$(TEST) --no-parallel --skip $(DECISIONS) --skip $(PROCESSES)
 
 # The program that users run, and everything that tests it.
-tests: packages static-libraries
+tests: test-packages static-libraries
 	$(BUILD) --build-tests
 
 # Upgrades a cluster under load from an earlier version to the present one: the program EARLIER, or the release build of FROM.
@@ -111,6 +117,10 @@ endif
 test-long: tests
 	STORMO_BINARY=$(CURDIR)/$(RELEASE) $(TEST) --no-parallel --filter $(PROCESSES)
 
+test-tools: test-packages
+	@.ci/packages $(TOOL_PACKAGES)
+	$(MAKE) http-clients
+
 # What tests call a gateway with that others have made: a tester by description, and a generator of clients.
 http-clients:
 	.build/python/bin/schemathesis --version > /dev/null 2>&1 || { rm -rf .build/python && python3 -m venv .build/python && \
@@ -125,12 +135,12 @@ sim: packages static-libraries
 sim-mutants: stormo-sim-with-mutants
 	$(MUTANTS) $(ARGS)
 
-# Breaks each rule once, where it is known to be noticed. The simulator gives the same result for the same sources: only a core that has
-# changed since is looked at, and then noted.
-sim-mutants-recorded:
-	@core="$$(find $(CORE) -name '*.swift' | LC_ALL=C sort | xargs cat | sha256sum | cut -d ' ' -f 1)"; \
-	if [ "$$core" = "$$(cat $(NOTICED))" ]; then echo "Every broken rule was noticed in this core ($(NOTICED))"; exit 0; fi; \
-	$(MAKE) stormo-sim-with-mutants && $(MUTANTS) --recorded Tests/SimulationTests/Fixtures/mutants.csv && echo "$$core" > $(NOTICED)
+# Runs each mutant with its recorded seed. The simulator is deterministic, so the same compiler, sources and seeds need only one run.
+sim-mutants-recorded: swift
+	@sum="$$({ swift --version 2>&1; find $(CORE) $(RECORDED) Package.swift -type f | LC_ALL=C sort | xargs sha256sum; } | sha256sum)"; \
+	if [ "$$sum" = "$$(cat $(CAUGHT) 2> /dev/null)" ]; then \
+	  echo "Mutants not run: an earlier run on this machine caught all of them in the same sources ($(CAUGHT))"; exit 0; fi; \
+	$(MAKE) stormo-sim-with-mutants && $(MUTANTS) --recorded $(RECORDED) && echo "$$sum" > $(CAUGHT)
 
 stormo-sim-with-mutants: packages
 	env -u SWIFTPM_BUILD_DIR swift build -c release --scratch-path .build/mutants -Xswiftc -DMUTANTS --product stormo-sim
@@ -144,6 +154,9 @@ bench: release
 
 measure: tests
 	STORMO_MEASURE=$(REPETITIONS) STORMO_MEASURE_KEYS=$(MEASURE_KEYS) STORMO_BINARY=$(CURDIR)/$(RELEASE) $(TEST) --no-parallel --filter Measurements
+
+lint: swift
+	@.ci/lint
 
 verify: packages
 	python3 proto-spec/generate.py --check
@@ -169,15 +182,7 @@ swift:
 	    echo "Swift $(SWIFT_MIN) or newer is needed, this is $${version:-unknown}: see https://www.swift.org/install/linux/" >&2; exit 1; fi
 
 packages: swift
-	@command -v dpkg-query > /dev/null || exit 0; \
-	missing=; for name in $(PACKAGES); do \
-	  dpkg-query -W -f '$${Status}' $$name 2> /dev/null | grep -q 'ok installed' || missing="$$missing $$name"; done; \
-	if [ -z "$$missing" ]; then exit 0; fi; \
-	if [ "$$(id -u)" = 0 ]; then \
-	  echo "Installing$$missing"; \
-	  { apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $$missing; } \
-	    || { sleep 5; apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $$missing; }; \
-	else \
-	  echo "These packages are missing. Install them and try again:" >&2; \
-	  echo "    sudo apt-get install$$missing" >&2; exit 1; \
-	fi
+	@.ci/packages $(PACKAGES)
+
+test-packages: packages
+	@.ci/packages $(TEST_PACKAGES)
