@@ -109,6 +109,7 @@ local messages = {
     [59] = {number = 59, name = "alterTopic", answers = {"topics"}, fields = {{name = "name", type = "text"}, {name = "configuration", type = "topicConfiguration"}}},
     [60] = {number = 60, name = "electPrimary", answers = {"elected"}, fields = {{name = "topic", type = "text"}, {name = "partition", type = "u32"}, {name = "node", type = "nodeID"}, {name = "unclean", type = "bool"}}},
     [61] = {number = 61, name = "elected", fields = {{name = "unclean", type = "bool"}, {name = "epoch", type = "u32"}, {name = "first_offset", type = "u64"}, {name = "end_offset", type = "u64"}}},
+    [63] = {number = 63, name = "forward", answers = {"produced", "fetched", "offsetAnswer", "topics"}, fields = {{name = "target", type = "nodeID"}, {name = "request_type", type = "u16"}, {name = "request_body", type = "bytes32", max = 8388608}}},
     [64] = {number = 64, name = "prepare", answers = {"promise", "refused"}, fields = {{name = "key", type = "key"}, {name = "ballot", type = "ballot"}}},
     [65] = {number = 65, name = "promise", fields = {{name = "accepted", type = "acceptedCell", optional = true}, {name = "promised", type = "ballot"}}},
     [66] = {number = 66, name = "accept", answers = {"accepted", "refused"}, fields = {{name = "key", type = "key"}, {name = "ballot", type = "ballot"}, {name = "cell", type = "cell"}, {name = "next", type = "ballot", optional = true}}},

@@ -181,6 +181,7 @@ FRAMES = [
     ("alterTopic", "alterTopic", {"name": "drone.telemetry", "configuration": {**DEFAULTS, "partitions": 16}}, {"request_id": 7}),
     ("electPrimary", "electPrimary", {"topic": "drone.telemetry", "partition": 5, "node": 0x2222222222222222, "unclean": True}, {"request_id": 20}),
     ("elected", "elected", {"unclean": True, "epoch": 4, "first_offset": 10, "end_offset": 1_003}, {"flags": 1, "request_id": 20}),
+    ("forward", "forward", {"target": 0x2222222222222222, "request_type": 49, "request_body": "010074"}, {"request_id": 21}),
     ("prepare", "prepare", {"key": hexed("drone/7"), "ballot": BALLOT}, {"request_id": 12}),
     ("promise", "promise", {"accepted": {"ballot": LATER, "cell": VALUE_CELL}, "promised": LATER}, {"flags": 1, "request_id": 12}),
     ("promise of nothing", "promise", {"accepted": None, "promised": ZERO}, {"flags": 1, "request_id": 12}),

@@ -152,6 +152,7 @@ struct FrameVector: Decodable {
                 .electPrimary(ElectPrimary(topic: "drone.telemetry", partition: 5, node: Samples.two, unclean: true))
             ),
             ("elected", .elected(Elected(unclean: true, epoch: 4, firstOffset: 10, endOffset: 1_003))),
+            ("forward", .forward(Forward(.describeTopics(DescribeTopics(name: "t")), to: Samples.two))),
             ("prepare", .prepare(Prepare(key: drone, ballot: Samples.ballot))),
             (
                 "promise",

@@ -203,6 +203,7 @@ enum Samples {
                     ElectPrimary(topic: text255, partition: .max, node: NodeID(.max), unclean: unclean)))
             messages.append(.elected(Elected(unclean: unclean, epoch: .max, firstOffset: 0, endOffset: .max)))
         }
+        messages.append(.forward(Forward(.describeTopics(DescribeTopics(name: "t")), to: NodeID(2))))
         messages.append(.reconfigured(Reconfigured(partition: partition)))
         messages.append(.fetched(Fetched(epoch: .max, highWatermark: .max, firstOffset: 0, batches: [])))
         messages.append(

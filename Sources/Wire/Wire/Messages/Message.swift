@@ -62,6 +62,8 @@ public enum Message: Hashable, Sendable {
     case electPrimary(ElectPrimary)
     /// It is to be the primary.
     case elected(Elected)
+    /// Asks a node to pass a request to another node.
+    case forward(Forward)
     /// Phase 1 of a register's change.
     case prepare(Prepare)
     /// Its yes.
@@ -199,6 +201,7 @@ public enum Message: Hashable, Sendable {
         case .alterTopic: .alterTopic
         case .electPrimary: .electPrimary
         case .elected: .elected
+        case .forward: .forward
         case .prepare: .prepare
         case .promise: .promise
         case .accept: .accept
@@ -256,7 +259,7 @@ public enum Message: Hashable, Sendable {
     /// Whether compressing the body can be worth it: batches are compressed already.
     var isCompressible: Bool {
         switch self {
-        case .produce, .fetched, .append: false
+        case .produce, .fetched, .append, .forward: false
         default: true
         }
     }
@@ -309,6 +312,7 @@ public enum Message: Hashable, Sendable {
         case .alterTopic(let body): body.encode(into: &writer)
         case .electPrimary(let body): body.encode(into: &writer)
         case .elected(let body): body.encode(into: &writer)
+        case .forward(let body): body.encode(into: &writer)
         case .prepare(let body): body.encode(into: &writer)
         case .promise(let body): body.encode(into: &writer)
         case .accept(let body): body.encode(into: &writer)
@@ -397,6 +401,7 @@ public enum Message: Hashable, Sendable {
         case .alterTopic: self = .alterTopic(try CreateTopic(from: &reader))
         case .electPrimary: self = .electPrimary(try ElectPrimary(from: &reader))
         case .elected: self = .elected(try Elected(from: &reader))
+        case .forward: self = .forward(try Forward(from: &reader))
         case .prepare: self = .prepare(try Prepare(from: &reader))
         case .promise: self = .promise(try ReplicaState(from: &reader))
         case .accept: self = .accept(try Accept(from: &reader))

@@ -43,6 +43,7 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
     case alterTopic = 59
     case electPrimary = 60
     case elected = 61
+    case forward = 63
 
     // Keys, between coordinator and replica.
     case prepare = 64
@@ -123,9 +124,9 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
             .bootstrapVote:
             1_052_672
         case .clusterState, .stats, .peers, .readAnswer, .writeRequest, .writeAnswer, .scanAnswer, .watchAnswer,
-            .topics, .produce, .fetched, .accept, .accepted, .replicaState, .replicaPage, .changedKeys, .append,
-            .bootstrapRequest, .ringState, .ringPlan, .rangePage, .tree, .collect, .collected, .reach, .about,
-            .events, .history, .tapped, .counts, .spans:
+            .topics, .produce, .fetched, .forward, .accept, .accepted, .replicaState, .replicaPage,
+            .changedKeys, .append, .bootstrapRequest, .ringState, .ringPlan, .rangePage, .tree, .collect,
+            .collected, .reach, .about, .events, .history, .tapped, .counts, .spans:
             16_777_216
         // end of generated
         }

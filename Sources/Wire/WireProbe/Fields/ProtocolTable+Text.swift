@@ -145,6 +145,7 @@ extension ProtocolTable {
         {"number":59,"name":"alterTopic","from":"client","answers":["topics"],"body":"keyed","fields":[{"name":"name","type":"text"},{"name":"configuration","type":"topicConfiguration"}]},
         {"number":60,"name":"electPrimary","from":"client","answers":["elected"],"body":"short","fields":[{"name":"topic","type":"text"},{"name":"partition","type":"u32"},{"name":"node","type":"nodeID"},{"name":"unclean","type":"bool"}]},
         {"number":61,"name":"elected","body":"small","fields":[{"name":"unclean","type":"bool"},{"name":"epoch","type":"u32"},{"name":"first_offset","type":"u64"},{"name":"end_offset","type":"u64"}]},
+        {"number":63,"name":"forward","from":"client","answers":["produced","fetched","offsetAnswer","topics"],"body":"full","fields":[{"name":"target","type":"nodeID"},{"name":"request_type","type":"u16"},{"name":"request_body","type":"bytes32","max":8388608}]},
         {"number":64,"name":"prepare","from":"coordinator","answers":["promise","refused"],"between":"nodes","body":"keyed","fields":[{"name":"key","type":"key"},{"name":"ballot","type":"ballot"}]},
         {"number":65,"name":"promise","body":"keyed","fields":[{"name":"accepted","type":"acceptedCell","optional":true},{"name":"promised","type":"ballot"}]},
         {"number":66,"name":"accept","from":"coordinator","answers":["accepted","refused"],"between":"nodes","body":"full","fields":[{"name":"key","type":"key"},{"name":"ballot","type":"ballot"},{"name":"cell","type":"cell"},{"name":"next","type":"ballot","optional":true}]},
