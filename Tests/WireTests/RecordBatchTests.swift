@@ -221,4 +221,17 @@ import Wire
             try RecordBatch(records: [Record(key: nil, value: [UInt8](repeating: 7, count: 1_000), timestampMs: 0)])
                 .codec == .lz4)
     }
+
+    @Test func `a batch whose offsets would overflow is refused`() throws {
+        func decode(_ batch: RecordBatch) throws -> RecordBatch {
+            var writer = ByteWriter()
+            batch.encode(into: &writer)
+            return try writer.bytes.withUnsafeBytes {
+                var reader = ByteReader($0)
+                return try RecordBatch(from: &reader)
+            }
+        }
+        #expect(try decode(RecordBatch(emptyOf: 2, at: .max - 2)).endOffset == .max)
+        #expect(throws: WireError.self) { try decode(RecordBatch(emptyOf: 2, at: .max - 1)) }
+    }
 }

@@ -174,6 +174,10 @@ public struct RecordBatch: Hashable, Sendable {
             throw .overLimit(field: "batch", found: Int(rawCount), max: bytesMax)
         }
         guard count > 0 else { throw .invalid(field: "record count", found: "0", expected: "at least 1") }
+        guard baseOffset <= Offset.max - Offset(count) else {
+            throw .invalid(
+                field: "base offset", found: "\(baseOffset)", expected: "room for \(count) offsets below 2^64")
+        }
         let payload = try reader.blob("payload", max: bytesMax)
         self.init(
             baseOffset: baseOffset, epoch: epoch, appendedMs: appendedMs, producerID: producerID, sequence: sequence,
