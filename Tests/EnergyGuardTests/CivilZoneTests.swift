@@ -15,6 +15,27 @@ import Testing
         return Int64(date.timeIntervalSince1970) * 1_000
     }
 
+    /// A zone file with one offset, no changes and a rule.
+    private func file(offset: Int32, rule: String) -> [UInt8] {
+        var header = Array("TZif2".utf8) + [UInt8](repeating: 0, count: 39)
+        header[39] = 1
+        let block = header + withUnsafeBytes(of: offset.bigEndian) { Array($0) } + [0, 0]
+        return block + block + Array("\n\(rule)\n".utf8)
+    }
+
+    @Test func anImpossibleOffsetIsRefused() {
+        #expect(CivilZone(name: "z", file: file(offset: 93_599, rule: "")) != nil)
+        #expect(CivilZone(name: "z", file: file(offset: 93_600, rule: "")) == nil)
+    }
+
+    @Test(arguments: [
+        "CET-9223372036854775807", "CET-1:9223372036854775807", "CET-99", "CET-2CEST-99,M3.5.0,M10.5.0",
+        "CET-2CEST,M3.5.0/9223372036854775807,M10.5.0",
+    ])
+    func aRuleWithAnImpossibleTimeIsNotApplied(rule: String) {
+        #expect(CivilZone(name: "z", file: file(offset: 3_600, rule: rule))?.offsetSeconds(atMs: 0) == 3_600)
+    }
+
     @Test(arguments: ["Europe/Rome", "America/New_York", "Asia/Kolkata", "Australia/Lord_Howe", "America/Santiago"])
     func offsetsAreThoseOfTheSystem(name: String) throws {
         let zone = try zone(name)

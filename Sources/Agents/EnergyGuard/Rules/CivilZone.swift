@@ -6,6 +6,9 @@ package struct CivilZone: Equatable, Sendable {
     /// Coordinated Universal Time.
     package static let utc = CivilZone(name: "UTC", utcOffsetMinutes: 0)
 
+    /// The offsets from UTC that RFC 8536 expects, in seconds: more than -25 hours and less than 26 hours.
+    private static let offsetRange: ClosedRange<Int64> = -89_999...93_599
+
     /// The zone's name, as in `Europe/Rome`.
     package let name: String
 
@@ -42,7 +45,7 @@ package struct CivilZone: Equatable, Sendable {
         let types = kinds + long[3]
         var offsets: [Int] = []
         for type in 0..<long[4] {
-            guard let offset = number(types + type * 6, 4) else { return nil }
+            guard let offset = number(types + type * 6, 4), Self.offsetRange.contains(offset) else { return nil }
             offsets.append(Int(offset))
         }
         guard let first = offsets.first else { return nil }
@@ -50,7 +53,7 @@ package struct CivilZone: Equatable, Sendable {
         firstOffset = first
         for index in 0..<long[3] {
             guard let at = number(times + index * 8, 8), kinds + index < file.count,
-                Int(file[kinds + index]) < offsets.count
+                Int(file[kinds + index]) < offsets.count, at >= changes.last?.atSeconds ?? .min
             else { return nil }
             changes.append((at, offsets[Int(file[kinds + index])]))
         }
@@ -131,7 +134,7 @@ private struct SavingRule: Sendable {
         self.standard = -standard
         guard !rest.isEmpty else { return }
         guard Self.name(&rest) else { return nil }
-        let offset = rest.first == "," ? self.standard + 3_600 : -(Self.offset(&rest) ?? 0)
+        guard let offset = rest.first == "," ? self.standard + 3_600 : Self.offset(&rest).map(-) else { return nil }
         let days = rest.split(separator: ",").compactMap { Self.day($0) }
         guard days.count == 2 else { return nil }
         saving = (offset, days[0], days[1])
@@ -168,13 +171,15 @@ private struct SavingRule: Sendable {
     private static func offset(_ rest: inout Substring) -> Int? {
         let text = rest.prefix { $0.isNumber || $0 == ":" || $0 == "+" || $0 == "-" }
         rest = rest.dropFirst(text.count)
-        return seconds(text)
+        return seconds(text, hoursMax: 24)
     }
 
-    private static func seconds(_ text: Substring) -> Int? {
+    private static func seconds(_ text: Substring, hoursMax: Int) -> Int? {
         let isNegative = text.first == "-"
         let parts = text.drop { $0 == "-" || $0 == "+" }.split(separator: ":").map { Int($0) }
-        guard let hours = parts.first.flatMap({ $0 }), parts.count <= 3 else { return nil }
+        guard let hours = parts.first.flatMap({ $0 }), (0...hoursMax).contains(hours), parts.count <= 3,
+            parts.dropFirst().allSatisfy({ (0...59).contains($0 ?? -1) })
+        else { return nil }
         let rest = parts.dropFirst().enumerated().reduce(0) { $0 + ($1.element ?? 0) * ($1.offset == 0 ? 60 : 1) }
         return (hours * 3_600 + rest) * (isNegative ? -1 : 1)
     }
@@ -184,10 +189,8 @@ private struct SavingRule: Sendable {
         guard let date = parts.first, date.first == "M" else { return nil }
         let numbers = date.dropFirst().split(separator: ".").compactMap { Int($0) }
         guard numbers.count == 3, (1...12).contains(numbers[0]), (1...5).contains(numbers[1]),
-            (0...6).contains(numbers[2])
+            (0...6).contains(numbers[2]), let second = parts.count > 1 ? seconds(parts[1], hoursMax: 167) : 7_200
         else { return nil }
-        return Day(
-            month: numbers[0], week: numbers[1], weekday: numbers[2],
-            second: parts.count > 1 ? seconds(parts[1]) ?? 7_200 : 7_200)
+        return Day(month: numbers[0], week: numbers[1], weekday: numbers[2], second: second)
     }
 }
