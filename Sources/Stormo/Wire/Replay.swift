@@ -27,7 +27,8 @@ struct Replay: Sendable {
             var nextShownMs: UInt64 = 0
             for (index, request) in captured.requests.enumerated() {
                 if speed > 0, request.timeUs > firstUs {
-                    let dueNs = UInt64(Double(request.timeUs - firstUs) * 1_000 / speed)
+                    // A damaged time or a tiny speed must not overflow: 10^18 ns are 31 years.
+                    let dueNs = UInt64(min(Double(request.timeUs - firstUs) * 1_000 / speed, 1e18))
                     let spentNs = SystemClock.monotonicNs - startNs
                     if dueNs > spentNs { try? await Task.sleep(for: .nanoseconds(Int64(dueNs - spentNs))) }
                 }

@@ -20,6 +20,8 @@ struct ReplayedRequests: Sendable {
     private(set) var skipped: [String: Int] = [:]
     /// How long the captured cluster took, in microseconds.
     private(set) var latenciesUs: [UInt64] = []
+    /// The capture's last remark, which says why it has no frames if it has none.
+    private(set) var lastNote: String?
     private var names = TopicNames()
 
     /// Requests of one replay: they are kept in memory.
@@ -44,6 +46,7 @@ struct ReplayedRequests: Sendable {
             isOver = bytes.isEmpty
             // What waited for a lost packet comes at the end.
             for part in isOver ? capture.finish() : try capture.feed(bytes) {
+                if case .note(let note) = part { found.lastNote = note }
                 guard case .frame(let frame) = part else { continue }
                 let decoded = frame.bytes.withUnsafeBytes { inspector.decode($0) }
                 if let timeUs = frame.timeUs,

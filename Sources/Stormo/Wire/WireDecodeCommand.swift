@@ -9,7 +9,8 @@ struct WireDecodeCommand: AsyncParsableCommand {
         commandName: "decode", abstract: "Explain captured frames, field by field.",
         discussion: """
             Reads captures of tcpdump and Wireshark (pcap, pcapng), frames as they are, and hexadecimal digits. Bodies are \
-            decompressed, and what is damaged is explained. Exits with 1 when a frame is damaged or none is found.
+            decompressed, and what is damaged is explained. Exits with 1 when a frame is damaged or none is found. \
+            TLS traffic cannot be decoded: record it at a node with 'stormo wire tap --write'.
 
               tcpdump -i any -w capture.pcap port 7400
               stormo wire decode capture.pcap --summary

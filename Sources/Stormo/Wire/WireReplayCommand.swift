@@ -36,7 +36,8 @@ struct WireReplayCommand: AsyncParsableCommand {
         guard !requests.requests.isEmpty else {
             throw MessageError(
                 "\(file) has no request that can be sent"
-                    + (requests.skipped.isEmpty ? "" : "; left out: " + requests.skippedWords))
+                    + (requests.skipped.isEmpty ? "" : "; left out: " + requests.skippedWords)
+                    + (requests.lastNote.map { "; \($0)" } ?? ""))
         }
         let session = try ClientSession(context, name: "wire")
         let speed = speed

@@ -48,7 +48,7 @@ struct ByteStream {
         var parts: [Part] = []
         while let index = waiting.firstIndex(where: { distance($0.sequence) <= 0 }) {
             let segment = waiting.remove(at: index)
-            let known = Int(-distance(segment.sequence))
+            let known = -Int(distance(segment.sequence))
             guard known < segment.bytes.count + segment.missing else { continue }
             if known < segment.bytes.count {
                 parts.append(.bytes(segment.bytes.dropFirst(known), timeUs: segment.timeUs))

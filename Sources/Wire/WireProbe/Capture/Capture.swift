@@ -45,6 +45,8 @@ package struct Capture {
     private var streams: [Direction: Stream] = [:]
     private var order: [Direction] = []
     private var packets = 0
+    /// Whether an earlier connection with the ports of a later one had frames.
+    private var hadFrames = false
     /// Packets that were not captured whole, and how much of the longest of them.
     private var cut = (packets: 0, bytes: 0)
 
@@ -112,22 +114,35 @@ package struct Capture {
                         "\(cut.packets) packets were cut to \(cut.bytes) bytes when they were captured, and frames are missing for "
                             + "it: capture whole packets (tcpdump -s 0)"))
             }
-            let foreign = streams.values.count { !$0.scanner.hasFrames && $0.scanner.leftover > 0 }
-            if foreign == streams.count {
-                parts.append(
-                    .note(
-                        packets == 0
-                            ? "the capture has no packets"
-                            : "none of the \(packets) packets has Stormo's protocol: was the right port captured?"))
-            } else if foreign > 0, cut.packets == 0 {
-                parts.append(.note("\(foreign) other TCP streams are not Stormo's protocol"))
-            }
-            return parts
+            return parts + notesOnOtherTraffic
         case .bytes(var scanner): return Self.end(&scanner)
         case .digits(var scanner, let digits):
             return Self.end(&scanner)
                 + (digits.isHalf ? [.damage("a hexadecimal digit is left over at the end")] : [])
         }
+    }
+
+    private static let tlsAdvice =
+        "encrypted with TLS and cannot be decoded: a node records its frames in the clear with "
+        + "'stormo wire tap NODE --write FILE'"
+
+    /// Explains the TCP streams in which no frame was found.
+    private var notesOnOtherTraffic: [Part] {
+        guard packets > 0 else { return [.note("the capture has no packets")] }
+        let scanners = streams.values.map(\.scanner)
+        let encrypted = scanners.count(where: \.isEncrypted)
+        guard encrypted > 0 || hadFrames || scanners.contains(where: \.hasFrames) else {
+            return [.note("none of the \(packets) packets has Stormo's protocol: was the right port captured?")]
+        }
+        var notes: [Part] = []
+        if encrypted > 0 {
+            notes.append(.note("\(encrypted) TCP \(encrypted == 1 ? "stream is" : "streams are") \(Self.tlsAdvice)"))
+        }
+        let foreign = scanners.count { !$0.hasFrames && !$0.isEncrypted && $0.leftover > 0 }
+        if foreign > 0, cut.packets == 0 {
+            notes.append(.note("\(foreign) other TCP streams are not Stormo's protocol"))
+        }
+        return notes
     }
 
     private mutating func end(of direction: Direction) -> [Part] {
@@ -143,6 +158,7 @@ package struct Capture {
 
     private static func end(_ scanner: inout FrameScanner) -> [Part] {
         let parts = scanner.finish().map { part($0, nil) }
+        if scanner.isEncrypted { return [.note("these bytes are \(tlsAdvice)")] }
         if let bytes = scanner.unfinished { return parts + rest(bytes) }
         guard scanner.leftover > 0 else { return parts }
         let reason = scanner.hasFrames ? nil : scanner.refusal
@@ -178,6 +194,7 @@ package struct Capture {
         // An opened connection is a new one, though its ports were used before.
         if segment.isOpening {
             parts = end(of: direction)
+            hadFrames = hadFrames || streams[direction]?.scanner.hasFrames == true
             streams[direction] = Stream()
         }
         let pieces = streams[direction, default: Stream()].bytes.add(segment, timeUs: packet.timeUs)

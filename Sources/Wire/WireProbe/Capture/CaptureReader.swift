@@ -36,6 +36,27 @@ struct CaptureReader {
         }
     }
 
+    /// A network interface on which packets were captured.
+    private struct Interface {
+        let link: UInt32
+        /// pcapng's `if_tsresol`: a tick is 10^-n seconds, or 2^-n when the top bit is set.
+        var resolution: UInt8 = 6
+        /// pcapng's `if_tsoffset`: seconds to add to every timestamp.
+        var offsetSeconds: Int64 = 0
+
+        /// Microseconds since 1970, clamped to what 64 bits hold. The intermediate values need at most 85 bits.
+        func timeUs(ticks: UInt64) -> UInt64 {
+            let exponent = resolution & 0x7F
+            var micros = Int128(ticks) * 1_000_000
+            if resolution & 0x80 == 0 {
+                for _ in 0..<exponent { micros /= 10 }
+            } else {
+                micros >>= Int128(exponent)
+            }
+            return UInt64(clamping: micros + Int128(offsetSeconds) * 1_000_000)
+        }
+    }
+
     /// A piece of a capture is at most this long: more is a damaged file.
     private static let blockBytesMax = 32 << 20
 
@@ -44,8 +65,7 @@ struct CaptureReader {
     private var start = 0
     private var isBigEndian: Bool
     private var hasHeader = false
-    /// Of each interface: the link, and ticks of its clock in a second.
-    private var interfaces: [(link: UInt32, ticksPerSecond: UInt64)] = []
+    private var interfaces: [Interface] = []
 
     init(_ format: Format) {
         self.format = format
@@ -82,7 +102,7 @@ struct CaptureReader {
         if !hasHeader {
             guard leftover >= 24 else { return nil }
             // The upper bits say whether packets end with a checksum.
-            interfaces = [(integer(20) & 0x0FFF_FFFF, isNano ? 1_000_000_000 : 1_000_000)]
+            interfaces = [Interface(link: integer(20) & 0x0FFF_FFFF)]
             start += 24
             hasHeader = true
         }
@@ -123,8 +143,7 @@ struct CaptureReader {
                         description: "the capture is damaged: a packet of interface \(number), which is unknown")
                 }
                 let ticks = UInt64(integer(12)) << 32 | UInt64(integer(16))
-                let perSecond = interfaces[number].ticksPerSecond
-                let timeUs = ticks / perSecond * 1_000_000 + ticks % perSecond * 1_000_000 / perSecond
+                let timeUs = interfaces[number].timeUs(ticks: ticks)
                 return CapturedPacket(
                     timeUs: timeUs, link: interfaces[number].link, bytes: buffer[(start + 28)..<(start + 28 + kept)])
             default: break
@@ -134,8 +153,7 @@ struct CaptureReader {
     }
 
     private mutating func addInterface(_ count: Int) {
-        let link = integer(8) & (isBigEndian ? 0xFFFF_0000 : 0xFFFF)
-        var ticks: UInt64 = 1_000_000
+        var interface = Interface(link: isBigEndian ? integer(8) >> 16 : integer(8) & 0xFFFF)
         // Options: a number and a length of 16 bits each, then the value, padded to 32 bits.
         var offset = 16
         while offset + 4 <= count - 4 {
@@ -143,13 +161,13 @@ struct CaptureReader {
             let (option, length) =
                 isBigEndian ? (word >> 16, Int(word & 0xFFFF)) : (word & 0xFFFF, Int(word >> 16))
             guard option != 0, offset + 4 + length <= count - 4 else { break }
-            if option == 9, length == 1 {
-                let resolution = buffer[start + offset + 4]
-                let base: UInt64 = resolution & 0x80 == 0 ? 10 : 2
-                ticks = (0..<min(resolution & 0x7F, base == 10 ? 18 : 62)).reduce(1) { product, _ in product * base }
+            if option == 9, length == 1 { interface.resolution = buffer[start + offset + 4] }
+            if option == 14, length == 8 {
+                let (first, second) = (UInt64(integer(offset + 4)), UInt64(integer(offset + 8)))
+                interface.offsetSeconds = Int64(bitPattern: isBigEndian ? first << 32 | second : second << 32 | first)
             }
             offset += 4 + (length + 3) / 4 * 4
         }
-        interfaces.append((isBigEndian ? link >> 16 : link, ticks))
+        interfaces.append(interface)
     }
 }

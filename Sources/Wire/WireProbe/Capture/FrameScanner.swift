@@ -8,8 +8,6 @@ struct FrameScanner {
         case frame([UInt8], timeUs: UInt64)
         /// Bytes between frames.
         case skipped(Int)
-
-        fileprivate var isFrame: Bool { if case .frame = self { true } else { false } }
     }
 
     private enum Place {
@@ -35,6 +33,9 @@ struct FrameScanner {
     private(set) var hasFrames = false
     /// Why no frame begins with the first bytes; nil when one does.
     private(set) var refusal: String?
+    private var hasTLSRecord = false
+    /// Whether the stream has no frames because it is encrypted.
+    var isEncrypted: Bool { hasTLSRecord && !hasFrames }
     /// Bytes that belong to no frame at the end.
     var leftover: Int { buffer.count - start + skipped }
 
@@ -49,6 +50,8 @@ struct FrameScanner {
             start = 0
         }
         buffer.append(contentsOf: bytes)
+        // A capture may begin inside a TLS record, but most records begin a TCP segment.
+        if !hasFrames, Self.beginsTLSRecord(skipped == 0 ? buffer[...] : bytes) { hasTLSRecord = true }
         self.timeUs = timeUs
         return scan(isEnd: false)
     }
@@ -73,6 +76,8 @@ struct FrameScanner {
 
     private mutating func scan(isEnd: Bool) -> [Part] {
         var parts: [Part] = []
+        // The first frame without an end since the last whole one. The scan returns there unless a whole frame follows.
+        var unfinishedAt: (start: Int, skipped: Int, refusal: String?)?
         while buffer.count - start >= FrameHeader.size {
             switch place() {
             case .frame(let count):
@@ -81,20 +86,25 @@ struct FrameScanner {
                     skipped = 0
                 }
                 hasFrames = true
+                unfinishedAt = nil
                 parts.append(.frame(Array(buffer[start..<(start + count)]), timeUs: timeUs))
                 start += count
             case .nothing: skip()
             case .open:
                 guard isEnd else { return parts }
-                var beyond = self
-                beyond.skip()
-                let found = beyond.scan(isEnd: true)
-                guard found.contains(where: \.isFrame) else { return parts }
-                self = beyond
-                return parts + found
+                unfinishedAt = unfinishedAt ?? (start, skipped, refusal)
+                skip()
             }
         }
+        if let unfinishedAt { (start, skipped, refusal) = unfinishedAt }
         return parts
+    }
+
+    /// Whether the bytes begin with a content type, a version and a length of a TLS record (RFC 8446, section 5.1).
+    private static func beginsTLSRecord(_ bytes: ArraySlice<UInt8>) -> Bool {
+        let header = Array(bytes.prefix(5))
+        guard header.count == 5, (20...23).contains(header[0]), header[1] == 3, header[2] <= 3 else { return false }
+        return (1...(16_384 + 2_048)).contains(Int(header[3]) << 8 | Int(header[4]))
     }
 
     private mutating func skip() {
