@@ -9,12 +9,12 @@ package struct CSVError: Error, Sendable, Hashable, CustomStringConvertible {
 package struct CSVTable: Sendable {
     /// A row.
     package struct Row: Sendable {
-        /// Its line in the file, from 1.
+        /// The line of the file on which the row begins, from 1.
         package let line: Int
         fileprivate let fields: [Substring]
         fileprivate let marks: [Int: Marks]
 
-        /// Why the columns of this row cannot be trusted: a separator too much has moved all that follows it. Nil for a good row.
+        /// Why the columns of this row cannot be trusted: it has a surplus separator or an unclosed quote. Nil for a good row.
         package let problem: String?
 
         /// The text in a column, without spaces around it; empty where the row ends before it.
@@ -89,7 +89,7 @@ package struct CSVTable: Sendable {
         case thousandsCommas
     }
 
-    private static let separators: [Character] = [",", ";", "\t", "|"]
+    private static let separators = Array(",;\t|".utf8)
     /// Lines that may stand above the header.
     private static let titlesMax = 10
 
@@ -108,30 +108,25 @@ package struct CSVTable: Sendable {
         if bytes.starts(with: [0x50, 0x4B, 0x03, 0x04]) {
             throw CSVError(description: "is a workbook, not text; save it as CSV in the spreadsheet")
         }
-        let text = CSVText.decode(bytes)
-        var lines: [(line: Int, text: Substring)] = []
-        var number = 0
-        for line in text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline) {
-            number += 1
-            if line.contains(where: { !$0.isWhitespace }) { lines.append((number, line)) }
-        }
+        let text = Array(CSVText.decode(bytes).utf8)
+        let lines = CSVRecords.firstLines(of: text, count: Self.titlesMax)
         guard let first = lines.first else { throw CSVError(description: "is empty") }
-        for (place, line) in lines.prefix(Self.titlesMax).enumerated() {
+        for line in lines {
             for separator in Self.separators {
-                let found = Self.fields(line.text, separator).map { $0.lowercased() }
+                var records = CSVRecords(text, separator: separator, from: line.start)
+                let found = records.next()?.fields.map { $0.lowercased() } ?? []
                 guard headers.contains(where: { $0.allSatisfy(found.contains) }) else { continue }
                 names = found
                 // Spreadsheets write an empty row as separators.
-                let below = lines.dropFirst(place + 1).map { ($0.line, Self.fields($0.text, separator)) }
-                    .filter { !$0.1.allSatisfy(\.isEmpty) }
-                let (marks, unclear) = Self.marks(below.map(\.1), isSeparator: separator == ",")
-                unclearNumbers = Dictionary(unclear.map { (found[$0.key], $0.value) }) { first, _ in first }
-                rows = below.map { line, fields in
-                    let surplus = fields.dropFirst(found.count).count { !$0.isEmpty }
-                    return Row(
-                        line: line, fields: fields, marks: marks,
-                        problem: surplus == 0
-                            ? nil : "it has \(surplus) more than the \(found.count) columns of the header")
+                let below = records.filter { !$0.fields.allSatisfy(\.isEmpty) }
+                let (marks, unclear) = Self.marks(below.map(\.fields), isSeparator: separator == UInt8(ascii: ","))
+                unclearNumbers = Dictionary(
+                    unclear.filter { $0.key < found.count }.map { (found[$0.key], $0.value) }
+                ) { first, _ in first }
+                rows = below.map {
+                    Row(
+                        line: $0.line, fields: $0.fields, marks: marks,
+                        problem: Self.problem(of: $0, columns: found.count))
                 }
                 return
             }
@@ -145,6 +140,12 @@ package struct CSVTable: Sendable {
 
     /// The places of columns that the table has; those that it lacks are left out.
     package func columns(_ wanted: [String]) -> [Int] { wanted.compactMap { names.firstIndex(of: $0) } }
+
+    private static func problem(of record: CSVRecords.Record, columns: Int) -> String? {
+        if record.hasUnclosedQuote { return "it has a quote that is not closed" }
+        let surplus = record.fields.dropFirst(columns).count { !$0.isEmpty }
+        return surplus == 0 ? nil : "it has \(surplus) more than the \(columns) columns of the header"
+    }
 
     /// What commas and points mean in the numbers of each column; those that are not named have decimal points.
     ///
@@ -202,37 +203,5 @@ package struct CSVTable: Sendable {
         for column in thousands { marks[column] = .thousandsCommas }
         for column in commas { marks[column] = .decimalCommas }
         return (marks, unclear)
-    }
-
-    private static func fields(_ line: Substring, _ separator: Character) -> [Substring] {
-        guard line.contains("\"") else {
-            return line.split(separator: separator, omittingEmptySubsequences: false).map(trimmed)
-        }
-        var fields: [Substring] = []
-        var (field, isQuoted, wasQuote) = ("", false, false)
-        for character in line {
-            if character == "\"" {
-                // Two quotes within quotes stand for one.
-                if !isQuoted && wasQuote { field.append(character) }
-                isQuoted.toggle()
-                wasQuote = !isQuoted
-                continue
-            }
-            wasQuote = false
-            if character == separator, !isQuoted {
-                fields.append(trimmed(Substring(field)))
-                field = ""
-            } else {
-                field.append(character)
-            }
-        }
-        return fields + [trimmed(Substring(field))]
-    }
-
-    private static func trimmed(_ text: Substring) -> Substring {
-        var text = text
-        while text.first?.isWhitespace == true { text.removeFirst() }
-        while text.last?.isWhitespace == true { text.removeLast() }
-        return text
     }
 }

@@ -128,4 +128,31 @@ struct CSVTableTests {
             } catch { #expect(error.description.contains(why), "\(error)") }
         }
     }
+
+    @Test(arguments: ["\n", "\r\n", "\r"])
+    func quotesHoldLineBreaks(_ end: String) throws {
+        let lines = ["\"free", "text\",place,weight", ",\"a,1", "", "\"\"b\"\"\" ,2", ",c,3"]
+        let bytes = Array(lines.joined(separator: end).utf8)
+        #expect(try values(bytes) == ["a,1\n\n\"b\":2.0", "c:3.0"])
+        #expect(try CSVTable(bytes, headers: Self.headers).rows.map(\.line) == [3, 6])
+    }
+
+    @Test func aStrayQuoteCostsItsOwnRowAtMost() throws {
+        let bytes = Array("place,weight\n5\" pipe,1\n\"open,2\nc,3\n\"d\",4\ne,\"5".utf8)
+        #expect(try values(bytes) == ["5\" pipe:1.0", "\"open:2.0", "c:3.0", "d:4.0", "e:-"])
+        let unclosed = "it has a quote that is not closed"
+        #expect(try CSVTable(bytes, headers: Self.headers).rows.map(\.problem) == [nil, unclosed, nil, nil, unclosed])
+    }
+
+    @Test func onlyCarriageReturnAndLineFeedEndARow() throws {
+        let windows = Array("place,weight\na".utf8) + [0x85, 0x99, 0x84] + Array("b,1\n".utf8)
+        #expect(try values(windows) == ["a…™„b:1.0"])
+        let place = "a\u{85}\u{2028}\u{0B}\u{0C}b"
+        #expect(try values(Array("place,weight\n\(place),1\n".utf8)) == ["\(place):1.0"])
+    }
+
+    @Test func anUnclearNumberBeyondTheHeaderIsAProblemOfItsRow() throws {
+        let table = try CSVTable(Array("place;weight\na;1;1.250\n".utf8), headers: Self.headers)
+        #expect(table.unclearNumbers.isEmpty && table.rows[0].problem != nil)
+    }
 }

@@ -1,0 +1,132 @@
+/// Splits text into the records of RFC 4180. A record ends at CR LF, LF or CR, except inside a quoted field.
+///
+/// A quote opens a field only at the field's start, so `5" pipe` is plain text. A field may span lines only if its closing
+/// quote is followed by a separator or a line end. Otherwise one stray quote would swallow the rows below it.
+struct CSVRecords: Sequence, IteratorProtocol {
+    /// Where a record begins.
+    struct Position {
+        /// Offset in the UTF-8 text.
+        var offset = 0
+        /// Line number, from 1.
+        var line = 1
+    }
+
+    /// One row of the file.
+    struct Record {
+        /// The line on which the record begins, from 1.
+        let line: Int
+        /// The fields, without their quotes and surrounding white space.
+        var fields: [Substring] = []
+        /// Whether a field begins with a quote that is never closed.
+        var hasUnclosedQuote = false
+    }
+
+    private static let quote = UInt8(ascii: "\"")
+
+    private let text: [UInt8]
+    private let separator: UInt8
+    private var position: Position
+
+    /// Reads valid UTF-8 from the start of a line.
+    init(_ text: [UInt8], separator: UInt8, from position: Position) {
+        self.text = text
+        self.separator = separator
+        self.position = position
+    }
+
+    /// The first lines of `text` that are not blank, regardless of quotes.
+    static func firstLines(of text: [UInt8], count: Int) -> [(start: Position, text: Substring)] {
+        var reader = CSVRecords(text, separator: 0x0A, from: Position())
+        var lines: [(start: Position, text: Substring)] = []
+        while lines.count < count, reader.position.offset < text.count {
+            let start = reader.position
+            let line = trimmed(reader.readUnquoted())
+            if !line.isEmpty { lines.append((start, line)) }
+            reader.skipLineEnd()
+        }
+        return lines
+    }
+
+    mutating func next() -> Record? {
+        guard position.offset < text.count else { return nil }
+        var record = Record(line: position.line)
+        while true {
+            readField(into: &record)
+            guard position.offset < text.count, text[position.offset] == separator else { break }
+            position.offset += 1
+        }
+        skipLineEnd()
+        return record
+    }
+
+    private mutating func readField(into record: inout Record) {
+        let opening = offset(afterPaddingAt: position.offset)
+        guard opening < text.count, text[opening] == Self.quote else {
+            return record.fields.append(Self.trimmed(readUnquoted()))
+        }
+        guard let quoted = quotedText(after: opening),
+            quoted.lineBreaks == 0 || isFieldEnd(offset(afterPaddingAt: quoted.end))
+        else {
+            record.hasUnclosedQuote = true
+            return record.fields.append(Self.trimmed(readUnquoted()))
+        }
+        position = Position(offset: quoted.end, line: position.line + quoted.lineBreaks)
+        record.fields.append(Self.trimmed(quoted.content + readUnquoted()))
+    }
+
+    /// The text up to the closing quote, in which two quotes stand for one, and the offset after that quote. Every line
+    /// break becomes LF, so that a cell reads the same whichever system saved it.
+    private func quotedText(after opening: Int) -> (content: ArraySlice<UInt8>, end: Int, lineBreaks: Int)? {
+        var content: ArraySlice<UInt8> = []
+        var (offset, lineBreaks) = (opening + 1, 0)
+        while offset < text.count {
+            let lineEnd = lineEndLength(at: offset)
+            if lineEnd > 0 {
+                content.append(0x0A)
+                lineBreaks += 1
+                offset += lineEnd
+                continue
+            }
+            if text[offset] == Self.quote {
+                offset += 1
+                guard offset < text.count, text[offset] == Self.quote else { return (content, offset, lineBreaks) }
+            }
+            content.append(text[offset])
+            offset += 1
+        }
+        return nil
+    }
+
+    private mutating func readUnquoted() -> ArraySlice<UInt8> {
+        let start = position.offset
+        while !isFieldEnd(position.offset) { position.offset += 1 }
+        return text[start..<position.offset]
+    }
+
+    private mutating func skipLineEnd() {
+        position = Position(offset: position.offset + lineEndLength(at: position.offset), line: position.line + 1)
+    }
+
+    private func isFieldEnd(_ offset: Int) -> Bool {
+        offset == text.count || text[offset] == separator || text[offset] == 0x0A || text[offset] == 0x0D
+    }
+
+    private func lineEndLength(at offset: Int) -> Int {
+        guard offset < text.count else { return 0 }
+        if text[offset] == 0x0D { return offset + 1 < text.count && text[offset + 1] == 0x0A ? 2 : 1 }
+        return text[offset] == 0x0A ? 1 : 0
+    }
+
+    private func offset(afterPaddingAt start: Int) -> Int {
+        var offset = start
+        while !isFieldEnd(offset), text[offset] == 0x20 || text[offset] == 0x09 { offset += 1 }
+        return offset
+    }
+
+    private static func trimmed(_ bytes: ArraySlice<UInt8>) -> Substring {
+        var text = Substring(String(decoding: bytes, as: UTF8.self))
+        while text.first?.isWhitespace == true { text.removeFirst() }
+        while text.last?.isWhitespace == true { text.removeLast() }
+        return text
+    }
+}
