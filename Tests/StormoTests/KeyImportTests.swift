@@ -11,7 +11,7 @@ import Wire
     private func lines(_ texts: String...) -> [[UInt8]] { texts.map { Array($0.utf8) } }
 
     private func read(_ line: String) throws -> ImportedKey? {
-        try ImportedKey(line: 1, Array(line.utf8), nowMs: Self.nowMs)
+        try ImportedKey(line: 1, KeyDocument(Array(line.utf8)), as: .text, nowMs: Self.nowMs)
     }
 
     /// The writes of an import, in the order in which they were begun.
@@ -32,7 +32,7 @@ import Wire
         let cell = Cell(version: version, base: nil, content: .value(value), expiryMs: Self.nowMs + 60_000)
         var line = JSONText.line(PrintedKey(Key(key), VersionedValue(cell)))
         #expect(line.popLast() == 0x0A && !line.contains(0x0A))
-        let again = try #require(try ImportedKey(line: 7, line, nowMs: Self.nowMs))
+        let again = try #require(try ImportedKey(line: 7, KeyDocument(line), as: .text, nowMs: Self.nowMs))
         #expect(again.key.bytes == key && again.value == value && again.ttlMs == 60_000 && again.line == 7)
     }
 

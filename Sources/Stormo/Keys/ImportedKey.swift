@@ -1,3 +1,4 @@
+import JSON
 import StormoClient
 import Wire
 
@@ -15,19 +16,19 @@ struct ImportedKey: Sendable, Hashable {
     /// How long it is still to live; nil for ever.
     let ttlMs: UInt64?
 
-    /// Reads a document of `stormo kv scan -o jsonl`; nil when the key has expired at `nowMs`.
-    init?(line: Int, _ text: [UInt8], nowMs: UInt64) throws(MalformedDocument) {
-        let document: PrintedKey
-        do { document = try JSONText.decode(PrintedKey.self, text) } catch {
+    /// Interprets a document; nil when its key has expired at `nowMs`.
+    init?(line: Int, _ document: KeyDocument, as format: ValueFormat, nowMs: UInt64) throws(MalformedDocument) {
+        if let name = document.decisiveUnknownField {
             throw MalformedDocument(
                 description:
-                    "is no document of 'kv scan -o jsonl', such as {\"key\":\"k\",\"value\":\"v\"}: \(MalformedDocument.reason(error))"
+                    "has the unknown field \"\(name.prefix(64))\": expected key, value, value_base64, ttl or expires_at"
             )
         }
-        if let event = document.event, event != "put" {
+        if let event = try document.string("event"), event != "put" {
             throw MalformedDocument(description: "is a '\(event)' of 'kv watch': only values can be imported")
         }
-        guard let key = try PrintedBytes.joined(document.key, document.keyBase64, "key") else {
+        let keyBase64 = try document.string("key_base64", "keyBase64")
+        guard let key = try PrintedBytes.joined(try document.string("key"), keyBase64, "key") else {
             throw MalformedDocument(description: "has neither \"key\" nor \"key_base64\"")
         }
         do throws(WireError) { self.key = try Key(key).validated() } catch {
@@ -36,7 +37,7 @@ struct ImportedKey: Sendable, Hashable {
         guard !self.key.isSystem else {
             throw MalformedDocument(description: "has a key that begins with byte 0: such keys are the system's own")
         }
-        guard let value = try PrintedBytes.joined(document.value, document.valueBase64, "value") else {
+        guard let value = try document.value(as: format) else {
             throw MalformedDocument(
                 description: "has neither \"value\" nor \"value_base64\": was it written with --keys-only?")
         }
@@ -46,7 +47,12 @@ struct ImportedKey: Sendable, Hashable {
         }
         self.line = line
         self.value = value
-        guard let expiresAt = document.expiresAt else {
+        // As in `PUT /kv`, a time to live replaces the expiry of an item that was read.
+        if let name = ["ttl", "ttl_sec"].first(where: document.has) {
+            ttlMs = try Self.timeToLiveMs(document, name)
+            return
+        }
+        guard let expiresAt = try document.string("expires_at", "expiresAt") else {
             ttlMs = nil
             return
         }
@@ -56,5 +62,18 @@ struct ImportedKey: Sendable, Hashable {
         guard expiryMs > nowMs else { return nil }
         // What has less than the shortest time left gets that.
         ttlMs = min(max(expiryMs - nowMs, WireLimits.ttlMsRange.lowerBound), WireLimits.ttlMsRange.upperBound)
+    }
+
+    private static func timeToLiveMs(_ document: KeyDocument, _ name: String) throws(MalformedDocument) -> UInt64 {
+        let range = WireLimits.ttlMsRange
+        guard case .number(let seconds)? = document.object[name],
+            let ms = UInt64(exactly: (seconds.double * 1_000).rounded()), range.contains(ms)
+        else {
+            throw MalformedDocument(
+                description:
+                    "has a \"\(name)\" that is not a number of seconds from \(range.lowerBound / 1_000) to \(range.upperBound / 1_000)"
+            )
+        }
+        return ms
     }
 }

@@ -41,6 +41,10 @@ struct KeyImport {
     typealias Write = @Sendable (ImportedKey) async throws -> Bool
 
     private let write: Write
+    private var detector: ValueFormatDetector
+    private var ignoredFields = IgnoredFields(known: KeyDocument.fieldNames)
+    private var hasExplainedFormat = false
+    private var notes: [String] = []
     /// Whether any line was a document of an export.
     private var isExport = false
     private var isAnySet = false
@@ -51,21 +55,30 @@ struct KeyImport {
     /// Why it is not worth going on.
     private(set) var end: String?
 
-    /// An import that sets keys by `write`.
-    init(write: @escaping Write) { self.write = write }
+    /// An import that sets keys by `write`. Without a format, the input's first lines decide it.
+    init(format: ValueFormat? = nil, write: @escaping Write) {
+        detector = ValueFormatDetector(given: format)
+        self.write = write
+    }
+
+    /// Returns the new remarks on how the input was understood, and forgets them.
+    mutating func drainNotes() -> [String] {
+        defer { notes = [] }
+        return notes
+    }
 
     /// Imports some lines and returns when all of them are settled, with what is wrong with those that failed. No more are
-    /// taken once there is an `end`.
-    mutating func take(_ texts: [[UInt8]], nowMs: UInt64) async -> [String] {
+    /// taken once there is an `end`. Lines may be held back until their format is known, at most until a call with `isLast`.
+    mutating func take(_ texts: [[UInt8]], nowMs: UInt64, isLast: Bool = false) async -> [String] {
         var problems: [String] = []
         var batch: [ImportedKey] = []
         var names: Set<Key> = []
-        for text in texts {
+        for text in detector.release(after: texts, isEnd: isLast) {
             lines += 1
             // The last line of many files is blank.
-            if text.allSatisfy({ $0 == 0x20 || $0 == 0x09 || $0 == 0x0D }) { continue }
+            if TextLine.isBlank(text) { continue }
             do throws(MalformedDocument) {
-                let key = try ImportedKey(line: lines, text, nowMs: nowMs)
+                let key = try read(text, nowMs: nowMs)
                 isExport = true
                 guard let key else {
                     report.expired += 1
@@ -89,6 +102,32 @@ struct KeyImport {
         problems += await set(batch)
         endAfterFailures()
         return problems
+    }
+
+    private mutating func read(_ text: [UInt8], nowMs: UInt64) throws(MalformedDocument) -> ImportedKey? {
+        if lines == 1 { try TextLine.checkFirst(text) }
+        let document = try KeyDocument(text)
+        let format = detector.format ?? .text
+        if let line = detector.evidenceLine, format == .json, document.evidentFormat == .text {
+            throw MalformedDocument(
+                description: "is of an export, but line \(line) is an item of GET /kv: import the two kinds separately")
+        }
+        let key = try ImportedKey(line: lines, document, as: format, nowMs: nowMs)
+        notes += ignoredFields.notes(on: document.object, line: lines)
+        if !hasExplainedFormat, let note = formatNote(document) {
+            hasExplainedFormat = true
+            notes.append(note)
+        }
+        return key
+    }
+
+    private func formatNote(_ document: KeyDocument) -> String? {
+        if let line = detector.evidenceLine, detector.format == .json {
+            return "line \(line) has the form of the HTTP API, so all values are stored as JSON (--values json)"
+        }
+        guard detector.isAssumed, document.hasAmbiguousType else { return nil }
+        return "strings are stored without their quotes, as 'kv scan' exports them (--values text); "
+            + "if the lines are items of GET /kv, import them again with --values json"
     }
 
     private mutating func endAfterFailures() {

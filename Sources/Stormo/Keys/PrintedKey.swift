@@ -3,7 +3,7 @@ import Wire
 
 /// A key as `stormo kv` prints it with `-o json` and `-o jsonl`, and as `stormo kv import` takes it: what was read can be
 /// written again, whatever bytes it is.
-struct PrintedKey: Codable, Sendable, Hashable {
+struct PrintedKey: Encodable, Sendable, Hashable {
     /// What `kv watch` reports: `put`, `delete` or `reset`.
     var event: String?
     /// The key, when it is UTF-8.

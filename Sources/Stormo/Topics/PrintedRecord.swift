@@ -5,6 +5,12 @@ import Wire
 /// A record as `stormo topic consume -o jsonl` prints it, and as `stormo topic publish --jsonl` takes it: what was read can
 /// be published again with the same key, value and headers, whatever bytes they are.
 struct PrintedRecord: Codable, Sendable, Hashable {
+    /// The fields of a document. The decoder also accepts the properties' own names.
+    static let fieldNames: Set<String> = [
+        "partition", "offset", "timestamp", "key", "key_base64", "keyBase64", "value", "value_base64", "valueBase64",
+        "headers", "headers_base64", "headersBase64",
+    ]
+
     /// The partition; of no account when it is published.
     var partition: UInt32?
     /// The offset; likewise.

@@ -16,6 +16,9 @@ extension TopicCommand {
                 the topic. Exits with 3 when some are, or may be, and others are not: it says which, and prints - for those \
                 that are not and ? where nobody knows.
 
+                With --key-separator or --jsonl the input is text: a byte order mark and the carriage return of a CR LF line \
+                end are dropped. Without them each line is published byte for byte.
+
                   stormo topic publish orders '{"id":1}' --key customer-7
                   printf 'customer-7:{"id":1}\\n' | stormo topic publish orders --key-separator :
                   stormo topic consume orders -o jsonl | stormo topic publish copy --jsonl
@@ -75,6 +78,7 @@ extension TopicCommand {
                             records.append(try input.record(text, nowMs: now))
                         }
                     } catch { problem = error }
+                    for note in input.drainNotes() { Console.error("note: \(note)") }
                     if !records.isEmpty {
                         let outcome = await client.publishEach(toExisting: name, records)
                         for fate in outcome.fates { Console.bytes(Self.line(fate, output)) }
