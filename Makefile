@@ -16,6 +16,9 @@ METER ?= deploy/sample-data/meter.csv
 THRESHOLDS ?= deploy/sample-data/thresholds.json
 # Random histories that `make sim` looks at.
 SEEDS ?= 1000
+# How long `make fuzz` runs each target, and which: frames messages batches captures json csv zones.
+FUZZ_SECONDS ?= 600
+FUZZ_TARGETS ?=
 # How often `make measure` kills each thing that it kills.
 REPETITIONS ?= 20
 # The earlier commit that `make test-upgrade` begins with.
@@ -58,6 +61,7 @@ help:
 	@echo "make sim     run the core through SEEDS random histories of faults, checked for linearizability and lost records"
 	@echo "make sim-mutants  break one rule of the core after the other: each must be noticed"
 	@echo "make sim-long  many more histories, and every broken rule until it is noticed"
+	@echo "make fuzz    run libFuzzer on each parser (or on FUZZ_TARGETS) for FUZZ_SECONDS"
 	@echo "make bench   measure the cluster that runs by 'make up'"
 	@echo "make measure how long clients wait when nodes are killed (REPETITIONS times each) or added to MEASURE_KEYS keys"
 	@echo "make lint    lint the Swift, Python, shell and JavaScript files added since the first release"
@@ -148,6 +152,10 @@ stormo-sim-with-mutants: packages
 sim-long: packages
 	$(MAKE) sim SEEDS=100000
 	$(MAKE) sim-mutants ARGS="--seconds 3600"
+
+.PHONY: fuzz
+fuzz: packages
+	Tests/Fuzz/run.sh $(FUZZ_SECONDS) $(FUZZ_TARGETS)
 
 bench: release
 	@for what in "kv put" "kv get" "kv cas" "topic publish" "topic consume"; do $(RELEASE) bench $$what $(ARGS) || exit 1; echo; done
