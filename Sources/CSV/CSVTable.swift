@@ -111,11 +111,15 @@ package struct CSVTable: Sendable {
         let text = Array(CSVText.decode(bytes).utf8)
         let lines = CSVRecords.firstLines(of: text, count: Self.titlesMax)
         guard let first = lines.first else { throw CSVError(description: "is empty") }
+        var candidates: [[String]] = []
         for line in lines {
             for separator in Self.separators {
                 var records = CSVRecords(text, separator: separator, from: line.start)
                 let found = records.next()?.fields.map { $0.lowercased() } ?? []
-                guard headers.contains(where: { $0.allSatisfy(found.contains) }) else { continue }
+                guard headers.contains(where: { $0.allSatisfy(found.contains) }) else {
+                    candidates.append(found)
+                    continue
+                }
                 names = found
                 // Spreadsheets write an empty row as separators.
                 let below = records.filter { !$0.fields.allSatisfy(\.isEmpty) }
@@ -132,7 +136,17 @@ package struct CSVTable: Sendable {
             }
         }
         let expected = headers.map { $0.joined(separator: ", ") }.joined(separator: "; or ")
-        throw CSVError(description: "expected the columns \(expected), found the line \"\(first.text.prefix(200))\"")
+        let missing = Self.missingColumns(of: headers, in: candidates).map { "has no column \($0): " } ?? ""
+        throw CSVError(
+            description: "\(missing)expected the columns \(expected), found the line \"\(first.text.prefix(200))\"")
+    }
+
+    /// The columns that the most complete of the candidate header lines lacks; nil when none has half of a header.
+    private static func missingColumns(of headers: [[String]], in candidates: [[String]]) -> String? {
+        let missing = headers.flatMap { header in
+            candidates.map { found in header.filter { !found.contains($0) } }.filter { 2 * $0.count <= header.count }
+        }
+        return missing.min { $0.count < $1.count }?.joined(separator: " or ")
     }
 
     /// Whether there are columns of all these names.

@@ -120,6 +120,7 @@ struct CSVTableTests {
     @Test func otherFilesAreRefusedWithTheirName() {
         for (bytes, why) in [
             ([], "is empty"), (Array("a,b\n1,2".utf8), "expected the columns place, weight"),
+            (Array("Title\nplace;mass\na;1".utf8), "has no column weight:"),
             ([0x1F, 0x8B, 8], "gunzip"), ([0x50, 0x4B, 3, 4], "workbook"),
         ] {
             do {
