@@ -172,13 +172,13 @@ import Wire
         test.drain()
         test.until { (try? bytesOnDisk(directory)) == Int(bytes(left)) }
         let orphan = directory.path + "/logs/\(partition.topic)/3/00000000000000000000.log"
-        #expect(!PosixDirectory.exists(orphan))
+        #expect(!exists(orphan))
         try write([1, 2, 3], to: orphan)
         #expect(try read(test) == left)
         let less = try left[5].compacted { _ in false }
         test.apply(.compact(partition, [less]))
         test.drain()
-        test.until { !PosixDirectory.exists(orphan) }
+        test.until { !exists(orphan) }
         #expect(try read(test)[5] == less)
         try test.engine.close()
     }
@@ -194,7 +194,7 @@ import Wire
         let left = try compacted(whole[2...])
         test.apply(.compact(partition, left))
         test.drain()
-        test.until { !PosixDirectory.exists(name) }
+        test.until { !exists(name) }
         #expect(throws: StoreError.self) { try test.engine.batches(partition, from: 10, limit: 11, bytesMax: 1) }
         #expect(try test.engine.batches(partition, from: 0, limit: 1, bytesMax: 1) == [whole[0]])
         #expect(try test.engine.batches(partition, from: 20, limit: .max, bytesMax: 8 << 20) == left)

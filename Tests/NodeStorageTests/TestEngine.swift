@@ -53,6 +53,8 @@ final class TemporaryDirectory {
     }
 }
 
+func exists(_ path: String) -> Bool { access(path, F_OK) == 0 }
+
 func read(_ path: String) throws -> [UInt8] {
     let file = try PosixFile(path, O_RDONLY)
     defer { file.close() }

@@ -46,7 +46,7 @@ package final class StormoNode: ServiceLifecycle.Service {
         do { try await run(on: eventLoop, salvage: false) } catch let error as NodeError {
             guard case .storage(.corrupt(let what)) = error else { throw error }
             logger.error(
-                "\(configuration.name)'s stored data is damaged: \(what); the damaged database is kept aside, and its content is recovered from the other replicas before this node serves it again"
+                "\(configuration.name)'s stored data is damaged: \(what); the damaged data is kept aside, and its content is recovered from the other replicas before this node serves it again"
             )
             try await run(on: eventLoop, salvage: true)
         }
@@ -83,7 +83,7 @@ package final class StormoNode: ServiceLifecycle.Service {
             driver.start()
         }.get()
         running.withLock { $0 = (driver, eventLoop) }
-        await watch(driver, on: eventLoop, failure)
+        await watch(setup, on: eventLoop, failure)
         running.withLock { $0 = nil }
 
         logger.info("\(configuration.name) stops")
@@ -136,13 +136,18 @@ package final class StormoNode: ServiceLifecycle.Service {
     }
 
     /// Returns when the node should stop: it was asked to, it failed, or nobody in the cluster takes it.
-    private func watch(_ driver: NodeDriver, on eventLoop: any EventLoop, _ failure: FailureBox) async {
+    private func watch(_ setup: Setup, on eventLoop: any EventLoop, _ failure: FailureBox) async {
         let started = SystemClock.monotonicMs
+        let driver = setup.driver
         await withGracefulShutdownHandler {
+            var sweeper = QuarantineSweeper(directory: configuration.storage.directory, logger: logger)
             while !Task.isCancelled, !failure.isStopped {
                 try? await Task.sleep(for: .milliseconds(50))
                 if let damage = try? await eventLoop.submit({ driver.damage }).get() {
                     failure.fail(.storage(.corrupt(damage)))
+                }
+                await sweeper.sweep(nowMs: SystemClock.monotonicMs) { ends in
+                    (try? await eventLoop.submit { setup.storage.hasRecovered(ends) }.get()) ?? false
                 }
                 guard SystemClock.monotonicMs > started + configuration.refusedTimeoutMs else { continue }
                 if let refusal = try? await eventLoop.submit({ driver.refusal }).get() {

@@ -21,8 +21,8 @@ struct StorageParts {
 extension StorageEngine {
     /// Opens a data directory, creating what is not there, and replays its journal.
     ///
-    /// With `salvage` a database that was found damaged, here or by the engine before (`damage`), is put aside into
-    /// `damaged-<n>`. The node then has no registers and no logs, its facts with `NodeFact.stateLoss`, and logs that it
+    /// With `salvage` a database that was found damaged, here or by the engine before (`damage`), is moved into
+    /// a `Quarantine` with the logs and the journal. The node then has no registers and no logs, its facts with `NodeFact.stateLoss`, and logs that it
     /// begins have new ids. Throws `identityLost` when the facts may be lost too.
     ///
     /// `onDurable` is called on a thread of the storage with the last durable entry, in order; it may repeat a number,
@@ -38,8 +38,12 @@ extension StorageEngine {
         } catch { throw .disk(error) }
         let lock = try DirectoryLock(directory: configuration.directory)
         do throws(StorageOpenError) {
+            try StorageOpenError.fromDisk { () throws(DiskError) in
+                try DataDirectory.makePrivate(configuration.directory)
+                try DataDirectory.syncLeftovers(configuration.directory)
+            }
+            let seed = salvage ? try Salvage.putAside(configuration) : nil
             let disk = if let journalDisk { journalDisk } else { try files(configuration) }
-            let seed = salvage ? try Salvage.putAside(configuration, disk: disk) : nil
             return try StorageEngine(
                 recover(configuration, lock: lock, disk: disk, seed: seed, onDurable: onDurable))
         } catch {
@@ -63,8 +67,11 @@ extension StorageEngine {
         let damage = DatabaseDamage()
         // A damaged one is recreated from the database.
         var factsFile = try unlessCorrupt { () throws(StorageOpenError) in try FactsFile.load(from: directory) }
-        let isInUse = seed == nil && PosixDirectory.exists(directory + "/FACTS")
+        let isInUse = try StorageOpenError.fromDisk { () throws(DiskError) in
+            try PosixDirectory.exists(directory + "/FACTS") && seed == nil
+        }
         try DatabaseFiles.check(path, isInUse: isInUse)
+        try StorageOpenError.fromDisk { () throws(DiskError) in try DatabaseFiles.create(path) }
         let database = try sql { () throws(SQLiteError) in
             try SQLiteDatabase(path: path, cacheBytes: configuration.sqliteCacheBytes, damage: damage)
         }

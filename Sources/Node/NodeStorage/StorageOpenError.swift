@@ -19,6 +19,11 @@ package enum StorageOpenError: Error, Hashable, Sendable, CustomStringConvertibl
     /// The operating system gave no thread.
     case thread(code: Int32)
 
+    /// Runs calls of the file system, and throws their failure as `disk`.
+    static func fromDisk<T>(_ body: () throws(DiskError) -> T) throws(StorageOpenError) -> T {
+        do throws(DiskError) { return try body() } catch { throw .disk(error) }
+    }
+
     /// One line: what was found, what was expected, what to do.
     package var description: String {
         switch self {

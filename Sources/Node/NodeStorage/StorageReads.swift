@@ -119,8 +119,14 @@ extension StorageEngine {
         var batches: [RecordBatch] = []
         var left = bytesMax
         if from < log.recentStart && hasFiles(log) {
-            let (found, isAll) = try reader.batches(
-                partition, from: from, limit: min(limit, log.recentStart), end: log.recentStart, bytesMax: bytesMax)
+            let (found, isAll): ([RecordBatch], Bool)
+            do throws(StoreError) {
+                (found, isAll) = try reader.batches(
+                    partition, from: from, limit: min(limit, log.recentStart), end: log.recentStart, bytesMax: bytesMax)
+            } catch {
+                if case .corrupt = error { logs.markDamaged(partition) }
+                throw error
+            }
             batches = log.compacted.isEmpty ? found : found.map(log.present)
             guard isAll else { return batches }
             for batch in batches { left -= batch.encodedCount }

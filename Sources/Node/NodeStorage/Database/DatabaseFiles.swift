@@ -6,6 +6,10 @@ enum DatabaseFiles {
     /// What their names have behind the path: the database itself first.
     static let suffixes = ["", "-wal", "-shm", "-journal"]
 
+    /// Creates an empty database file unless there is one. SQLite would make it readable for all, and gives its
+    /// permissions to the write-ahead log.
+    static func create(_ path: String) throws(DiskError) { try PosixFile(path, O_RDONLY | O_CREAT).close() }
+
     /// Looks at a database's header before it is opened: another program's is distinguished from a damaged one. `isInUse` says
     /// that there must be one. Throws `corrupt`.
     static func check(_ path: String, isInUse: Bool) throws(StorageOpenError) {

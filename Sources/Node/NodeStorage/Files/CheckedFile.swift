@@ -6,7 +6,7 @@ import Wire
 /// number. They are set when a page is written to the file and verified when it is read from it, so that SQLite never
 /// sees a damaged page, which it might take for one in which a row is missing.
 ///
-/// Frames of the write-ahead log are not of this kind: SQLite has its own checksums there.
+/// Pages in the write-ahead log get the hash too (see `WALFrames`), but are verified by SQLite's own checksums only.
 final class PageChecks: Sendable {
     /// Bytes of a page.
     static let pageBytes = 4_096
@@ -181,8 +181,10 @@ enum CheckedFile {
     ) -> Int32 {
         guard let file, let buffer, let below = below(file) else { return SQLITE_IOERR }
         let code = below.methods.xRead?(below.file, buffer, count, offset) ?? SQLITE_IOERR
+        // SQLite's own layer reports EIO as SQLITE_IOERR_CORRUPTFS, which a statement turns into SQLITE_CORRUPT. A failed
+        // read says nothing about what is stored.
+        guard code == SQLITE_OK || code == shortRead else { return failedRead }
         guard let checks = head(file).pointee.checks else { return code }
-        guard code == SQLITE_OK || code == shortRead else { return code }
         if offset + Int64(count) <= Int64(PageChecks.headerBytes) { return code }
         let page = UnsafeRawBufferPointer(start: buffer, count: Int(count))
         let isIntact = checks._withUnsafeGuaranteedRef { $0.verify(page, at: offset, isWhole: code == SQLITE_OK) }
@@ -196,7 +198,10 @@ enum CheckedFile {
             return SQLITE_IOERR
         }
         guard head(file).pointee.checks != nil else {
-            return syncPiece(file, count, at: offset, after: write(below.file, buffer, count, offset))
+            let code =
+                WALFrames.isPage(count: Int(count), at: offset)
+                ? writeFrame(file, page: buffer, at: offset) : write(below.file, buffer, count, offset)
+            return syncPiece(file, count, at: offset, after: code)
         }
         guard count == PageChecks.pageBytes, offset % Int64(PageChecks.pageBytes) == 0,
             // A file without room for the hashes would lose what stands there.
@@ -208,6 +213,21 @@ enum CheckedFile {
             page.copyMemory(from: UnsafeRawBufferPointer(start: buffer, count: PageChecks.pageBytes))
             PageChecks.seal(page, at: offset)
             return syncPiece(file, count, at: offset, after: write(below.file, page.baseAddress, count, offset))
+        }
+    }
+
+    // Writes a page to the write-ahead log with its hash. SQLite has written the frame's header before.
+    private static func writeFrame(_ file: File, page: UnsafeRawPointer, at offset: Int64) -> Int32 {
+        guard let below = below(file), let write = below.methods.xWrite else { return SQLITE_IOERR }
+        let start = offset - Int64(WALFrames.headerBytes)
+        return withUnsafeTemporaryAllocation(byteCount: WALFrames.frameBytes, alignment: 8) { frame in
+            var previous: UInt64 = 0
+            guard let base = frame.baseAddress, read(file, base, Int32(WALFrames.headerBytes), start) == SQLITE_OK,
+                read(file, &previous, 8, WALFrames.checksumOffset(before: start)) == SQLITE_OK
+            else { return failedRead }
+            (base + WALFrames.headerBytes).copyMemory(from: page, byteCount: PageChecks.pageBytes)
+            WALFrames.seal(frame, previousChecksum: UInt64(bigEndian: previous))
+            return write(below.file, base, Int32(WALFrames.frameBytes), start)
         }
     }
 
@@ -229,6 +249,8 @@ enum CheckedFile {
 
     // SQLITE_IOERR_SHORT_READ, a macro of sums.
     private static let shortRead = SQLITE_IOERR | 2 << 8
+    // SQLITE_IOERR_READ, likewise.
+    private static let failedRead = SQLITE_IOERR | 1 << 8
 
     // Of version 2: without mapping files into memory, which would go around the checks.
     nonisolated(unsafe) private static let methods: UnsafeMutablePointer<sqlite3_io_methods> = {
@@ -272,7 +294,8 @@ enum CheckedFile {
         }
         all.xDeviceCharacteristics = { file in
             guard let below = below(file) else { return 0 }
-            return below.methods.xDeviceCharacteristics?(below.file) ?? 0
+            // SQLite's default. Without it a commit splits a frame into two writes, which `writeFrame` would not see.
+            return (below.methods.xDeviceCharacteristics?(below.file) ?? 0) | SQLITE_IOCAP_POWERSAFE_OVERWRITE
         }
         all.xShmMap = { file, region, size, extend, address in
             guard let below = below(file) else { return SQLITE_IOERR }

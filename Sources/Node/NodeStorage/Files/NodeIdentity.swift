@@ -60,12 +60,18 @@ package struct NodeIdentity: Hashable, Sendable {
     }
 
     /// The identity for a start: the one in the directory with the next incarnation, or a new one with `nodeID`. It is
-    /// durable when this returns. Throws `foreign` when the directory belongs to another node or cluster. Call it while
-    /// the storage is open: its lock keeps other nodes away.
+    /// durable when this returns. Throws `foreign` when the directory belongs to another node or cluster, and
+    /// `identityLost` when the file is damaged, which giving up the database would not repair. Call it while the storage is
+    /// open: its lock keeps other nodes away.
     package static func start(
         in directory: String, name: String, clusterName: String, newNodeID: @autoclosure () -> NodeID
     ) throws(StorageOpenError) -> NodeIdentity {
-        guard var identity = try load(from: directory) else {
+        let found: NodeIdentity?
+        do throws(StorageOpenError) { found = try load(from: directory) } catch {
+            if case .corrupt(let what) = error { throw .identityLost(what) }
+            throw error
+        }
+        guard var identity = found else {
             let identity = NodeIdentity(
                 nodeID: newNodeID(), name: name, clusterName: clusterName, clusterID: nil, incarnation: 1)
             try identity.store(in: directory)

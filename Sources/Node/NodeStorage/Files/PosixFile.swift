@@ -7,9 +7,9 @@ struct PosixFile: Sendable {
     /// The descriptor.
     let descriptor: Int32
 
-    /// Opens a file; `flags` as of open(2), close-on-exec is added.
+    /// Opens a file; `flags` as of open(2), close-on-exec is added. A new file is private to its owner.
     init(_ path: String, _ flags: Int32) throws(DiskError) {
-        let descriptor = path.withCString { name in Self.retried { open(name, flags | O_CLOEXEC, 0o644) } }
+        let descriptor = path.withCString { name in Self.retried { open(name, flags | O_CLOEXEC, 0o600) } }
         guard descriptor >= 0 else { throw DiskError(operation: "open", path: path, code: errno) }
         self.path = path
         self.descriptor = descriptor
@@ -78,15 +78,18 @@ struct PosixFile: Sendable {
 
 /// Calls on names instead of open files.
 enum PosixDirectory {
-    /// Creates a directory and those above it, unless they are there.
+    /// Creates a directory and those above it, unless they are there. Each new one is private to its owner and durable.
     static func create(_ path: String) throws(DiskError) {
-        if mkdir(path, 0o755) == 0 || errno == EEXIST { return }
-        guard errno == ENOENT, let slash = path.lastIndex(of: "/"), slash != path.startIndex else {
+        guard try !exists(path) else { return }
+        let slash = path.lastIndex(of: "/")
+        let parent = slash.map { $0 == path.startIndex ? "/" : String(path[..<$0]) } ?? "."
+        if parent != path { try create(parent) }
+        guard mkdir(path, 0o700) == 0 || errno == EEXIST else {
             throw DiskError(operation: "creation", path: path, code: errno)
         }
-        try create(String(path[..<slash]))
-        guard mkdir(path, 0o755) == 0 || errno == EEXIST else {
-            throw DiskError(operation: "creation", path: path, code: errno)
+        do throws(DiskError) { try sync(parent) } catch {
+            // A parent that may be written but not read cannot be opened for a sync.
+            guard error.code == EACCES else { throw error }
         }
     }
 
@@ -105,12 +108,16 @@ enum PosixDirectory {
         }
         defer { closedir(directory) }
         var names: [String] = []
-        while let entry = readdir(directory) {
+        while true {
+            // The end and a failure both return nil, and a short list would pass for missing files.
+            errno = 0
+            guard let entry = readdir(directory) else { break }
             let name = withUnsafeBytes(of: &entry.pointee.d_name) {
                 String(decoding: $0.prefix { $0 != 0 }, as: UTF8.self)
             }
             if name != "." && name != ".." { names.append(name) }
         }
+        guard errno == 0 else { throw DiskError(operation: "readdir", path: path, code: errno) }
         return names.sorted()
     }
 
@@ -143,8 +150,19 @@ enum PosixDirectory {
         }
     }
 
-    /// Whether something has this name.
-    static func exists(_ path: String) -> Bool { access(path, F_OK) == 0 }
+    /// Whether something has this name. Throws when the file system cannot say.
+    static func exists(_ path: String) throws(DiskError) -> Bool {
+        if access(path, F_OK) == 0 { return true }
+        guard errno == ENOENT || errno == ENOTDIR else { throw DiskError(operation: "lookup", path: path, code: errno) }
+        return false
+    }
+
+    /// Removes the permissions of group and others. A file that belongs to another user stays as it is.
+    static func makePrivate(_ path: String) {
+        var status = stat()
+        guard stat(path, &status) == 0, status.st_mode & 0o077 != 0 else { return }
+        chmod(path, status.st_mode & 0o7700)
+    }
 
     /// Puts `bytes` in the place of the file at `path`, so that after a crash it holds either the old or the new.
     static func replace(_ path: String, in directory: String, with bytes: [UInt8]) throws(DiskError) {

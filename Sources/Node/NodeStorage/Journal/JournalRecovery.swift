@@ -12,7 +12,7 @@ extension Journal {
         disk: any JournalDisk, limits: JournalLimits, flushedUse: UInt64, mayHaveGaps: Bool = false,
         replay: (JournalEntry) throws(StorageOpenError) -> Void
     ) throws(StorageOpenError) -> Journal {
-        let found = try attempt { () throws(DiskError) in try disk.slots() }
+        let found = try StorageOpenError.fromDisk { () throws(DiskError) in try disk.slots() }
         guard flushedUse == 0 || !found.isEmpty else {
             throw .corrupt("the journal is missing (\(disk.name(0))), although it was in use")
         }
@@ -44,7 +44,7 @@ extension Journal {
     }
 
     private static func header(of slot: JournalSlot, disk: any JournalDisk) throws(StorageOpenError) -> SegmentHeader? {
-        let bytes = try attempt { () throws(DiskError) in
+        let bytes = try StorageOpenError.fromDisk { () throws(DiskError) in
             try disk.read(slot.number, at: 0, count: SegmentHeader.blocksOffset)
         }
         let copies = bytes.withUnsafeBytes { bytes in
@@ -61,10 +61,6 @@ extension Journal {
         if copies.contains(.blank) { return nil }
         throw .corrupt("\(disk.name(slot.number)) at 0: both copies of the segment's header are damaged")
     }
-
-    fileprivate static func attempt<T>(_ body: () throws(DiskError) -> T) throws(StorageOpenError) -> T {
-        do throws(DiskError) { return try body() } catch { throw .disk(error) }
-    }
 }
 
 /// The blocks of one segment after a start.
@@ -78,7 +74,9 @@ private struct SegmentRecovery {
     func replay(
         knownEnd: Int?, _ body: (JournalEntry) throws(StorageOpenError) -> Void
     ) throws(StorageOpenError) -> Int {
-        let bytes = try Journal.attempt { () throws(DiskError) in try disk.read(slot.number, at: 0, count: slot.bytes) }
+        let bytes = try StorageOpenError.fromDisk { () throws(DiskError) in
+            try disk.read(slot.number, at: 0, count: slot.bytes)
+        }
         var last: Range<Int>?
         let end = try bytes.span.bytes.withUnsafeBytes { (bytes) throws(StorageOpenError) in
             var position = SegmentHeader.blocksOffset
@@ -98,8 +96,10 @@ private struct SegmentRecovery {
             }
             return position
         }
-        if knownEnd == nil, let last {
-            try Journal.attempt { () throws(DiskError) in
+        if knownEnd == nil {
+            // Without a block it is the header that the next use must not outlive.
+            let last = last ?? 0..<SegmentHeader.count
+            try StorageOpenError.fromDisk { () throws(DiskError) in
                 try bytes.span.bytes.withUnsafeBytes { (bytes) throws(DiskError) in
                     try disk.write(slot.number, at: last.lowerBound, UnsafeRawBufferPointer(rebasing: bytes[last]))
                 }

@@ -7,6 +7,8 @@ struct LogDelta: Sendable {
     var summary: LogSummary?
     /// Everything from before the memtable is gone.
     var reset = false
+    /// Where the log from before ended, when it was given up as damaged: its files go into a `Quarantine`.
+    var damagedEnd: LogEnd?
     /// Batches from before that reach beyond this are gone.
     var cutFrom: Offset = .max
     /// Batches that came and are still there, in order.

@@ -46,10 +46,10 @@ struct LogFile: Hashable, Sendable {
 
 /// Names of the files in which logs keep their batches: `logs/<topic>/<partition>/<file>`.
 struct LogPaths: Sendable {
-    private let root: String
+    /// The data directory.
+    let directory: String
 
-    /// Below a data directory.
-    init(directory: String) { root = directory + "/logs" }
+    private var root: String { directory + "/logs" }
 
     /// The directory of a topic.
     func topic(_ partition: PartitionID) -> String { root + "/\(partition.topic)" }
@@ -60,8 +60,8 @@ struct LogPaths: Sendable {
     /// A file of a partition.
     func file(_ partition: PartitionID, _ file: LogFile) -> String { self.partition(partition) + "/" + file.name }
 
-    /// All directories down to a partition's, from the top.
-    func chain(_ partition: PartitionID) -> [String] { [root, topic(partition), self.partition(partition)] }
+    /// All directories down to a partition's, from the data directory on.
+    func chain(_ partition: PartitionID) -> [String] { [directory, root, topic(partition), self.partition(partition)] }
 }
 
 /// Writes batches to the files of their partitions. What is behind the end that the index knows is overwritten.
@@ -96,7 +96,7 @@ struct LogSegmentWriter: Sendable {
                 file = .appended(batches[index].baseOffset)
                 position = 0
             }
-            let out = try open(partition, file)
+            let out = try open(partition, file, holdsBatches: position > 0)
             defer { out.close() }
             while index < batches.count && position < segmentBytesMax {
                 let start = position
@@ -136,7 +136,7 @@ struct LogSegmentWriter: Sendable {
         var source: (file: LogFile, open: PosixFile)?
         defer { source?.open.close() }
         while index < moved.count {
-            let out = try open(partition, file, O_TRUNC)
+            let out = try open(partition, file, holdsBatches: false, O_TRUNC)
             defer { out.close() }
             var position = 0
             while index < moved.count && position < segmentBytesMax {
@@ -198,11 +198,14 @@ struct LogSegmentWriter: Sendable {
         }
     }
 
-    private func open(_ partition: PartitionID, _ file: LogFile, _ flags: Int32 = 0) throws(DiskError) -> PosixFile {
+    // A file without indexed batches may be left from an attempt that ended before its name was durable.
+    private func open(
+        _ partition: PartitionID, _ file: LogFile, holdsBatches: Bool, _ flags: Int32 = 0
+    ) throws(DiskError) -> PosixFile {
         let path = paths.file(partition, file)
-        if PosixDirectory.exists(path) { return try PosixFile(path, O_WRONLY | flags) }
+        if holdsBatches, try PosixDirectory.exists(path) { return try PosixFile(path, O_WRONLY | flags) }
         try PosixDirectory.create(paths.partition(partition))
-        let created = try PosixFile(path, O_WRONLY | O_CREAT)
+        let created = try PosixFile(path, O_WRONLY | O_CREAT | flags)
         do throws(DiskError) {
             for directory in paths.chain(partition) { try PosixDirectory.sync(directory) }
         } catch {

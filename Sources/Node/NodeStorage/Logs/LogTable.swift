@@ -30,6 +30,8 @@ struct LogState {
     /// The memtable in which it came to be; 0 when SQLite had it at start. Until that one is written, what SQLite says
     /// is of an earlier log of the same partition.
     var generation: UInt64
+    /// Whether a batch in its files was found damaged.
+    var isDamaged = false
 
     /// Offsets below this are to be looked for in files.
     var recentStart: Offset { recent.first?.batch.baseOffset ?? endOffset }
@@ -120,6 +122,9 @@ struct LogTable {
             generation: 0)
     }
 
+    /// Makes a log's files outlive its renewal.
+    mutating func markDamaged(_ partition: PartitionID) { logs[partition]?.isDamaged = true }
+
     /// What speaks against an entry; nil when it can be applied.
     func objection(to entry: JournalEntry) -> String? {
         guard case .append(let partition, let batches) = entry else { return nil }
@@ -165,6 +170,9 @@ struct LogTable {
             memtable.logs[partition, default: LogDelta()].remove()
             memtable.addLogBytes(LogTable.deltaBytes)
         case .renew(let partition, let facts):
+            if let log = logs[partition], log.isDamaged, let epoch = log.epochs.last?.epoch {
+                memtable.logs[partition, default: LogDelta()].damagedEnd = LogEnd(offset: log.endOffset, epoch: epoch)
+            }
             apply(.remove(partition), to: &memtable)
             apply(.log(partition, facts), to: &memtable)
         }

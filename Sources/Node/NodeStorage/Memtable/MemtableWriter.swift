@@ -31,6 +31,8 @@ struct MemtableWriter: Sendable {
     private let progress: SQLiteStatement
     private let directory: String
     private var factsFile: FactsFile
+    // The logs of the present memtable whose damaged files are aside: a second attempt finds new files in their place.
+    private var quarantined: Set<PartitionID> = []
 
     /// Rows between two calls of `between`.
     private static let rowsBetween = 512
@@ -77,6 +79,7 @@ struct MemtableWriter: Sendable {
                 try progress.run()
                 try database.execute("COMMIT")
             }
+            quarantined = []
             return bytes
         } catch {
             // The first error is the one to report.
@@ -188,6 +191,12 @@ struct MemtableWriter: Sendable {
     }
 
     private mutating func write(_ delta: LogDelta, of partition: PartitionID) throws(FlushFailure) -> UInt64 {
+        if let end = delta.damagedEnd, !quarantined.contains(partition) {
+            do throws(DiskError) { try Quarantine.keep(partition, endingAt: end, in: directory) } catch {
+                throw .disk(error)
+            }
+            quarantined.insert(partition)
+        }
         var bytes = try sql { () throws(SQLiteError) in
             if delta.reset {
                 try index.reset(partition)
