@@ -54,6 +54,16 @@ final class MemoryDisk: JournalDisk {
         }
     }
 
+    func shorten(_ slot: Int, to bytes: Int) throws(DiskError) {
+        state.withLock { state in
+            state.slots[slot] = state.slots[slot].map {
+                Slot(durable: Array($0.durable.prefix(bytes)), unsynced: $0.unsynced)
+            }
+        }
+    }
+
+    func remove(_ slot: Int) throws(DiskError) { state.withLock { $0.slots[slot] = nil } }
+
     func write(_ slot: Int, at offset: Int, _ bytes: UnsafeRawBufferPointer) throws(DiskError) {
         let bytes = Array(bytes)
         try state.withLock { (state) throws(DiskError) in

@@ -46,8 +46,9 @@ import Wire
         #expect(test.engine.fact(.ring) == [1, 2, 3], place)
         #expect(test.engine.recoveredLogs().map(\.endOffset) == [8], place)
         #expect((test.engine.damage != nil) == !found.isEmpty, place)
-        // What only the background reads.
-        test.apply(.append(partition, [try batch(8, 1)]), .register(Key("another"), state(1, "v")))
+        // What only the background reads, such as the map of pages when a value needs a new one.
+        let large = String(repeating: "v", count: PageChecks.pageBytes)
+        test.apply(.append(partition, [try batch(8, 1)]), .register(Key("another"), state(1, large)))
         test.engine.flush()
         test.until { test.engine.frozen.isEmpty || test.engine.damage != nil }
         if let what = test.engine.damage { found.insert(what) }

@@ -154,6 +154,7 @@ final class TestEngine {
         configuration.memtableShares = 1...1
         configuration.journalSegmentBytes = 256 << 10
         configuration.journalFirstSegmentBytes = 64 << 10
+        configuration.reserveBytesMax = 0
         configuration.retryPauseMsMin = 1
         configuration.retryPauseMsMax = 4
         configure(&configuration)

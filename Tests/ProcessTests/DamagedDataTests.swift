@@ -112,6 +112,11 @@ extension ProcessTests {
                 let repaired = try await cluster.statistic("registers_damaged_total", of: index, by: client)
                 #expect(lost + repaired > 0)
             }
+            try await eventually("n\(index + 1) deletes the damaged data, which it has recovered", cluster.running) {
+                try !FileManager.default.contentsOfDirectory(atPath: cluster.data(index)).contains {
+                    $0.hasPrefix("damaged")
+                }
+            }
             try await cluster.waitUntilReady(client)
         }
 
@@ -237,6 +242,7 @@ extension ProcessTests {
                     let partitions = try await client.topic(Load.topic)?.partitions ?? []
                     return !partitions.isEmpty && partitions.allSatisfy { $0.inSync.count == 3 }
                 }
+                #expect(cluster[index - 1].log.contains("damaged-1 holds damaged data"))
             }
         }
     }

@@ -54,6 +54,56 @@ extension ProcessTests {
                 }
             }
         }
+
+        @Test func `deletions get a cluster out when all of its disks are full`() async throws {
+            let directory = try TestDirectory()
+            let mounts = try await Namespaces([.mounts], in: directory)
+            try await mounts.run(["/usr/bin/mount", "-t", "tmpfs", "stormo-test", Self.disk])
+            var places = try NodePlace.loopback(3)
+            for index in places.indices {
+                let disk = "\(Self.disk)/n\(index + 1)"
+                try await mounts.run(
+                    ["/usr/bin/mount", "--mkdir", "-t", "tmpfs", "-o", "size=\(Self.diskBytes)", "stormo-test", disk])
+                places[index].launcher = mounts.launcher
+                places[index].data = disk
+                places[index].arguments = ["--journal-segment-bytes", "1MiB"]
+            }
+            try await TestCluster.with(places, in: directory) { cluster, client in
+                try await cluster.waitUntilReady(client)
+                func all(_ statistic: String, _ holds: (UInt64) -> Bool) async throws -> Bool {
+                    for index in 0..<3 where !holds(try await cluster.statistic(statistic, of: index, by: client)) {
+                        return false
+                    }
+                    return true
+                }
+                try await client.put(Key("doomed"), [1])
+                let record = Record(key: nil, value: (0..<100_000).map { _ in .random(in: 0...255) }, timestampMs: 1)
+                for topic in ["deleted", "expired"] {
+                    _ = try await client.topic(topic, creating: TopicConfiguration(partitions: 1))
+                    for _ in 0..<20 { _ = try await client.publish(topic, [record]) }
+                }
+                let ballasts = try (1...3).map { try Ballast(mounts.outside("\(Self.disk)/n\($0)/ballast")) }
+                for index in 0..<3 { try await cluster[index].killNow() }
+                for index in 0..<3 { try cluster.start(index) }
+                try await eventually("all nodes are read-only", cluster.running) {
+                    for ballast in ballasts { try ballast.grow() }
+                    return try await all("storage_read_only") { $0 == 1 }
+                }
+
+                try await client.delete(Key("doomed"))
+                #expect(try await client.get(Key("doomed")) == nil)
+                _ = try await client.alterTopic("expired", TopicConfiguration(partitions: 1, retentionMs: 1))
+                try await client.deleteTopic("deleted")
+                try await eventually("the records are gone from all disks", within: 60, cluster.running) {
+                    try await all("storage_log_bytes") { $0 == 0 }
+                }
+                try await eventually("all nodes take writes", cluster.running) {
+                    try await all("storage_read_only") { $0 == 0 }
+                }
+                try await client.put(Key("new"), [2])
+                #expect(try await client.publish("expired", [record]).map(\.offset) == [20])
+            }
+        }
     }
 }
 

@@ -62,6 +62,10 @@ package enum Mutation: String, CaseIterable, Sendable {
     case stateLossVotes
     /// A cell seen at a replica is proposed again under a ballot below the one it was seen with.
     case settlesBelowSeen
+    /// A replica that fails to read a register answers as if it had none.
+    case failedReadIsEmpty
+    /// A replica with a full disk refuses deletions too.
+    case fullDiskRefusesDeletions
 
     // Logs.
     /// A follower acknowledges before its sync.
@@ -130,6 +134,10 @@ package enum Mutation: String, CaseIterable, Sendable {
     case retentionAboveWatermark
     /// A follower deletes records by itself.
     case followerTrims
+    /// A log that could not be read once is given up as damaged.
+    case failedReadIsDamage
+    /// A follower with a full disk does not help a new primary to commit what it inherited.
+    case fullFollowerStaysSilent
 
     // Consumer groups.
     /// A member that has lost its partition commits all the same.

@@ -70,6 +70,10 @@ package protocol NodeStore: AnyObject {
 
     /// Why no writes are taken, or nil when they are.
     var readOnlyReason: String? { get }
+
+    /// Whether the writes that free space are taken, and the small ones that they depend on. A store that lacks only space takes
+    /// them from its reserve while it is read-only.
+    var acceptsDeletions: Bool { get }
 }
 
 /// Which batch of a log is looked for.

@@ -143,9 +143,11 @@ package final class StormoNode: ServiceLifecycle.Service {
             var sweeper = QuarantineSweeper(directory: configuration.storage.directory, logger: logger)
             while !Task.isCancelled, !failure.isStopped {
                 try? await Task.sleep(for: .milliseconds(50))
-                if let damage = try? await eventLoop.submit({ driver.damage }).get() {
-                    failure.fail(.storage(.corrupt(damage)))
-                }
+                let damage = try? await eventLoop.submit {
+                    setup.storage.maintain(nowMs: SystemClock.monotonicMs)
+                    return driver.damage
+                }.get()
+                if let damage { failure.fail(.storage(.corrupt(damage))) }
                 await sweeper.sweep(nowMs: SystemClock.monotonicMs) { ends in
                     (try? await eventLoop.submit { setup.storage.hasRecovered(ends) }.get()) ?? false
                 }

@@ -42,6 +42,14 @@ package struct StorageConfiguration: Sendable, Hashable {
     /// Files of logs kept open for reading: a consumer that catches up reads the same file many times.
     package var openLogFilesMax = 64
 
+    /// Bytes of the file `RESERVE`, at most a sixteenth of the file system. As much again stays free: with less the node takes
+    /// deletions only. 0 switches both off.
+    package var reserveBytesMax = 16 << 20
+    /// How long a memtable with deletions waits for its flush, which frees their space, in milliseconds.
+    package var reclaimDelayMs: UInt64 = 15_000
+    /// The same on a full disk.
+    package var fullReclaimDelayMs: UInt64 = 1_000
+
     /// First pause after a failed attempt on the disk, in milliseconds.
     package var retryPauseMsMin = 50
     /// Longest pause between attempts, in milliseconds: a disk that comes back is noticed within this time.
@@ -86,6 +94,7 @@ package struct StorageConfiguration: Sendable, Hashable {
         try require(
             retryPauseMsMin >= 1 && retryPauseMsMax >= retryPauseMsMin,
             "the retry pauses are \(retryPauseMsMin) and \(retryPauseMsMax) ms, expected 1 or more, in order")
+        try require(reserveBytesMax >= 0, "reserveBytesMax is \(reserveBytesMax), expected 0 or more")
         try require(closeWaitMsMax >= 0, "closeWaitMsMax is \(closeWaitMsMax), expected 0 or more")
         return self
     }

@@ -29,6 +29,8 @@ final class StorageCounters: Sendable {
     let flushFailures = Atomic<UInt64>(0)
     /// Bytes of SQLite's file.
     let sqliteBytes = Atomic<UInt64>(0)
+    /// Bytes of the free pages in it.
+    let sqliteFreeBytes = Atomic<UInt64>(0)
     /// Bytes of a register in it, in the mean of a sample.
     let registerBytesMean = Atomic<UInt64>(0)
 

@@ -5,7 +5,8 @@ import Wire
 ///
 /// A change goes to the memtable, where reads find it, and to the journal's buffer. After applying entries the shell
 /// calls `commit()`, at the end of each tick of the loop and after each notice of `onDurable`. Full memtables go to
-/// SQLite in the background; then their part of the journal is used again.
+/// SQLite in the background; then their part of the journal is used again. The shell also calls `maintain(nowMs:)` several
+/// times a second, which reclaims the space of what was deleted.
 package final class StorageEngine: NodeStore {
     let configuration: StorageConfiguration
     private let lock: DirectoryLock
@@ -16,6 +17,8 @@ package final class StorageEngine: NodeStore {
     private let journalThread: StorageThread
     private let background: FlushWorker
     private let backgroundThread: StorageThread
+    private let notice: DurableNotice
+    private let reserve: DiskReserve
 
     // What is newest first: the active memtable, those that wait for SQLite from the last to the first, SQLite.
     var active: Memtable
@@ -42,6 +45,13 @@ package final class StorageEngine: NodeStore {
     /// Entries that came when the active memtable was full and could not be handed on.
     private(set) var memtableWaits: UInt64 = 0
     private var isClosed = false
+    private var space: SpacePolicy
+    // `journalledBytes` at which free space is measured next.
+    private var nextMeasuredBytes = 0
+    // The last use in the replayed memtable. Its flush waits for the first commit, so that the rest of the start finds room.
+    private var replayedUse: UInt64?
+    private var preview = DeletionPreview()
+    private var expectsSeal = false
 
     init(_ parts: StorageParts) throws(StorageOpenError) {
         configuration = parts.configuration
@@ -51,12 +61,15 @@ package final class StorageEngine: NodeStore {
         let notice = DurableNotice(parts.onDurable)
         let background = FlushWorker(
             configuration: parts.configuration, disk: parts.disk, health: health, counters: counters, notice: notice,
-            damage: parts.damage)
+            damage: parts.damage, reserve: parts.reserve)
         let journal = JournalWorker(
             configuration: parts.configuration, health: health, counters: counters, notice: notice,
             want: { background.prepare($0) })
         databaseDamage = parts.damage
         self.health = health
+        self.notice = notice
+        reserve = parts.reserve
+        space = SpacePolicy(parts.configuration, floorBytes: parts.reserve.bytes)
         self.counters = counters
         self.background = background
         self.journal = journal
@@ -84,7 +97,7 @@ package final class StorageEngine: NodeStore {
             writtenGeneration = parts.replayed.generation
         } else {
             frozen.append(parts.replayed)
-            background.flush(parts.replayed, use: found.lastUse)
+            replayedUse = found.lastUse
         }
     }
 
@@ -119,11 +132,14 @@ package final class StorageEngine: NodeStore {
         case .append, .compact, .truncate, .log, .producers, .remove, .renew: logs.apply(entry, to: &active)
         }
         freezeIfFull()
+        if journalledBytes >= nextMeasuredBytes { measureSpace() }
         return JournalSequence(sequence)
     }
 
     private func set(_ key: Key, _ state: RegisterState) {
         let hadValue = active.update(key, state)
+        // A promise alone has no value either, but precedes one.
+        if !state.hasValue, state.accepted != nil || state == .empty { active.hasDeletions = true }
         if !key.isSystem, let change = active.valueChange {
             active.valueChange = change + (state.hasValue ? 1 : 0) - (hadValue ?? hasValueBelow(key) ? 1 : 0)
         }
@@ -153,16 +169,64 @@ package final class StorageEngine: NodeStore {
         commit()
     }
 
+    /// Measures the free space, and flushes and shrinks what is due. `nowMs` is by a monotonic clock.
+    package func maintain(nowMs: UInt64) {
+        guard !isClosed else { return }
+        collect()
+        measureSpace()
+        if active.hasDeletions, !expectsSeal {
+            expectsSeal = true
+            outgoing.append(.expectSeal)
+        }
+        let due = space.due(
+            nowMs: nowMs, hasDeletions: active.hasDeletions, isFull: health.isFull, isFlushing: !frozen.isEmpty,
+            journalBytes: counters.journalBytes.value)
+        if due.flush, mayFreeze { freeze() }
+        if due.shrink {
+            if outgoing.isEmpty { outgoing.append(.shrink) }
+            background.shrink()
+        }
+        if mayFreeze || !active.hasDeletions || !health.isFull {
+            preview.settle(journalledBytes: journalledBytes)
+        } else if due.shrink, preview.isIdle {
+            var memtable = active
+            logs.summarize(&memtable)
+            preview.take(memtable, sequence: sequence, journalledBytes: journalledBytes)
+        }
+        preview.advance(durable: notice.durable, background: background)
+        commit()
+    }
+
+    private var mayFreeze: Bool { frozen.count < configuration.memtablesWaitingMax }
+
+    private func measureSpace() {
+        nextMeasuredBytes = journalledBytes + max(space.floorBytes / 16, 16 << 10)
+        guard let freeBytes = reserve.freeBytes else { return }
+        if space.isTooLarge(flushBytes: active.flushBytes, freeBytes: freeBytes) {
+            if mayFreeze { freeze() } else { background.hurry(nextFullness: 1) }
+        }
+        let wasLow = space.isLow
+        space.measured(
+            freeBytes: freeBytes, reusableBytes: Int(counters.sqliteFreeBytes.value),
+            flushBytes: frozen.reduce(active.flushBytes) { $0 + $1.flushBytes })
+        guard space.isLow != wasLow else { return }
+        let reason = "the disk is full: too little is free in \(configuration.directory) for anything but deletions"
+        health.report(.space, space.isLow ? StorageHealth.Fault(reason: reason, isFull: true) : nil)
+    }
+
     /// Takes over what the background and the journal have finished. `commit` does it too; this one hands nothing to
     /// the journal.
     package func collect() {
+        if let use = replayedUse.take(), let replayed = frozen.first { background.flush(replayed, use: use) }
         for event in background.takeEvents() {
             switch event {
             case .flushed(let generation, let indexedBytes):
                 written(generation, indexedBytes)
                 freezeIfFull()
-            // The view moves to the database file, so that the write-ahead log can start again.
-            case .checkpointed: reader.refresh()
+            case .reorganized:
+                // The write-ahead log can then start again, and deleted files give up their space.
+                reader.refresh()
+                reader.closeFiles()
             }
             background.viewMoved()
         }
@@ -180,6 +244,13 @@ package final class StorageEngine: NodeStore {
     /// See `NodeStore`.
     package var readOnlyReason: String? { health.reason }
 
+    /// See `NodeStore`.
+    package var acceptsDeletions: Bool {
+        guard readOnlyReason != nil else { return true }
+        return health.allowsDeletions(awaitsSegment: journal.awaitsSegment)
+            && preview.waitingBytes(journalledBytes: journalledBytes) <= reserve.bytes / 8
+    }
+
     /// What of the database was found damaged while it was read or written, and where: not the state of one key that is
     /// repaired by writing it again, but a page, whose keys nobody knows. Stays until the directory is opened with
     /// `salvage`; nil while nothing was found.
@@ -189,6 +260,8 @@ package final class StorageEngine: NodeStore {
     /// reported durable is so all the same. The storage must not be used afterwards.
     package func close() throws(StoreError) {
         guard !isClosed else { return }
+        // The last entries may need the segments of a memtable that was not handed on yet.
+        collect()
         isClosed = true
         queuePending()
         if !outgoing.isEmpty { _ = journal.submit(outgoing) }
@@ -215,7 +288,7 @@ package final class StorageEngine: NodeStore {
             Double(journalledBytes) / Double(configuration.journalSegmentBytes))
         if !frozen.isEmpty, fullness >= share / 2 { background.hurry(nextFullness: fullness / share) }
         guard fullness >= share else { return }
-        if frozen.count < configuration.memtablesWaitingMax { freeze() } else { memtableWaits += 1 }
+        if mayFreeze { freeze() } else { memtableWaits += 1 }
     }
 
     private func freeze() {
@@ -224,6 +297,10 @@ package final class StorageEngine: NodeStore {
         logs.summarize(&active)
         active.sort()
         frozen.append(active)
+        space.froze(withDeletions: active.hasDeletions)
+        preview.settle(journalledBytes: 0)
+        expectsSeal = false
+        nextMeasuredBytes = 0
         active = Memtable(generation: active.generation + 1)
         lastReadBelow = nil
         journalledBytes = 0

@@ -5,6 +5,7 @@ import Wire
 struct StorageParts {
     let configuration: StorageConfiguration
     let lock: DirectoryLock
+    let reserve: DiskReserve
     let disk: any JournalDisk
     let journal: Journal
     let writer: MemtableWriter
@@ -38,6 +39,8 @@ extension StorageEngine {
         } catch { throw .disk(error) }
         let lock = try DirectoryLock(directory: configuration.directory)
         do throws(StorageOpenError) {
+            // A start writes small files. The background takes the reserve back.
+            DiskReserve(configuration).release()
             try StorageOpenError.fromDisk { () throws(DiskError) in
                 try DataDirectory.makePrivate(configuration.directory)
                 try DataDirectory.syncLeftovers(configuration.directory)
@@ -54,7 +57,9 @@ extension StorageEngine {
 
     private static func files(_ configuration: StorageConfiguration) throws(StorageOpenError) -> any JournalDisk {
         do throws(DiskError) {
-            return try PosixJournalDisk(directory: configuration.directory + "/journal")
+            let disk = try PosixJournalDisk(directory: configuration.directory + "/journal")
+            try disk.removeUnfinished()
+            return disk
         } catch { throw .disk(error) }
     }
 
@@ -103,7 +108,8 @@ extension StorageEngine {
                 factsFile: factsFile ?? FactsFile(facts: recovery.facts, use: journal.lastUse))
         }
         return StorageParts(
-            configuration: configuration, lock: lock, disk: disk, journal: journal, writer: writer, reader: reader,
+            configuration: configuration, lock: lock, reserve: DiskReserve(configuration), disk: disk, journal: journal,
+            writer: writer, reader: reader,
             facts: recovery.facts, logs: recovery.logs, recovered: recovered, replayed: recovery.memtable,
             damage: damage, onDurable: onDurable)
     }

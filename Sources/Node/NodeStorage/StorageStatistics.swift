@@ -1,11 +1,5 @@
 package import Wire
 
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
-
 extension StorageEngine {
     /// Statistics of the storage, in a fixed order. Counters begin at 0 with each start; times are in microseconds.
     package var statistics: NodeStatistics {
@@ -65,20 +59,5 @@ extension StorageEngine {
             bytes += UInt64(memtable.registerBytes)
         }
         return registers == 0 ? 0 : bytes / registers
-    }
-}
-
-/// How much room there is where the data is.
-private struct FileSystemSpace {
-    /// What this process may still use.
-    let freeBytes: UInt64
-    let sizeBytes: UInt64
-
-    /// Nil when the system does not say.
-    init?(_ path: String) {
-        var found = statvfs()
-        guard statvfs(path, &found) == 0 else { return nil }
-        freeBytes = UInt64(found.f_bavail) * UInt64(found.f_frsize)
-        sizeBytes = UInt64(found.f_blocks) * UInt64(found.f_frsize)
     }
 }

@@ -20,12 +20,14 @@ extension MemoryStore {
 
     /// Damage as the real store finds it: by the register, and by every page that it is on.
     func expectComplete(_ keys: some Sequence<Key>) throws(StoreError) {
+        try readFailures?.read()
         guard !damaged.isEmpty, let key = keys.first(where: { damaged.contains($0) }) else { return }
         throw .corrupt("the state of key \"\(key)\" fails its checksum", key: key)
     }
 
     /// Damage of batches as the real store finds it: by all that is read with them.
     func expectComplete(_ batches: [RecordBatch], of partition: PartitionID) throws(StoreError) {
+        try readFailures?.read()
         guard !damagedBatches.isEmpty, let logID = logFacts(partition)?.logID,
             let batch = batches.first(where: { damagedBatches.contains(StoredBatch($0, partition, logID)) })
         else { return }

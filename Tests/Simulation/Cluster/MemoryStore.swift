@@ -72,6 +72,10 @@ package final class MemoryStore: NodeStore {
     private(set) var durable: UInt64 = 0
     /// Why it takes no writes, when a test makes it so.
     package var readOnlyReason: String?
+    /// Whether deletions get through while it is read-only, as on a disk that lacks only space.
+    package var hasReserve = false
+    /// See `NodeStore`.
+    package var acceptsDeletions: Bool { readOnlyReason == nil || hasReserve }
     /// Registers whose rows fail their checksum, when a test makes it so, until they are written again; a crash that loses
     /// the new row brings the damage back.
     package var damaged: Set<Key> {
@@ -81,6 +85,8 @@ package final class MemoryStore: NodeStore {
             disk.damaged = newValue
         }
     }
+    /// Which reads fail with an I/O error; nil for none.
+    var readFailures: ReadFailures?
     /// Batches that fail their checksum, when a test makes it so.
     var damagedBatches: Set<StoredBatch> = []
     /// Whether something was lost and not learned again, so that a crash would not bring the loss back.
@@ -225,6 +231,7 @@ package final class MemoryStore: NodeStore {
 
     /// The first batch that answers a search.
     package func find(_ search: LogSearch, in partition: PartitionID, limit: Offset) throws(StoreError) -> BatchMark? {
+        try readFailures?.read()
         let batches = (live.logs[partition]?.batches ?? []).filter { $0.baseOffset < limit }
         var bytes: UInt64 = 0
         let found =
@@ -243,7 +250,8 @@ package final class MemoryStore: NodeStore {
 
     /// Bytes of batches.
     package func bytes(of partition: PartitionID, from: Offset, limit: Offset) throws(StoreError) -> UInt64 {
-        (live.logs[partition]?.batches ?? []).reduce(0) {
+        try readFailures?.read()
+        return (live.logs[partition]?.batches ?? []).reduce(0) {
             $0 + ($1.baseOffset >= from && $1.baseOffset < limit ? UInt64($1.encodedCount) : 0)
         }
     }

@@ -8,7 +8,10 @@ extension PartitionReplicas {
     /// Takes note that reading a log has failed; says whether the reason is damage, which another replica can repair.
     mutating func noticeLogDamage(_ partition: Partition, _ error: StoreError, _ context: inout NodeContext) -> Bool {
         context.counters.storeErrors += 1
-        guard case .corrupt(let detail, _) = error else { return false }
+        // An I/O error says nothing about what is stored, and the next read may succeed.
+        guard case .corrupt(let detail, _) = Mutation.failedReadIsDamage.isOn ? .corrupt("\(error)") : error else {
+            return false
+        }
         guard !partition.isDamaged else { return true }
         partition.isDamaged = true
         counters.logsDamaged += 1

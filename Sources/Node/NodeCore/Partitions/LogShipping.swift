@@ -172,10 +172,14 @@ extension PartitionReplicas {
         expireProduces(primary, &context)
         for index in primary.followers.indices { tickFollower(partition, primary, index, &context) }
         reviewInSyncSet(partition, primary, &context)
-        if context.store.readOnlyReason != nil || isLeaving || partition.isDamaged,
+        // Full followers answer at the start of a leadership only; those that still answer after it have room.
+        let awaitsFollowers =
+            context.store.acceptsOnlyDeletions && context.nowMs < primary.beganMs + 2 * limits.inSyncTimeoutMs
+        let isReadOnly = context.store.readOnlyReason != nil && !awaitsFollowers
+        if isReadOnly || isLeaving || partition.isDamaged,
             let successor = readySuccessors(of: primary, context).first
         {
-            if context.store.readOnlyReason != nil {
+            if isReadOnly {
                 resign(partition, to: successor, because: "its disk takes no writes", &context)
             }
             if isLeaving {

@@ -36,6 +36,9 @@ struct RegisterCoordinator {
                 ),
                 to: requester, &context)
         }
+        if let refusal = fullDiskRefusal(of: goal, for: requester, context) {
+            return give(refusal, to: requester, &context)
+        }
         let set: ReplicaSet
         switch goal {
         case .scan: set = ReplicaSet(allOf: ring)

@@ -57,11 +57,11 @@ struct RegisterReplica {
             case .prepare(let prepare):
                 if let refusal = refusalIfRecovering(prepare.key, &context) { return (refusal, nil) }
                 let state = try acceptorState(prepare.key, context)
-                return persist(Acceptor.prepare(state, ballot: prepare.ballot), prepare.key, &context)
+                return persist(Acceptor.prepare(state, ballot: prepare.ballot), prepare.key, from: state, &context)
             case .accept(let accept):
                 if let refusal = refusalIfRecovering(accept.key, &context) { return (refusal, nil) }
                 let state = try acceptorState(accept.key, context)
-                return persist(Acceptor.accept(state, accept), accept.key, &context)
+                return persist(Acceptor.accept(state, accept), accept.key, from: state, &context)
             case .replicaRead(let read):
                 if let refusal = refusalIfRecovering(read.key, &context) { return (refusal, nil) }
                 let state = try acceptorState(read.key, context)
@@ -104,6 +104,9 @@ struct RegisterReplica {
             }
         } catch {
             context.counters.storeErrors += 1
+            if Mutation.failedReadIsEmpty.isOn, case .io = error, case .replicaRead = message {
+                return (.replicaState(ReplicaState(accepted: nil, promised: .zero)), nil)
+            }
             if noticeDamage(message.registerKey, error, &context) { return (recovering(&context), nil) }
             context.note(.error, "\(context.identity.name) cannot answer for a key: \(error)")
             return (.error(ErrorMessage(code: .internalError, detail: "\(context.identity.name): \(error)")), nil)
@@ -127,14 +130,14 @@ struct RegisterReplica {
         )
     }
 
-    private mutating func persist(_ decision: Acceptor.Decision, _ key: Key, _ context: inout NodeContext) -> (
-        Message, JournalSequence?
-    ) {
+    private mutating func persist(
+        _ decision: Acceptor.Decision, _ key: Key, from previous: RegisterState, _ context: inout NodeContext
+    ) -> (Message, JournalSequence?) {
         guard let state = decision.state else {
             if Mutation.duplicateBeforeDurable.isOn, case .accepted = decision.reply { return (decision.reply, nil) }
             return (decision.reply, context.gate.needed(for: key))
         }
-        if let reason = context.store.readOnlyReason {
+        if let reason = context.store.readOnlyReason, !context.store.acceptsWhenFull(key, from: previous, to: state) {
             return (
                 .error(ErrorMessage(code: .readOnly, detail: "\(context.identity.name) takes no writes: \(reason)")),
                 nil

@@ -10,6 +10,12 @@ enum DatabaseFiles {
     /// permissions to the write-ahead log.
     static func create(_ path: String) throws(DiskError) { try PosixFile(path, O_RDONLY | O_CREAT).close() }
 
+    /// Bytes of the write-ahead log's file, which the next transaction overwrites; 0 without one.
+    static func logBytes(_ path: String) -> Int {
+        var status = stat()
+        return stat(path + "-wal", &status) == 0 ? Int(status.st_size) : 0
+    }
+
     /// Looks at a database's header before it is opened: another program's is distinguished from a damaged one. `isInUse` says
     /// that there must be one. Throws `corrupt`.
     static func check(_ path: String, isInUse: Bool) throws(StorageOpenError) {

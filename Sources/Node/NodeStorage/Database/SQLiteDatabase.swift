@@ -42,6 +42,8 @@ final class SQLiteDatabase: @unchecked Sendable {
             guard sqlite3_file_control(connection, "main", SQLITE_FCNTL_RESERVE_BYTES, &reserved) == SQLITE_OK else {
                 throw failure()
             }
+            // On an existing database this would write, which a full disk refuses.
+            if try number("PRAGMA page_count") == 0 { try execute("PRAGMA auto_vacuum = INCREMENTAL") }
             try execute("PRAGMA journal_mode = WAL")
             try execute("PRAGMA synchronous = FULL")
             // Checkpoints are asked for when no reader needs what they would leave behind.
@@ -108,6 +110,38 @@ final class SQLiteDatabase: @unchecked Sendable {
         guard code == SQLITE_OK || code == SQLITE_BUSY else { throw failure() }
     }
 
+    /// Checkpoints and cuts the write-ahead log to nothing, unless a reader needs it.
+    func truncateLog() throws(SQLiteError) {
+        sqlite3_busy_timeout(connection, 0)
+        defer { sqlite3_busy_timeout(connection, Self.busyMs) }
+        let code = sqlite3_wal_checkpoint_v2(connection, nil, SQLITE_CHECKPOINT_TRUNCATE, nil, nil)
+        guard code == SQLITE_OK || code == SQLITE_BUSY else { throw failure() }
+    }
+
+    /// Rewrites the database without its free space, and with incremental vacuum on. Throws, and has changed nothing, when
+    /// `isInterrupted` returns true in between.
+    func rebuild(interruptedBy isInterrupted: @escaping @Sendable () -> Bool) throws(SQLiteError) {
+        let size = try DatabaseSize(of: self)
+        let poll = Unmanaged.passRetained(Poll(isInterrupted))
+        sqlite3_progress_handler(
+            connection, 10_000,
+            { $0.map { Unmanaged<Poll>.fromOpaque($0).takeUnretainedValue().isInterrupted() } == true ? 1 : 0 },
+            poll.toOpaque())
+        defer {
+            sqlite3_progress_handler(connection, 0, nil, nil)
+            poll.release()
+            try? execute("PRAGMA temp_store = MEMORY")
+        }
+        if size.bytes - size.freeBytes > Self.rebuildInMemoryBytesMax { try execute("PRAGMA temp_store = FILE") }
+        try execute("PRAGMA auto_vacuum = INCREMENTAL; VACUUM")
+    }
+
+    private final class Poll {
+        let isInterrupted: () -> Bool
+
+        init(_ isInterrupted: @escaping () -> Bool) { self.isInterrupted = isInterrupted }
+    }
+
     /// See ``PageChecks/restBetweenPieces(_:)``.
     func restBetweenPieces(_ rest: @escaping @Sendable () -> Void) { checks?.restBetweenPieces(rest) }
 
@@ -121,6 +155,8 @@ final class SQLiteDatabase: @unchecked Sendable {
         return error
     }
 
+    // The copy of a larger database goes to a temporary file.
+    private static let rebuildInMemoryBytesMax = 256 << 20
     private static let busyMs: Int32 = 5_000
     // Bytes of its file that the write-ahead log keeps when it starts again: enough that it rarely has to grow again.
     private static let walBytesKept = 192 << 20

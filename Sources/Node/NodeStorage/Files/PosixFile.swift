@@ -1,3 +1,4 @@
+import CSQLite
 import Glibc
 
 /// An open file. Calls are retried when a signal interrupts them and go on after short counts.
@@ -64,6 +65,15 @@ struct PosixFile: Sendable {
     func sync() throws(DiskError) {
         guard Self.retried({ Int(fdatasync(descriptor)) }) == 0 else { throw failure("sync") }
     }
+
+    /// Cuts the file to `count` bytes, unless it is shorter.
+    func shorten(to count: Int) throws(DiskError) {
+        guard try self.count() > count else { return }
+        guard Self.retried({ ftruncate(descriptor, off_t(count)) }) == 0 else { throw failure("truncation") }
+    }
+
+    /// Returns the blocks before `offset` to the file system, where it can have holes in files.
+    func freeBytes(before offset: Int) { _ = stormo_punch_hole(descriptor, off_t(offset)) }
 
     private func failure(_ operation: String) -> DiskError { DiskError(operation: operation, path: path, code: errno) }
 

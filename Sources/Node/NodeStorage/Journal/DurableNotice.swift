@@ -18,6 +18,9 @@ final class DurableNotice: Sendable {
         }
     }
 
+    /// The last entry that is durable.
+    var durable: UInt64 { latest.withLock(\.self) }
+
     /// There is other news: repeats the latest number.
     func news() { durable(through: 0) }
 }

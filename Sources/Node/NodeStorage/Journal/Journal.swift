@@ -24,7 +24,7 @@ package struct Journal: Sendable {
     private struct Segment {
         let slot: Int
         let header: SegmentHeader
-        let bytes: Int
+        var bytes: Int
         // Where the next block goes; everything before is durable.
         var position = SegmentHeader.blocksOffset
         var ordinal: UInt32 = 0
@@ -92,7 +92,38 @@ package struct Journal: Sendable {
     /// How far the open segment may be written beyond its size. Until the next one is prepared, which takes seconds on a
     /// slow disk, commits go on there.
     private var growthMax: Int {
-        preparationFails || slots.count >= segmentsMax || slots.contains { $0.use == nil } ? 0 : segmentBytes
+        preparationFails || !mayAddSlot || slots.contains { $0.use == nil } ? 0 : segmentBytes
+    }
+
+    // Short slots have a bound of their own: one memtable may need many of them before any is freed.
+    private var mayAddSlot: Bool {
+        slots.count { $0.bytes > Self.shortBytes(segmentBytes: segmentBytes) } < segmentsMax
+            && slots.count < segmentsMax + Self.shortSlotsMax
+    }
+
+    /// Bytes of a segment where space is scarce or the node is idle.
+    static func shortBytes(segmentBytes: Int) -> Int {
+        roundedUp(max(segmentBytes / 16, SegmentHeader.blocksOffset + 1), to: SegmentHeader.pageBytes)
+    }
+
+    /// Returns space to the file system: two slots stay, or those in use and one spare, and all but the sealed ones become short.
+    mutating func shrink() throws(DiskError) {
+        guard begun == nil else { return }
+        let short = Self.shortBytes(segmentBytes: segmentBytes)
+        while slots.count > 2, slots.count(where: { $0.use == nil }) > 1,
+            let index = slots.lastIndex(where: { $0.use == nil })
+        {
+            try disk.remove(slots.remove(at: index).number)
+        }
+        for index in slots.indices {
+            let isOpen = slots[index].number == open?.slot
+            guard isOpen || slots[index].use == nil else { continue }
+            let bytes = max(short, isOpen ? roundedUp(open?.position ?? 0, to: SegmentHeader.pageBytes) : 0)
+            guard bytes < slots[index].bytes else { continue }
+            try disk.shorten(slots[index].number, to: bytes)
+            slots[index].bytes = bytes
+            if isOpen { open?.bytes = bytes }
+        }
     }
 
     /// Writes down that everything committed is durable, so that damage to the last block cannot pass for a torn write.
@@ -114,10 +145,10 @@ package struct Journal: Sendable {
     }
 
     /// The slot to prepare now and its size, or nil when there is a spare or none may be added. Asked again only after
-    /// `prepared`.
-    package mutating func wanted() -> JournalSlot? {
-        guard preparing == nil, slots.count < segmentsMax, slots.allSatisfy({ $0.use != nil }) else { return nil }
-        if let open, open.position < open.bytes / 2 { return nil }
+    /// `prepared`. With `beforeSeal` a spare is wanted however empty the open segment is.
+    package mutating func wanted(beforeSeal: Bool = false) -> JournalSlot? {
+        guard preparing == nil, mayAddSlot, slots.allSatisfy({ $0.use != nil }) else { return nil }
+        if !beforeSeal, let open, open.position < open.bytes / 2 { return nil }
         let number = (slots.map(\.number).max() ?? -1) + 1
         preparing = number
         // A small node has small segments; one that writes much soon has full ones.
@@ -215,6 +246,7 @@ package struct Journal: Sendable {
         segment.tail.append(contentsOf: scratch[pageStart..<(segment.position - offset)])
     }
 
+    private static let shortSlotsMax = 32
     // A burst must not keep its memory for ever.
     private static let scratchBytesKept = 4 << 20
 }

@@ -22,6 +22,10 @@ package protocol JournalDisk: Sendable {
     func slots() throws(DiskError) -> [JournalSlot]
     /// Creates a slot filled with zeros. When this returns it is durable; after a crash it is there as a whole or not.
     func prepare(_ slot: Int, bytes: Int) throws(DiskError)
+    /// Cuts a slot to `bytes`. After a crash it may have its previous size.
+    func shorten(_ slot: Int, to bytes: Int) throws(DiskError)
+    /// Deletes a slot. After a crash it may be there again.
+    func remove(_ slot: Int) throws(DiskError)
     /// Writes into a slot. Behind its end the slot grows.
     func write(_ slot: Int, at offset: Int, _ bytes: UnsafeRawBufferPointer) throws(DiskError)
     /// Makes what was written into a slot durable.

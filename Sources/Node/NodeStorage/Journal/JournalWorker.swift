@@ -6,6 +6,10 @@ enum JournalJob: Sendable {
     case block(JournalBuffer, through: UInt64)
     /// To end the use of the present segment: what follows belongs to the next memtable.
     case seal(generation: UInt64)
+    /// To have a spare segment prepared, so that no commit waits after a seal that comes early.
+    case expectSeal
+    /// To return unused space to the file system.
+    case shrink
 }
 
 /// A memtable of which everything is durable in the journal, up to a use of a segment.
@@ -43,6 +47,7 @@ final class JournalWorker: Sendable {
     private let want: @Sendable (JournalSlot) -> Void
     private let inFlight = Atomic<Int>(0)
     private let sealedWaiting = Atomic<Bool>(false)
+    private let starved = Atomic<Bool>(false)
 
     /// `want` is called on the journal's thread when a segment should be prepared.
     init(
@@ -58,6 +63,9 @@ final class JournalWorker: Sendable {
 
     /// Bytes handed over and not yet durable.
     var inFlightBytes: Int { inFlight.load(ordering: .relaxed) }
+
+    /// Whether a commit waits for a segment.
+    var awaitsSegment: Bool { starved.load(ordering: .relaxed) }
 
     /// Whether jobs can be handed over now.
     var isIdle: Bool { mailbox.withLock { !$0.busy } }
@@ -124,6 +132,13 @@ final class JournalWorker: Sendable {
                     let use = journal.seal()
                     mailbox.withLock { $0.sealed.append(SealedGeneration(generation: generation, use: use)) }
                     sealedWaiting.store(true, ordering: .releasing)
+                case .expectSeal:
+                    supply(&journal)
+                    if let slot = journal.wanted(beforeSeal: true) { want(slot) }
+                case .shrink:
+                    supply(&journal)
+                    // A slot that stays only takes room.
+                    try? journal.shrink()
                 case .block(let buffer, let through):
                     guard commit(buffer, &journal) else { return }
                     inFlight.wrappingSubtract(buffer.count, ordering: .relaxed)
@@ -176,6 +191,7 @@ final class JournalWorker: Sendable {
     private func commit(_ buffer: JournalBuffer, _ journal: inout Journal) -> Bool {
         var pauseMs = configuration.retryPauseMsMin
         var failed = false
+        defer { starved.store(false, ordering: .relaxed) }
         while true {
             let (closing, supplies) = mailbox.withLock { ($0.closing, $0.supplies) }
             supply(&journal)
@@ -194,6 +210,7 @@ final class JournalWorker: Sendable {
                 switch error {
                 case .noSegment:
                     counters.journalWaits.add(1)
+                    starved.store(true, ordering: .relaxed)
                     supply(&journal)
                     // A memtable sealed just before frees a segment, once the loop has heard of it and hands it on.
                     notice.news()
@@ -203,7 +220,7 @@ final class JournalWorker: Sendable {
                 case .disk(let error):
                     failed = true
                     counters.journalFailures.add(1)
-                    health.report(.journal, "\(error.isFull ? "the disk is full" : "the disk failed"): \(error)")
+                    health.report(.journal, StorageHealth.Fault(.disk(error)))
                     // News, so that the node hears of it at once.
                     notice.news()
                     guard !closing else {

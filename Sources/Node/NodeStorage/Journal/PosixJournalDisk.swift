@@ -21,6 +21,13 @@ package final class PosixJournalDisk: JournalDisk {
         }
     }
 
+    /// Deletes the segments that a previous run did not finish preparing.
+    func removeUnfinished() throws(DiskError) {
+        for name in try PosixDirectory.names(directory) where name.hasSuffix(Self.suffix + ".new") {
+            try PosixDirectory.removeFile(directory + "/" + name)
+        }
+    }
+
     /// See `JournalDisk`. Files of other names are skipped.
     package func slots() throws(DiskError) -> [JournalSlot] {
         var found: [JournalSlot] = []
@@ -36,7 +43,11 @@ package final class PosixJournalDisk: JournalDisk {
         let path = name(slot)
         let temporary = path + ".new"
         let file = try PosixFile(temporary, O_WRONLY | O_CREAT | O_TRUNC)
-        defer { file.close() }
+        defer {
+            file.close()
+            // After a failure it would keep all the space that was left.
+            try? PosixDirectory.removeFile(temporary)
+        }
         var background = BackgroundWriter()
         var zeros = [UInt8](repeating: 0, count: min(bytes, Self.zerosBytes))
         for offset in stride(from: 0, to: bytes, by: Self.zerosBytes) {
@@ -45,6 +56,15 @@ package final class PosixJournalDisk: JournalDisk {
         }
         try PosixDirectory.rename(temporary, to: path)
         try PosixDirectory.sync(directory)
+    }
+
+    /// See `JournalDisk`.
+    package func shorten(_ slot: Int, to bytes: Int) throws(DiskError) { try file(slot).shorten(to: bytes) }
+
+    /// See `JournalDisk`.
+    package func remove(_ slot: Int) throws(DiskError) {
+        files.withLock { $0.removeValue(forKey: slot) }?.close()
+        try PosixDirectory.removeFile(name(slot))
     }
 
     /// See `JournalDisk`.

@@ -16,6 +16,9 @@ struct LogDelta: Sendable {
     /// Batches from before, by where they begin, as compaction has left them.
     var compacted: [Offset: RecordBatch] = [:]
 
+    /// The batches from before that end at or below this offset are deleted. It needs `summary`.
+    var deletedThrough: Offset { reset ? .max : summary?.facts.firstOffset ?? 0 }
+
     /// Nothing happened.
     init() {}
 

@@ -247,6 +247,7 @@ struct LogIndexWriter {
     private let deleteAll: SQLiteStatement
     private let sumFrom: SQLiteStatement
     private let sumBelow: SQLiteStatement
+    private let first: SQLiteStatement
     private let last: SQLiteStatement
     private let place: SQLiteStatement
     private let within: SQLiteStatement
@@ -268,11 +269,12 @@ struct LogIndexWriter {
         deleteAll = try database.prepare("DELETE \(these)")
         sumFrom = try database.prepare("SELECT coalesce(sum(length), 0) \(these) AND \(beyond)")
         sumBelow = try database.prepare("SELECT coalesce(sum(length), 0) \(these) AND base < ?3 AND end <= ?3")
+        first = try database.prepare("SELECT \(BatchPlace.columns) \(these) AND end > ?3 ORDER BY base LIMIT 1")
         last = try database.prepare(
             "SELECT \(BatchPlace.columns) \(these) ORDER BY base DESC LIMIT 1")
         place = try database.prepare("SELECT \(BatchPlace.columns) \(these) AND base = ?3")
         within = try database.prepare("SELECT \(BatchPlace.columns) \(these) AND file = ?3 ORDER BY base")
-        files = try database.prepare("SELECT DISTINCT file \(these)")
+        files = try database.prepare("SELECT DISTINCT file \(these) AND end > ?3")
         summary = try database.prepare("SELECT summary FROM logs WHERE topic = ?1 AND partition = ?2")
         setSummary = try database.prepare(
             "INSERT INTO logs VALUES (?1, ?2, ?3) ON CONFLICT DO UPDATE SET summary = excluded.summary")
@@ -317,9 +319,18 @@ struct LogIndexWriter {
         return try last.step() ? BatchPlace(last) : nil
     }
 
-    /// Files that hold a batch.
-    func files(_ partition: PartitionID) throws(SQLiteError) -> [LogFile] {
+    /// The first batch that ends after `offset`; nil for none.
+    func first(_ partition: PartitionID, after offset: Offset) throws(SQLiteError) -> BatchPlace? {
+        bind(first, partition)
+        first.bind(3, offset: offset)
+        defer { first.reset() }
+        return try first.step() ? BatchPlace(first) : nil
+    }
+
+    /// Files that hold a batch that ends after `offset`.
+    func files(_ partition: PartitionID, after offset: Offset = 0) throws(SQLiteError) -> [LogFile] {
         bind(files, partition)
+        files.bind(3, offset: offset)
         var found: [LogFile] = []
         while try files.step() { found.append(LogFile(rawValue: files.uint64(0))) }
         return found

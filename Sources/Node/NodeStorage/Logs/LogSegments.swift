@@ -198,6 +198,22 @@ struct LogSegmentWriter: Sendable {
         }
     }
 
+    /// Frees what precedes a log's first batch in its file, so that retention need not wait for the whole file.
+    func freeBytes(before first: BatchPlace, of partition: PartitionID) {
+        guard !first.file.isCompacted, first.position > 0,
+            let file = try? PosixFile(paths.file(partition, first.file), O_WRONLY)
+        else { return }
+        defer { file.close() }
+        file.freeBytes(before: first.position)
+    }
+
+    /// Frees what follows a log's last batch in its file, as a failed append leaves it.
+    func freeBytes(after last: BatchPlace, of partition: PartitionID) {
+        guard let file = try? PosixFile(paths.file(partition, last.file), O_WRONLY) else { return }
+        defer { file.close() }
+        try? file.shorten(to: last.position + last.length)
+    }
+
     // A file without indexed batches may be left from an attempt that ended before its name was durable.
     private func open(
         _ partition: PartitionID, _ file: LogFile, holdsBatches: Bool, _ flags: Int32 = 0

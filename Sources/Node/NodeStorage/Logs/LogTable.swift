@@ -148,6 +148,7 @@ struct LogTable {
             guard logs[partition] != nil else { return }
             for batch in batches { logs[partition]?.compact(batch, in: memtable.generation, recentBytes: &recentBytes) }
             memtable.logs[partition, default: LogDelta()].compact(batches)
+            memtable.hasDeletions = true
             memtable.addLogBytes(
                 LogTable.deltaBytes + batches.reduce(0) { $0 + $1.encodedCount + LogTable.batchBytes })
         case .truncate(let partition, let from):
@@ -156,6 +157,7 @@ struct LogTable {
             memtable.logs[partition, default: LogDelta()].truncate(from: from)
             memtable.addLogBytes(LogTable.deltaBytes)
         case .log(let partition, let facts):
+            if facts.firstOffset > logs[partition]?.facts.firstOffset ?? .max { memtable.hasDeletions = true }
             set(facts, of: partition, generation: memtable.generation)
             if memtable.logs[partition] == nil { memtable.logs[partition] = LogDelta() }
             memtable.addLogBytes(LogTable.deltaBytes)
@@ -168,6 +170,7 @@ struct LogTable {
             guard let log = logs.removeValue(forKey: partition) else { return }
             for recent in log.recent { recentBytes -= recent.batch.encodedCount }
             memtable.logs[partition, default: LogDelta()].remove()
+            memtable.hasDeletions = true
             memtable.addLogBytes(LogTable.deltaBytes)
         case .renew(let partition, let facts):
             if let log = logs[partition], log.isDamaged, let epoch = log.epochs.last?.epoch {

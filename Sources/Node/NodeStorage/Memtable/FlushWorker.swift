@@ -1,3 +1,4 @@
+import Glibc
 import Synchronization
 import Wire
 
@@ -5,8 +6,9 @@ import Wire
 enum FlushEvent: Sendable {
     /// A memtable is in SQLite and in the files of its logs.
     case flushed(generation: UInt64, indexedBytes: [PartitionID: UInt64])
-    /// The write-ahead log is in the database file, as far as readers allowed.
-    case checkpointed
+    /// The database or the files of logs have changed, and reads find the same in them: after a checkpoint, or after space was
+    /// reclaimed.
+    case reorganized
 }
 
 /// The background on a thread of its own: it writes memtables to SQLite and prepares segments of the journal.
@@ -27,6 +29,10 @@ final class FlushWorker: Sendable {
         // The loop has not taken up the last event. Until then its view keeps a checkpoint from being complete, and the
         // write-ahead log from beginning again.
         var viewIsBehind = false
+        var needsShrink = false
+        // The active memtable as far as the journal has it, while a full disk holds up the one before.
+        var preview: (memtable: Memtable, sequence: UInt64)?
+        var previewedSequence: UInt64 = 0
         var closing = false
         var events: [FlushEvent] = []
     }
@@ -35,6 +41,7 @@ final class FlushWorker: Sendable {
         case prepare(JournalSlot)
         case flush(Flush)
         case checkpoint
+        case shrink
     }
 
     private let mailbox = Monitor(Mailbox())
@@ -49,12 +56,14 @@ final class FlushWorker: Sendable {
     private let counters: StorageCounters
     private let notice: DurableNotice
     private let damage: DatabaseDamage
+    private let reserve: DiskReserve
 
     /// A worker for the journal's `disk`.
     init(
         configuration: StorageConfiguration, disk: any JournalDisk, health: StorageHealth, counters: StorageCounters,
-        notice: DurableNotice, damage: DatabaseDamage
+        notice: DurableNotice, damage: DatabaseDamage, reserve: DiskReserve
     ) {
+        self.reserve = reserve
         self.damage = damage
         self.configuration = configuration
         self.disk = disk
@@ -76,6 +85,18 @@ final class FlushWorker: Sendable {
 
     /// Asks for a segment. It goes before all other work: the journal may wait for it.
     func prepare(_ slot: JournalSlot) { mailbox.change { $0.prepares.append(slot) } }
+
+    /// Asks for the database and its write-ahead log to be made as small as possible.
+    func shrink() { mailbox.change { $0.needsShrink = true } }
+
+    /// Shows a memtable whose entries are durable but which cannot be handed on, so that its deletions make room for the one
+    /// before.
+    func preview(_ memtable: Memtable, through sequence: UInt64) {
+        mailbox.withLock { $0.preview = (memtable, sequence) }
+    }
+
+    /// The last entry of a preview that was carried out, as far as that was possible.
+    var previewedSequence: UInt64 { mailbox.withLock { $0.previewedSequence } }
 
     /// The loop has taken up all events: its view is of what is written, and it has released written memtables.
     func viewMoved() { mailbox.change { $0.viewIsBehind = !$0.events.isEmpty } }
@@ -103,35 +124,68 @@ final class FlushWorker: Sendable {
         writer.restBetweenPieces { self.rest() }
         // What the first flush needs is read again, so that damage is found which has come meanwhile.
         writer.releaseMemory()
+        var reclaimer = SpaceReclaimer(
+            reserve: reserve, moveView: { () throws(FlushFailure) in try self.moveView() },
+            isNeededElsewhere: { self.mailbox.withLock { $0.closing || !$0.flushes.isEmpty || Self.hasUrgentSlot($0) } }
+        )
         while let work = next() {
             workBeganNs.store(StorageCounters.now(), ordering: .relaxed)
             switch work {
             case .prepare(let slot): prepare(slot, journal)
             case .flush(let flush):
-                guard write(flush, &writer, journal) else { continue }
+                guard write(flush, &writer, &reclaimer, journal) else { continue }
                 written = flush.memtable
             case .checkpoint:
                 if let memtable = written {
                     removeCompacted(memtable, writer)
                     written = nil
                 }
-                guard persist({ () throws(FlushFailure) in try writer.checkpoint() }) else { continue }
-                measure(writer)
-                report(.checkpointed)
+                let done = persist(nil, &writer, &reclaimer, journal) { writer throws(FlushFailure) in
+                    try writer.checkpoint()
+                }
+                guard done else { continue }
+                shrink(writer, &reclaimer, tightly: false)
+            case .shrink: shrink(writer, &reclaimer, tightly: true)
             }
         }
         writer.close()
     }
 
+    private func shrink(_ writer: borrowing MemtableWriter, _ reclaimer: inout SpaceReclaimer, tightly: Bool) {
+        do throws(FlushFailure) {
+            try moveView()
+            try reclaimer.shrink(writer, tightly: tightly)
+        } catch {
+            // Free pages only take room. A step that was committed must not stay in the write-ahead log for ever.
+            try? writer.truncateLog()
+        }
+        reserve.refill()
+        measure(writer)
+        report(.reorganized)
+    }
+
+    private func moveView() throws(FlushFailure) {
+        report(.reorganized)
+        guard mailbox.wait({ $0.closing ? false : $0.viewIsBehind ? nil : true }) else { throw .closing }
+    }
+
+    private static func hasUrgentSlot(_ mailbox: Mailbox) -> Bool {
+        !mailbox.prepares.isEmpty && mailbox.prepareFailures == 0
+    }
+
     private func measure(_ writer: borrowing MemtableWriter) {
-        if let bytes = try? writer.databaseBytes() { counters.sqliteBytes.store(bytes, ordering: .relaxed) }
+        if let size = try? writer.databaseSize() {
+            counters.sqliteBytes.store(UInt64(size.bytes), ordering: .relaxed)
+            counters.sqliteFreeBytes.store(UInt64(size.freeBytes), ordering: .relaxed)
+        }
         if let bytes = try? writer.registerBytesMean() { counters.registerBytesMean.store(bytes, ordering: .relaxed) }
     }
 
     private func next() -> Work? {
         mailbox.wait { mailbox -> Work?? in
             if mailbox.closing { return .some(nil) }
-            if !mailbox.prepares.isEmpty && (mailbox.prepareFailures == 0 || mailbox.flushes.isEmpty) {
+            let makesRoom = !mailbox.flushes.isEmpty || mailbox.needsCheckpoint || mailbox.needsShrink
+            if Self.hasUrgentSlot(mailbox) || !mailbox.prepares.isEmpty && !makesRoom {
                 return .prepare(mailbox.prepares.removeFirst())
             }
             if mailbox.viewIsBehind { return nil }
@@ -139,7 +193,9 @@ final class FlushWorker: Sendable {
                 mailbox.needsCheckpoint = false
                 return .checkpoint
             }
-            return mailbox.flushes.isEmpty ? nil : .flush(mailbox.flushes.removeFirst())
+            if !mailbox.flushes.isEmpty { return .flush(mailbox.flushes.removeFirst()) }
+            defer { mailbox.needsShrink = false }
+            return mailbox.needsShrink ? .shrink : nil
         }
     }
 
@@ -154,8 +210,9 @@ final class FlushWorker: Sendable {
     }
 
     private func prepare(_ slot: JournalSlot, _ journal: JournalWorker) {
+        let prepared: JournalSlot
         do throws(DiskError) {
-            try disk.prepare(slot.number, bytes: slot.bytes)
+            prepared = try prepareWhatFits(slot)
         } catch {
             let failures = mailbox.withLock { mailbox in
                 mailbox.prepares.insert(slot, at: 0)
@@ -163,7 +220,7 @@ final class FlushWorker: Sendable {
                 return mailbox.prepareFailures
             }
             journal.preparationFailed()
-            fail(.disk(error))
+            fail(.segment, .disk(error))
             let doublings = min(failures - 1, 16)
             let pauseMs = min(configuration.retryPauseMsMin << doublings, configuration.retryPauseMsMax)
             _ = mailbox.wait(atMostMs: pauseMs) { $0.closing || !$0.flushes.isEmpty ? () : nil }
@@ -173,29 +230,56 @@ final class FlushWorker: Sendable {
             defer { mailbox.prepareFailures = 0 }
             return mailbox.prepareFailures
         }
-        if failures > 0 { health.report(.background, nil) }
-        journal.prepared(slot)
+        if failures > 0 {
+            health.report(.segment, nil)
+            notice.news()
+        }
+        journal.prepared(prepared)
     }
 
-    private func fail(_ failure: FlushFailure) {
+    // Where space is scarce a short segment will do, and the reserve is there for it.
+    private func prepareWhatFits(_ slot: JournalSlot) throws(DiskError) -> JournalSlot {
+        var bytes = slot.bytes
+        let short = min(bytes, Journal.shortBytes(segmentBytes: configuration.journalSegmentBytes))
+        if let freeBytes = reserve.freeBytes, freeBytes < 4 * bytes + reserve.bytes { bytes = short }
+        do throws(DiskError) { try disk.prepare(slot.number, bytes: bytes) } catch {
+            guard error.isFull, reserve.bytes > 0 else { throw error }
+            reserve.release()
+            defer { reserve.refill() }
+            bytes = min(short, Journal.shortBytes(segmentBytes: reserve.bytes * 2))
+            try disk.prepare(slot.number, bytes: bytes)
+        }
+        return JournalSlot(number: slot.number, bytes: bytes)
+    }
+
+    private func fail(_ part: StorageHealth.Part, _ failure: FlushFailure) {
         if case .sqlite(let error) = failure { damage.note(error) }
         counters.flushFailures.add(1)
-        health.report(.background, failure.reason)
+        health.report(part, StorageHealth.Fault(failure))
         // News, so that the node hears of it at once.
         notice.news()
     }
 
-    private func write(_ flush: Flush, _ writer: inout MemtableWriter, _ journal: JournalWorker) -> Bool {
+    private func write(
+        _ flush: Flush, _ writer: inout MemtableWriter, _ reclaimer: inout SpaceReclaimer, _ journal: JournalWorker
+    ) -> Bool {
         let began = StorageCounters.now()
         var indexedBytes: [PartitionID: UInt64] = [:]
         pausesPerWork.store(configuration.flushPausesPerWork, ordering: .relaxed)
-        let done = persist { () throws(FlushFailure) in
+        let done = persist(flush.memtable, &writer, &reclaimer, journal) { writer throws(FlushFailure) in
+            // An attempt that cannot succeed would take the space that deletions need.
+            if let freeBytes = reserve.freeBytes, freeBytes < 2 * flush.memtable.flushBytes,
+                freeBytes < (try writer.bytesNeeded(for: flush.memtable))
+            {
+                throw .disk(DiskError(operation: "flush", path: configuration.directory, code: ENOSPC))
+            }
             indexedBytes = try writer.write(flush.memtable, use: flush.use) { () throws(FlushFailure) in
                 try between(journal)
                 rest()
             }
         }
         guard done else { return false }
+        mailbox.withLock { $0.preview = nil }
         do throws(FlushFailure) {
             try writer.removeFiles(after: flush.memtable, compacted: false)
         } catch {
@@ -225,7 +309,7 @@ final class FlushWorker: Sendable {
     // While a memtable is written, the journal may ask for a segment, and the storage may close.
     private func between(_ journal: JournalWorker) throws(FlushFailure) {
         let (closing, slot) = mailbox.withLock { mailbox in
-            let slot = mailbox.prepareFailures == 0 ? mailbox.prepares.first : nil
+            let slot = Self.hasUrgentSlot(mailbox) ? mailbox.prepares.first : nil
             if slot != nil { mailbox.prepares.removeFirst() }
             return (mailbox.closing, slot)
         }
@@ -245,22 +329,60 @@ final class FlushWorker: Sendable {
         workBeganNs.store(StorageCounters.now(), ordering: .relaxed)
     }
 
-    // Tries until it works; false when the storage closes before.
-    private func persist(_ body: () throws(FlushFailure) -> Void) -> Bool {
+    // Tries until it works; false when the storage closes before. `memtable` is the one that `body` writes.
+    private func persist(
+        _ memtable: Memtable?, _ writer: inout MemtableWriter, _ reclaimer: inout SpaceReclaimer,
+        _ journal: JournalWorker, _ body: (inout MemtableWriter) throws(FlushFailure) -> Void
+    ) -> Bool {
         var pauseMs = configuration.retryPauseMsMin
-        var failed = false
+        var lacksRoom = false
         while true {
             do throws(FlushFailure) {
-                try body()
-                if failed { health.report(.background, nil) }
+                if lacksRoom { makeRoom(for: memtable, &writer, &reclaimer) }
+                try body(&writer)
+                health.report(.background, nil)
                 return true
             } catch {
                 if case .closing = error { return false }
-                failed = true
-                fail(error)
+                defer { lacksRoom = error.isFull }
+                // The node stays writable if making room is enough.
+                if error.isFull, !lacksRoom { continue }
+                fail(.background, error)
             }
-            if mailbox.wait(atMostMs: pauseMs, { $0.closing ? () : nil }) != nil { return false }
+            if lacksRoom {
+                try? reclaimer.deleteRecords(of: waiting(memtable), &writer)
+                if memtable != nil { try? writer.truncateLog() }
+                // Deletions need the journal.
+                let slot = mailbox.withLock { $0.prepares.isEmpty ? nil : $0.prepares.removeFirst() }
+                if let slot { prepare(slot, journal) }
+                reserve.refill()
+            }
+            let isClosing = mailbox.wait(atMostMs: pauseMs) { [lacksRoom] in
+                $0.closing ? true : lacksRoom && Self.hasUrgentSlot($0) ? false : nil
+            }
+            if isClosing == true { return false }
             pauseMs = min(pauseMs * 2, configuration.retryPauseMsMax)
         }
+    }
+
+    // Failures are ignored: the attempt that follows reports what is wrong.
+    private func makeRoom(for memtable: Memtable?, _ writer: inout MemtableWriter, _ reclaimer: inout SpaceReclaimer) {
+        reserve.release()
+        let sequence = mailbox.withLock { $0.preview?.sequence ?? 0 }
+        defer { mailbox.withLock { $0.previewedSequence = sequence } }
+        let memtables = waiting(memtable)
+        try? reclaimer.deleteRecords(of: memtables, &writer)
+        // While a checkpoint fails, more transactions would only lengthen the write-ahead log.
+        if memtable != nil { try? reclaimer.deleteValues(of: memtables, &writer) }
+    }
+
+    // The memtables that are durable in the journal and not written, in order and without a gap.
+    private func waiting(_ memtable: Memtable?) -> [Memtable] {
+        let (flushes, preview) = mailbox.withLock { ($0.flushes, $0.preview?.memtable) }
+        let memtables = (memtable.map { [$0] } ?? []) + flushes.map(\.memtable)
+        guard let preview, let last = memtables.last, preview.generation == last.generation + 1 else {
+            return memtables
+        }
+        return memtables + [preview]
     }
 }

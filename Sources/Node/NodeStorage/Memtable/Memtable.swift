@@ -24,6 +24,8 @@ struct Memtable: Sendable {
     var logs: [PartitionID: LogDelta] = [:]
     /// By how much it changes the number of keys with a value; nil when that was not counted, as after a replay.
     var valueChange: Int? = 0
+    /// Whether it deletes values or records, so that writing it frees space.
+    var hasDeletions = false
     /// Bytes that all of it takes in memory, about.
     private(set) var bytes = 0
     /// Bytes of its registers' keys and values, with what copying one to another node takes beside them.
@@ -35,6 +37,9 @@ struct Memtable: Sendable {
 
     /// Whether nothing changed.
     var isEmpty: Bool { entries.isEmpty && facts.isEmpty && logs.isEmpty }
+
+    /// The disk space that writing it takes at most, about: registers go to the write-ahead log and then to the database.
+    var flushBytes: Int { bytes + 2 * registerBytes }
 
     /// A key's state; nil when it did not change in this memtable.
     @inline(__always)

@@ -10,6 +10,15 @@ enum FlushFailure: Error {
     /// The storage is closing; the journal has it all.
     case closing
 
+    /// Whether there was no room.
+    var isFull: Bool {
+        switch self {
+        case .disk(let error): error.isFull
+        case .sqlite(let error): if case .full = error.storeError { true } else { false }
+        case .closing: false
+        }
+    }
+
     /// As the node's reason for taking no writes.
     var reason: String {
         switch self {
@@ -33,6 +42,10 @@ struct MemtableWriter: Sendable {
     private var factsFile: FactsFile
     // The logs of the present memtable whose damaged files are aside: a second attempt finds new files in their place.
     private var quarantined: Set<PartitionID> = []
+    // How far later memtables delete each log: the present one need not write those batches.
+    private var deletedLater: [PartitionID: Offset] = [:]
+    // The last memtable whose values were deleted ahead, so that its count of values is out of date.
+    private var recountedThrough: UInt64 = 0
 
     /// Rows between two calls of `between`.
     private static let rowsBetween = 512
@@ -80,6 +93,7 @@ struct MemtableWriter: Sendable {
                 try database.execute("COMMIT")
             }
             quarantined = []
+            deletedLater = [:]
             return bytes
         } catch {
             // The first error is the one to report.
@@ -96,11 +110,73 @@ struct MemtableWriter: Sendable {
             guard
                 compacted || delta.reset || delta.cutFrom != .max || delta.summary?.facts.firstOffset ?? 0 > 0
             else { continue }
-            let kept = try sql { () throws(SQLiteError) in try index.files(partition) }
-            do throws(DiskError) {
-                try segments.removeFiles(of: partition, except: kept)
-            } catch { throw .disk(error) }
+            try freeFiles(of: partition, through: 0)
         }
+    }
+
+    // Frees all of a log's files but the indexed batches that end after `offset`.
+    private func freeFiles(of partition: PartitionID, through offset: Offset) throws(FlushFailure) {
+        let (kept, first) = try sql { () throws(SQLiteError) in
+            (try index.files(partition, after: offset), try index.first(partition, after: offset))
+        }
+        do throws(DiskError) { try segments.removeFiles(of: partition, except: kept) } catch { throw .disk(error) }
+        if let first { segments.freeBytes(before: first, of: partition) }
+    }
+
+    /// Frees the batches that `memtables` delete, and what a failed attempt to write one has left in the files. They are those
+    /// that wait, in order, and durable in the journal; the index keeps its rows until each is written.
+    mutating func deleteRecordsAhead(of memtables: [Memtable]) throws(FlushFailure) {
+        var deleted: [PartitionID: Offset] = [:]
+        var damaged: Set<PartitionID> = []
+        for (place, memtable) in memtables.enumerated() {
+            for (partition, delta) in memtable.logs {
+                if delta.damagedEnd != nil { damaged.insert(partition) }
+                deleted[partition] = max(deleted[partition] ?? 0, delta.deletedThrough)
+                guard place > 0, !damaged.contains(partition) else { continue }
+                deletedLater[partition] = max(deletedLater[partition] ?? 0, delta.deletedThrough)
+            }
+        }
+        for (partition, offset) in deleted where !damaged.contains(partition) {
+            try freeFiles(of: partition, through: offset)
+            if let last = try sql({ () throws(SQLiteError) in try index.last(partition) }) {
+                segments.freeBytes(after: last, of: partition)
+            }
+        }
+    }
+
+    /// Writes the deletions among `entries` of a waiting memtable that free a value, in a transaction of their own. Returns
+    /// whether there were any.
+    mutating func deleteValuesAhead(_ entries: ArraySlice<Memtable.Entry>, generation: UInt64) throws(FlushFailure)
+        -> Bool
+    {
+        var piece = Memtable(generation: generation)
+        for entry in entries where try sql({ () throws(SQLiteError) in try registers.hasValue(entry.key) }) {
+            piece.update(entry.key, entry.state)
+        }
+        guard !piece.isEmpty else { return false }
+        piece.sort()
+        recountedThrough = max(recountedThrough, generation)
+        defer { if database.isInTransaction { try? database.execute("ROLLBACK") } }
+        try sql { () throws(SQLiteError) in try database.execute("BEGIN IMMEDIATE") }
+        try writeRegisters(piece) { () throws(FlushFailure) in }
+        try sql { () throws(SQLiteError) in try database.execute("COMMIT") }
+        return true
+    }
+
+    /// The free space without which writing a memtable, or the checkpoint after it, would fail.
+    func bytesNeeded(for memtable: Memtable) throws(FlushFailure) -> Int {
+        var bytes = 0
+        for (partition, delta) in memtable.logs {
+            bytes += undeleted(delta, of: partition).reduce(0) { $0 + $1.encodedCount }
+        }
+        let values = memtable.entries.reduce(0) { $0 + $1.state.contentBytes }
+        return bytes + max(0, values - DatabaseFiles.logBytes(database.path))
+            + max(0, values - (try databaseSize().freeBytes))
+    }
+
+    private func undeleted(_ delta: LogDelta, of partition: PartitionID) -> [RecordBatch] {
+        let offset = max(delta.summary?.facts.firstOffset ?? 0, deletedLater[partition] ?? 0)
+        return Array(delta.batches.drop { $0.endOffset <= offset })
     }
 
     /// Moves the write-ahead log into the database file, as far as readers allow.
@@ -113,12 +189,30 @@ struct MemtableWriter: Sendable {
         database.restBetweenPieces(rest)
     }
 
-    /// Bytes of the database file.
-    func databaseBytes() throws(FlushFailure) -> UInt64 {
-        try sql { () throws(SQLiteError) in
-            let pages = try database.number("PRAGMA page_count") ?? 0
-            return UInt64(pages * (try database.number("PRAGMA page_size") ?? 0))
+    /// The size of the database file.
+    func databaseSize() throws(FlushFailure) -> DatabaseSize {
+        try sql { () throws(SQLiteError) in try DatabaseSize(of: database) }
+    }
+
+    /// Moves pages so that the next checkpoint cuts up to `count` free ones off the database file.
+    func dropFreePages(_ count: Int) throws(FlushFailure) {
+        try sql { () throws(SQLiteError) in try database.execute("PRAGMA incremental_vacuum(\(count))") }
+    }
+
+    /// See ``SQLiteDatabase/rebuild(interruptedBy:)``.
+    func rebuildDatabase(interruptedBy isInterrupted: @escaping @Sendable () -> Bool) throws(FlushFailure) {
+        try sql { () throws(SQLiteError) in try database.rebuild(interruptedBy: isInterrupted) }
+    }
+
+    /// See ``SQLiteDatabase/truncateLog()``.
+    func truncateLog() throws(FlushFailure) { try sql { () throws(SQLiteError) in try database.truncateLog() } }
+
+    /// Bytes of all registers with their index entries, by a sample.
+    func registerBytesEstimate() throws(FlushFailure) -> Int {
+        let keys = try sql { () throws(SQLiteError) in
+            try database.number("SELECT value FROM progress WHERE name = 'keys'") ?? 0
         }
+        return Int(keys) * (Int(try registerBytesMean()) + RegisterState.rowBytes)
     }
 
     /// Bytes of a register, key and state, in the mean of a sample: the first ones in the order of tokens, which are as good as
@@ -158,10 +252,11 @@ struct MemtableWriter: Sendable {
         var cursor = memtable.cursor()
         var known: [(id: Int64, entry: Memtable.Entry)] = []
         var rows = 0
-        var valueChange = memtable.valueChange ?? 0
+        let counted = memtable.generation > recountedThrough ? memtable.valueChange : nil
+        var valueChange = counted ?? 0
         while let entry = cursor.current {
             do throws(SQLiteError) {
-                if memtable.valueChange == nil, !entry.key.isSystem {
+                if counted == nil, !entry.key.isSystem {
                     valueChange += (entry.state.hasValue ? 1 : 0) - (try registers.hasValue(entry.key) ? 1 : 0)
                 }
                 if let id = try registers.write(entry.key, entry.state) { known.append((id, entry)) }
@@ -214,7 +309,7 @@ struct MemtableWriter: Sendable {
         let last = try sql { () throws(SQLiteError) in try index.last(partition) }
         let places: [BatchPlace]
         do throws(DiskError) {
-            places = try segments.append(delta.batches, to: partition, after: last)
+            places = try segments.append(undeleted(delta, of: partition), to: partition, after: last)
         } catch { throw .disk(error) }
         try sql { () throws(SQLiteError) in
             for place in places {
@@ -235,7 +330,7 @@ struct MemtableWriter: Sendable {
     /// gone than is left: so that those files can be removed, and batches that change are not worth a file each. Returns by
     /// how many bytes the log has grown, which is less than 0.
     private mutating func compact(_ delta: LogDelta, of partition: PartitionID) throws(FlushFailure) -> Int64 {
-        guard !delta.compacted.isEmpty else { return 0 }
+        guard !delta.compacted.isEmpty, deletedLater[partition] != .max else { return 0 }
         var (moved, unused) = try sql { () throws(SQLiteError) in try moves(delta, of: partition) }
         let places: [BatchPlace]
         do throws(DiskError) {

@@ -104,6 +104,8 @@ struct RegisterWriter {
     private let database: SQLiteDatabase
     private let insert: SQLiteStatement
     private let update: SQLiteStatement
+    private let deleteLonger: SQLiteStatement
+    private let reinsert: SQLiteStatement
     private let place: SQLiteStatement
     private let delete: SQLiteStatement
     private let insertToken: SQLiteStatement
@@ -119,6 +121,8 @@ struct RegisterWriter {
         self.database = database
         insert = try database.prepare("INSERT INTO registers (key, state) VALUES (?1, ?2)")
         update = try database.prepare("UPDATE registers SET state = ?2 WHERE id = ?1")
+        deleteLonger = try database.prepare("DELETE FROM registers WHERE id = ?1 AND length(state) > ?2 RETURNING id")
+        reinsert = try database.prepare("INSERT INTO registers (id, state, key) VALUES (?1, ?2, ?3)")
         // Answered by the index alone.
         place = try database.prepare("SELECT id FROM registers WHERE key = ?1")
         delete = try database.prepare("DELETE FROM registers WHERE key = ?1 RETURNING id")
@@ -153,9 +157,21 @@ struct RegisterWriter {
 
     /// Sets the state in a key's row.
     mutating func update(_ id: Int64, _ key: Key, _ state: RegisterState) throws(SQLiteError) {
-        update.bind(1, id)
-        update.bind(2, RegisterRow.encode(state, key: key, &writer))
-        try update.run()
+        let row = RegisterRow.encode(state, key: key, &writer)
+        var statement = update
+        if !state.hasValue {
+            // SQLite merges sparse pages after a delete, but never after an update.
+            deleteLonger.bind(1, id)
+            deleteLonger.bind(2, Int64(row.count + RegisterState.rowBytes))
+            if try deleteLonger.step() {
+                deleteLonger.reset()
+                statement = reinsert
+                statement.bind(3, key.bytes)
+            }
+        }
+        statement.bind(1, id)
+        statement.bind(2, row)
+        try statement.run()
     }
 
     /// What the order of tokens lacks after the writes since the last call, in that order: a row at a random place
