@@ -117,7 +117,7 @@ extension PartitionReplicas {
     {
         guard configuration.inSync.contains(ownMember(partition, configuration, context)) else { return false }
         guard !isLeaving else { return false }
-        if configuration.primary == context.identity.id { return context.store.readOnlyReason == nil }
+        if configuration.primary == context.identity.id { return context.store.acceptsDeletions }
         guard context.isDead(configuration.primary) else {
             follower.leaderlessSinceMs = nil
             return false
