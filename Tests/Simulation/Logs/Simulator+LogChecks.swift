@@ -30,7 +30,7 @@ extension Simulator {
         }
     }
 
-    private var patienceMs: UInt64 {
+    var patienceMs: UInt64 {
         let limits = scenario.limits
         return limits.operationTimeoutMs * 6 + limits.unseenMemberMs + limits.partitions.resignPauseMs + limits
             .partitions.electionTurnMs * 4
@@ -93,7 +93,7 @@ extension Simulator {
     }
 
     /// Asks a node something outside of all histories.
-    private func ask(_ node: Int, _ message: Message) -> Message? {
+    func ask(_ node: Int, _ message: Message) -> Message? {
         let index = logs.requests.count
         logs.requests.append(LogRequest(sender: .checker, node: node))
         cluster.request(LogClients.numbers.lowerBound + index, to: node, message)

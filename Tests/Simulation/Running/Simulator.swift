@@ -102,6 +102,7 @@ package final class Simulator: ClusterObserver {
             virtual.skewMs = scenario.skewMs[index]
         }
         isStormy = true
+        for index in cluster.virtualNodes.indices { applyDiskPlan(to: index) }
         for (index, fault) in scenario.faults.enumerated() { plan(.begin(fault: index), inMs: fault.atMs) }
         startClients()
         startLogClients()
@@ -122,6 +123,7 @@ package final class Simulator: ClusterObserver {
             virtual.skewMs = scenario.skewMs[index]
             virtual.syncMs = nil
             virtual.store.readOnlyReason = nil
+            applyDiskPlan(to: index)
             cluster.restart(index)
         }
         cluster.heal()
@@ -136,6 +138,7 @@ package final class Simulator: ClusterObserver {
         if failures.isEmpty { recoverAll() }
         if failures.isEmpty { recoverAllLogs() }
         if failures.isEmpty { lookAgain() }
+        if failures.isEmpty { deleteOnFullDisks() }
     }
 
     // MARK: What every part uses
@@ -208,6 +211,7 @@ package final class Simulator: ClusterObserver {
             if let problem = invariants[index].check(event, in: cluster) { fail(invariants[index].name, problem) }
         }
         switch event {
+        case .started(let index): applyDiskPlan(to: index)
         case .crashed(let index): nodeCrashed(index)
         case .applied(let index, .register), .applied(let index, .append), .applied(let index, .truncate),
             .applied(let index, .log):

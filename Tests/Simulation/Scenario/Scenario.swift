@@ -56,6 +56,8 @@ package struct Scenario: Sendable {
         case .registers, .groups: drawCluster()
         case .logs: drawLogCluster()
         }
+        // Reads fail for moments only.
+        limits.repair.hintUnreadablePauseMs = limits.repair.hintRetryPauseMs
         drawFaults()
         if workload == .logs { drawLogMoves() }
         skewMs = drawnSkews()

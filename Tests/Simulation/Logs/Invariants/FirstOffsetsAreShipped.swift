@@ -30,6 +30,10 @@ struct FirstOffsetsAreShipped: Invariant {
             guard append.firstOffset > end else { return nil }
             return "n\(node + 1) deletes \(id) up to \(append.firstOffset), \(end) are committed"
         case .applied(let node, .log(let id, let facts)): return look(node, id, facts)
+        case .applied(let node, .remove(let id)):
+            // The topic is deleted: a late append creates the log again, empty, until its node hears that once more.
+            ofCopies = ofCopies.filter { $0.key.node != node || $0.key.partition != id }
+            return nil
         case .applied(_, .register(let key, let state)):
             guard let id = PartitionConfiguration.partition(of: key),
                 case .value(let bytes)? = state.accepted?.cell.content,
