@@ -107,7 +107,9 @@ package enum NodeMetrics {
         "registers_damaged": "Damaged keys that are being recovered.",
         "registers_damaged_total": "Keys found damaged.",
         "registers_recovered_total": "Damaged keys recovered.",
-        "databases_lost": "Times that the node has lost all its data.",
+        "databases_lost": "Times that the node has lost all its data or was restored from an older copy.",
+        "rollbacks_total": "Times since the start that the node found its data directory to be an older copy.",
+        "logs_in_conflict": "Replicas of partitions that keep committed records which their primary lacks.",
     ]
 
     private static let storage: [String: String] = [

@@ -26,6 +26,7 @@ import Wire
         var outputs: [NodeOutput] = []
         node.takeOutputs(into: &outputs)
         return outputs.compactMap { if case .send(let to, _, let message) = $0 { (to, message) } else { nil } }
+            .filter { $0.1.type != .marks }
     }
 
     private func request(_ message: Message, from peer: UInt64 = 1) -> NodeInput {

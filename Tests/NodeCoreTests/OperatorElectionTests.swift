@@ -44,6 +44,8 @@ import Wire
             scene.cluster.announce(node, .dead)
         }
         scene.cluster.restart(straggler)
+        // It votes once it has exchanged progress marks with the nodes that run.
+        scene.cluster.run(forMs: 20)
     }
 
     /// The same, and they come back without their logs.

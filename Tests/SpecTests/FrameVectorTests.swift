@@ -213,6 +213,14 @@ struct FrameVector: Decodable {
                 .appended(Appended(partition: Samples.partition, epoch: 2, logID: .max, matched: true, end: 1_003))
             ),
             ("reconfigured", .reconfigured(Reconfigured(partition: Samples.partition))),
+            ("logQuery", .logQuery(LogQuery(partition: Samples.partition, round: .max))),
+            (
+                "logState",
+                .logState(
+                    LogState(
+                        partition: Samples.partition, round: .max, logID: 7, lastEpoch: 2, end: 1_003, canLead: true))
+            ),
+            ("marks", .marks(Marks(own: nil, yours: ProgressMark(era: 1, run: .max, step: 9)))),
             ("bootstrapRequest", .bootstrapRequest(BootstrapRequest(ring: Samples.ring))),
             ("bootstrapVote", .bootstrapVote(BootstrapVote(agreed: false, ring: Samples.ring))),
             ("bootstrapVote without ring", .bootstrapVote(BootstrapVote(agreed: true, ring: nil))),

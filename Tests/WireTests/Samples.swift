@@ -205,6 +205,12 @@ enum Samples {
         }
         messages.append(.forward(Forward(.describeTopics(DescribeTopics(name: "t")), to: NodeID(2))))
         messages.append(.reconfigured(Reconfigured(partition: partition)))
+        messages.append(.logQuery(LogQuery(partition: partition, round: .max)))
+        messages.append(
+            .logState(LogState(partition: partition, round: 0, logID: .max, lastEpoch: .max, end: .max, canLead: true)))
+        for mark in [nil, ProgressMark(era: .max, run: 1, step: .max)] {
+            messages.append(.marks(Marks(own: mark, yours: mark)))
+        }
         messages.append(.fetched(Fetched(epoch: .max, highWatermark: .max, firstOffset: 0, batches: [])))
         messages.append(
             .fetched(

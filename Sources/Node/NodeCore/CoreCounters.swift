@@ -18,6 +18,8 @@ package struct CoreCounters: Sendable {
     package internal(set) var recoveringRefused: UInt64 = 0
     /// Times the store could not give what it holds.
     package internal(set) var storeErrors: UInt64 = 0
+    /// Times the node found its data directory to be an older copy.
+    package internal(set) var rollbacks: UInt64 = 0
 
     /// What is counted of operations on keys that this node coordinates.
     package internal(set) var coordinator = Coordinator()
@@ -43,6 +45,7 @@ package struct CoreCounters: Sendable {
             .init(name: "stale_epoch_refused_total", value: staleEpochRefused),
             .init(name: "recovering_refused_total", value: recoveringRefused),
             .init(name: "store_errors_total", value: storeErrors),
+            .init(name: "rollbacks_total", value: rollbacks),
         ] + coordinator.items + replica.items + partitions.items + topics.items + repair.items + watches.items
     }
 }

@@ -39,6 +39,11 @@ package struct CoreLimits: Sendable {
     /// A primary that the membership has not met for this time since this node's start, in milliseconds, is taken for
     /// dead: long enough for all nodes of a cluster that starts to find each other.
     package var unseenMemberMs: UInt64 = 10_000
+    /// How often a busy node makes a progress mark, in milliseconds. A node that has gone quiet saves its own mark, and
+    /// those of its peers, within twice this time.
+    package var markIntervalMs: UInt64 = 50
+    /// How long a starting node waits for the marks of members that are not known to be dead, in milliseconds.
+    package var marksWaitMs: UInt64 = 3_000
 
     /// Bounds of operations on keys that this node coordinates.
     package var coordinator = Coordinator()

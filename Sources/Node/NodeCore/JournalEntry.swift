@@ -59,7 +59,7 @@ package enum NodeFact: UInt8, Sendable, Hashable, CaseIterable {
     case transfer = 6
     /// A ballot that counts as promised for every key, since promises were lost.
     case promiseFloor = 7
-    /// How often the node lost its logs; see `LogLosses`.
+    /// How often the node lost its logs or was rolled back; see `LogLosses`.
     case logsLost = 8
 }
 

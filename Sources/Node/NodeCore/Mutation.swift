@@ -66,6 +66,14 @@ package enum Mutation: String, CaseIterable, Sendable {
     case failedReadIsEmpty
     /// A replica with a full disk refuses deletions too.
     case fullDiskRefusesDeletions
+    /// A node ignores a peer's mark that its disk has not reached.
+    case rollbackUnnoticed
+    /// A node votes before it has checked its peers' marks.
+    case votesBeforeMarks
+    /// A node that was rolled back takes the ballot ceiling of the old image for its promise floor.
+    case rollbackKeepsCeiling
+    /// A node that was rolled back keeps cells that the other replicas have deleted and collected.
+    case rollbackKeepsCollected
 
     // Logs.
     /// A follower acknowledges before its sync.
@@ -138,6 +146,12 @@ package enum Mutation: String, CaseIterable, Sendable {
     case failedReadIsDamage
     /// A follower with a full disk does not help a new primary to commit what it inherited.
     case fullFollowerStaysSilent
+    /// A log that was rolled back keeps its id, and with it its place in the in-sync set.
+    case rolledBackLogKeepsID
+    /// A replica becomes primary after a restart without comparing its log with the others.
+    case electsWithoutComparing
+    /// A follower truncates records that it knows to be committed.
+    case truncatesCommitted
 
     // Consumer groups.
     /// A member that has lost its partition commits all the same.

@@ -16,6 +16,7 @@ package import Wire
 /// | `TopicAdmin` | creates, changes, describes and deletes topics, and places their partitions | `Topics/` |
 /// | `RingManager` | agrees on the ring, and changes it | `Ring/` |
 /// | `AntiEntropy` | brings replicas what they missed | `Repair/` |
+/// | `RollbackDetector` | notices an older image of this node's disk | `Rollback/` |
 /// | `WatchHub` | notifies clients of changed keys | `Watch/` |
 package struct Node {
     private var context: NodeContext
@@ -26,13 +27,17 @@ package struct Node {
     private var rings: RingManager
     private var repair: AntiEntropy
     private var watches: WatchHub
+    private var rollback: RollbackDetector
+    private let origin: DirectoryOrigin
+    /// Whether the operator has reported a rollback on which the node has not acted yet.
+    private var isOriginPending: Bool
     /// Whether the last tick found a disk that takes no writes.
     private var isReadOnly = false
 
     /// A node over what its store has found on disk. `randomSeed` spreads the pauses of colliding proposers.
     package init(
         identity: PeerIdentity, clusterName: String, limits: CoreLimits, store: any NodeStore, time: NodeTime,
-        randomSeed: UInt64
+        randomSeed: UInt64, origin: DirectoryOrigin = .unstated
     ) {
         context = NodeContext(
             identity: identity, clusterName: clusterName, limits: limits, store: store, time: time,
@@ -44,6 +49,9 @@ package struct Node {
         replica = RegisterReplica(&context)
         partitions = PartitionReplicas(context)
         repair = AntiEntropy(context, seed: randomSeed)
+        rollback = RollbackDetector(run: randomSeed, &context)
+        self.origin = origin
+        isOriginPending = origin != .unstated
     }
 
     // MARK: Inputs
@@ -51,7 +59,8 @@ package struct Node {
     /// Takes an input in. What is to be done stands in `outputs` afterwards.
     package mutating func handle(_ input: NodeInput, at time: NodeTime) {
         context.advance(to: time)
-        context.isReplicaReady = replica.isReady
+        if isOriginPending { actOnOrigin(before: input) }
+        context.isReplicaReady = replica.isReady && !context.isAwaitingMarks
         switch input {
         case .request(let channel, let peer, let header, let message):
             receive(message, header, from: peer, on: channel)
@@ -61,10 +70,18 @@ package struct Node {
                 break
             }
             rings.compareEpochs(header, with: node, &context)
-            coordinator.answered(header.requestID, by: node, message, sentMs: header.time.milliseconds, &context)
+            if case .marks(let marks) = message {
+                check(marks, from: node)
+            } else if rollback.hasChecked(node) {
+                coordinator.answered(header.requestID, by: node, message, sentMs: header.time.milliseconds, &context)
+            }
         case .peerUp(let node):
             context.peers.connect(node)
+            rollback.requestMarks(of: node, &context)
             partitions.peerCameUp(node, &context)
+        case .peerIsOlder(let node):
+            context.peers.set(node, isOlder: true)
+            rollback.skipCheck(of: node, &context)
         case .peerDown(let node):
             context.peers.disconnect(node)
             partitions.peerWentDown(node)
@@ -79,16 +96,19 @@ package struct Node {
         case .durable(let sequence):
             context.gate.advance(to: sequence)
             context.ceiling.durable(upTo: sequence)
+            rollback.durable(upTo: sequence, &context)
             coordinator.resumeHeld(&context)
         case .leaving: partitions.isLeaving = true
         case .tick: tick()
         }
         settle()
+        rollback.saveWithPendingEntries(&context)
     }
 
     /// Time has passed: every part does what is due.
     private mutating func tick() {
         tickDisk()
+        rollback.tick(&context)
         coordinator.resumeHeld(&context)
         coordinator.tickOperations(&context)
         settle()
@@ -119,12 +139,52 @@ package struct Node {
         }
     }
 
+    // MARK: An older image of the disk
+
+    /// Recovery needs the cluster's time, which is known by the first tick or contact. Nothing votes before those.
+    private mutating func actOnOrigin(before input: NodeInput) {
+        switch input {
+        case .tick, .request, .answer:
+            isOriginPending = false
+            recoverFromRollback(reportedBy: "its operator says so", era: 0)
+        default: break
+        }
+    }
+
+    private mutating func check(_ marks: Marks, from node: NodeID) {
+        context.peers.set(node, isOlder: false)
+        if let mark = marks.yours, rollback.isBehind(mark, context) {
+            recoverFromRollback(reportedBy: "\(context.name(of: node)) remembers a later state of it", era: mark.era)
+        }
+        rollback.record(marks, from: node, &context)
+    }
+
+    private mutating func recoverFromRollback(reportedBy evidence: String, era: UInt64) {
+        let finding = "\(context.identity.name) runs on an older copy of its data directory (\(evidence))"
+        if origin == .rollbackAccepted || context.ring?.allMembers.count == 1 {
+            context.note(
+                .warning,
+                "\(finding) and serves that copy: acknowledged writes may be lost. Run 'stormo repair' once all nodes are up, and do not repeat the flag at the next start"
+            )
+            replica.acceptRollback(&context)
+        } else {
+            context.note(
+                .error,
+                "\(finding): it recovers from the other nodes before it votes or leads. If a majority of the nodes was restored, start all of them once with --accept-rollback"
+            )
+            partitions.leaveInSyncSets(&context)
+            replica.recoverFromRollback(&context)
+        }
+        context.counters.rollbacks += 1
+        rollback.beginEra(after: era, &context)
+    }
+
     // MARK: Messages between the parts
 
     /// Hands on what the parts have for each other, and releases what has become durable, until nothing moves any more.
     private mutating func settle() {
         while true {
-            context.isReplicaReady = replica.isReady
+            context.isReplicaReady = replica.isReady && !context.isAwaitingMarks
             if context.takeInstalledRing() {
                 coordinator.ringChanged(&context)
                 replica.ringChanged(&context)
@@ -207,6 +267,10 @@ package struct Node {
             return context.refuse(channel, request, refusal.code, refusal.detail)
         }
         rings.compareEpochs(header, with: peer, &context)
+        if peer != .none, message.dependsOnDisk, !rollback.hasChecked(peer) {
+            let detail = "\(context.identity.name) has just started and waits for the progress marks of its peers"
+            return context.refuse(channel, request, .recovering, detail)
+        }
         if message.needsSameEpoch, let refusal = epochRefusal(header) {
             return context.refuse(channel, request, refusal.code, refusal.detail)
         }
@@ -224,6 +288,9 @@ package struct Node {
         case .watchRequest(let watch): watches.watch(watch, for: channel, request, &context)
         case .treeRequest(let tree): repair.makeTree(tree, for: channel, request, &context)
         case .repairRequest(let order): repair.repair(order, for: channel, request, &context)
+        case .marks(let marks):
+            check(marks, from: peer)
+            context.reply(channel, request, rollback.message(for: peer))
         // The cluster
         case .clusterRequest:
             context.reply(
@@ -263,6 +330,8 @@ package struct Node {
         case .reconfigured(let reconfigured): partitions.receive(reconfigured, &context)
         case .append(let append): partitions.receive(append, from: node, &context)
         case .appended(let appended): partitions.receive(appended, from: node, &context)
+        case .logQuery(let query): partitions.receive(query, from: node, &context)
+        case .logState(let state): partitions.receive(state, from: node, &context)
         default: return false
         }
         return true
@@ -391,7 +460,7 @@ extension Node {
             .init(name: "replies_waiting_for_disk", value: UInt64(context.gate.count)),
             .init(name: "ring_epoch", value: UInt64(context.epoch.rawValue)),
             .init(name: "ring_joint", value: context.ring?.next != nil ? 1 : 0),
-            .init(name: "databases_lost", value: LogLosses.decode(context.store.fact(.logsLost))),
+            .init(name: "databases_lost", value: context.era),
         ]
     }
 }
@@ -402,6 +471,14 @@ extension Message {
         switch self {
         case .subscribe: true
         case .rangeRequest: !Mutation.copyBeforeJointEpoch.isOn
+        default: isOfEpoch
+        }
+    }
+
+    /// Whether a node on an older image of its disk would mislead its peer by handling it.
+    fileprivate var dependsOnDisk: Bool {
+        switch self {
+        case .append, .appended, .subscribe: true
         default: isOfEpoch
         }
     }

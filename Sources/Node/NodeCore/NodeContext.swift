@@ -37,6 +37,8 @@ struct NodeContext {
     var operationsInFlight = 0
     /// Whether the own replica answers for all that it owns, but for single registers that are being recovered.
     var isReplicaReady = true
+    /// Whether the node has just started and may still learn that its disk is an older image. It neither votes nor leads.
+    var isAwaitingMarks = false
     /// What the shell is to do.
     var outputs: [NodeOutput] = []
     private var inbox: Deque<InternalMessage> = []

@@ -29,6 +29,8 @@ package enum NodeInput: Sendable {
     case answer(from: NodeID, FrameHeader, Message)
     /// A node can be sent to.
     case peerUp(NodeID)
+    /// A connection shows that a node runs a version without the feature `rollback`. Precedes its `peerUp` and its frames.
+    case peerIsOlder(NodeID)
     /// A node cannot be sent to any more; what was in flight may be lost.
     case peerDown(NodeID)
     /// The membership changed its mind about a node.

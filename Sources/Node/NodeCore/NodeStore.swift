@@ -65,6 +65,9 @@ package protocol NodeStore: AnyObject {
     /// Applies a change and says its number.
     func apply(_ entry: JournalEntry) -> JournalSequence
 
+    /// The last entry that was applied.
+    var latest: JournalSequence { get }
+
     /// Bytes that wait for the journal; the core refuses new work above its bound.
     var backlogBytes: Int { get }
 

@@ -13,6 +13,9 @@ struct Peers {
     /// The nodes that answer at the configured seeds; nil while nobody has said.
     private var seeds: [NodeID]?
 
+    /// The nodes that run a version without the feature `rollback`. They close a connection that carries its messages.
+    private var older: Set<NodeID> = []
+
     init(own: NodeID) {
         self.own = own
         connected = [own]
@@ -35,6 +38,10 @@ struct Peers {
 
     mutating func set(seeds: [NodeID]) { self.seeds = seeds }
 
+    mutating func set(_ node: NodeID, isOlder: Bool) {
+        if isOlder { older.insert(node) } else { older.remove(node) }
+    }
+
     mutating func forget(_ node: NodeID) { members.removeAll { $0.identity.id == node } }
 
     // MARK: What is asked about them
@@ -44,6 +51,9 @@ struct Peers {
 
     /// Whether a message can be sent to a node now.
     func isConnected(_ node: NodeID) -> Bool { connected.contains(node) }
+
+    /// Whether a node runs a version without the feature `rollback`.
+    func isOlder(_ node: NodeID) -> Bool { older.contains(node) }
 
     /// What the membership says of a node; nil when it has not met it.
     func state(of node: NodeID) -> MemberState? { members.first { $0.identity.id == node }?.state }

@@ -37,6 +37,8 @@ package struct NodeConfiguration: Sendable {
     package var seeds: [String]
     /// The failure domain it stands in.
     package var zone = ""
+    /// What the operator says about the data directory at this start.
+    package var origin = DirectoryOrigin.unstated
     /// Bounds and times of the core.
     package var core = CoreLimits()
     /// Times of the membership.

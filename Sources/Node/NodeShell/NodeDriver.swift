@@ -71,7 +71,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         core = Node(
             identity: transport.identity, clusterName: configuration.clusterName, limits: configuration.core,
             store: storage,
-            time: SystemClock.now, randomSeed: random.next())
+            time: SystemClock.now, randomSeed: random.next(), origin: configuration.origin)
         clock = NodeClock(driftMaxMs: configuration.core.clockDriftMaxMs, floorMs: core.earlierTimeMs)
         swim = Swim(
             local: transport.identity, configuration: configuration.membership, seeds: configuration.seeds,
@@ -439,6 +439,9 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         traffic.opened(connection)
         if connection.purpose != .client { heardHost(connection.peerTime, of: connection.peer.id) }
         tryLinks(to: connection.peer)
+        if connection.purpose == .bulk, !connection.features.contains(.rollback) {
+            handle(.peerIsOlder(connection.peer.id))
+        }
         switch (connection.purpose, connection.isOutgoing) {
         case (.control, let isOutgoing):
             refusals[connection.remoteAddress] = nil

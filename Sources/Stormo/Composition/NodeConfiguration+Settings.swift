@@ -32,6 +32,8 @@ extension NodeConfiguration {
             dataDirectory: try settings.value(NodeSettings.data))
         self.advertise = advertise?.description
         zone = try settings.value(NodeSettings.zone)
+        if try settings.value(NodeSettings.restored) { origin = .restored }
+        if try settings.value(NodeSettings.acceptRollback) { origin = .rollbackAccepted }
 
         core.bootstrapExpect = isSeed ? expected : max(expected, seeds.count / 2 + 1)
         core.replicationFactor = try settings.value(NodeSettings.replicationFactor)

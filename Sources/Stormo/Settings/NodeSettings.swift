@@ -15,6 +15,14 @@ enum NodeSettings {
     static let data = Setting.path(
         .node, "data",
         "Data directory of the node. It is created when missing, and used by one node at a time.")
+    static let restored = Setting.toggle(
+        .node, "restored", default: false,
+        "The data directory was restored from a snapshot or a copy. The node recovers from the other nodes before it "
+            + "votes or leads. Give it for one start, and to a minority of the nodes.")
+    static let acceptRollback = Setting.toggle(
+        .node, "accept-rollback", default: false,
+        "A majority of the data directories was restored. The node serves its old data, although acknowledged writes "
+            + "may be lost. Give it to all nodes for one start; it overrides node.restored.")
     static let bootstrapExpect = Setting.integer(
         .node, "bootstrap-expect", default: 3, in: 1...1_024, unit: "nodes",
         "How many of the seeds must be up to bootstrap a new cluster; more than half of them. Ignored once the cluster "
@@ -216,7 +224,8 @@ enum NodeSettings {
 
     /// In the order of the reference.
     static let all: [SettingDefinition] = [
-        name.definition, listen.definition, advertise.definition, data.definition, bootstrapExpect.definition,
+        name.definition, listen.definition, advertise.definition, data.definition, restored.definition,
+        acceptRollback.definition, bootstrapExpect.definition,
         zone.definition, replicationFactor.definition, virtualNodes.definition, connectionsMax.definition,
         cacheBytes.definition, cacheItems.definition,
         journalSegmentBytes.definition, memtableBytes.definition, backlogBytes.definition, operationsMax.definition,

@@ -10,6 +10,8 @@ struct LoneNode {
     private(set) var nowMs: UInt64 = 1_000_000
     /// What it has sent to its peers and not been asked about yet.
     var sent: [(to: NodeID, request: RequestID, message: Message)] = []
+    /// How many progress marks it has sent; they are not among `sent`.
+    private(set) var marksSent = 0
     /// What its clients have heard.
     var answers: [(request: RequestID, message: Message)] = []
 
@@ -17,7 +19,10 @@ struct LoneNode {
     static let peers = [NodeID(2), NodeID(3)]
 
     /// Node 1 with its peers connected. `facts` are found on its disk beside the ring.
-    init(limits: CoreLimits = CoreLimits(), facts: [(NodeFact, [UInt8])] = [], hasRing: Bool = true) {
+    init(
+        limits: CoreLimits = CoreLimits(), facts: [(NodeFact, [UInt8])] = [], hasRing: Bool = true,
+        peersAreOlder: Bool = false
+    ) {
         let identity = PeerIdentity(role: .node, id: NodeID(1), name: "n1", incarnation: 1, address: "n1:1")
         let ring = Ring(
             clusterID: ClusterID(high: 1, low: 1), epoch: Epoch(1), replicationFactor: 3,
@@ -34,7 +39,11 @@ struct LoneNode {
             identity: identity, clusterName: "test", limits: limits, store: store,
             time: NodeTime(wallMs: nowMs + Self.wallOffsetMs, monotonicMs: nowMs), randomSeed: 1)
         input(.member(MemberInfo(identity: identity, state: .alive)))
-        for peer in Self.peers { input(.peerUp(peer)) }
+        for peer in Self.peers {
+            if peersAreOlder { input(.peerIsOlder(peer)) }
+            input(.peerUp(peer))
+            if !peersAreOlder { message(from: peer, .marks(Marks(own: nil, yours: nil))) }
+        }
     }
 
     /// Hands an input in and syncs what it wrote.
@@ -47,6 +56,7 @@ struct LoneNode {
         node.takeOutputs(into: &outputs)
         for output in outputs {
             switch output {
+            case .send(_, _, .marks): marksSent += 1
             case .send(let to, let request, let message): sent.append((to, request, message))
             case .reply(_, let request, let message): answers.append((request, message))
             default: break

@@ -92,7 +92,12 @@ package final class MemoryStore: NodeStore {
     /// Whether something was lost and not learned again, so that a crash would not bring the loss back.
     var hasLosses: Bool {
         [live, disk].contains { !$0.damaged.isEmpty || $0.facts[.stateLoss]?.isEmpty == false } || damagedCount() > 0
+            || isUnnoticedImage
     }
+    /// Set on a disk that was restored from an image.
+    var rollback: Rollback?
+    /// Whether a log was cut behind the node's back.
+    var hasLostTail = false
     /// Whether all registers were lost, and a restart would find it so.
     var hasLostState: Bool { disk.facts[.stateLoss]?.isEmpty == false }
     /// Bytes that wait for the journal, when a test makes it so.
@@ -128,6 +133,9 @@ package final class MemoryStore: NodeStore {
     /// The number of the last entry.
     var applied: JournalSequence { JournalSequence(durable + UInt64(unsynced.count)) }
 
+    /// See `NodeStore`.
+    package var latest: JournalSequence { applied }
+
     /// The entries applied behind one.
     func entries(after sequence: JournalSequence) -> ArraySlice<JournalEntry> {
         unsynced[Int(max(sequence.rawValue, durable) - durable)...]
@@ -149,7 +157,9 @@ package final class MemoryStore: NodeStore {
     package func afterCrash(keeping count: Int = 0) -> MemoryStore {
         var disk = disk
         for entry in unsynced.prefix(count) { disk.change(entry) }
-        return MemoryStore(disk: disk, damagedBatches: damagedBatches)
+        let found = MemoryStore(disk: disk, damagedBatches: damagedBatches)
+        (found.rollback, found.hasLostTail) = (rollback, hasLostTail)
+        return found
     }
 
     /// Applies a change and says its number.

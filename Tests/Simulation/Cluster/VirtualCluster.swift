@@ -121,10 +121,10 @@ package final class VirtualCluster {
     }
 
     /// A node that was down starts again.
-    package func restart(_ index: Int) {
+    package func restart(_ index: Int, origin: DirectoryOrigin = .unstated) {
         guard !virtualNodes[index].isUp else { return }
         note("n\(index + 1) \(virtualNodes[index].run == 0 ? "starts" : "restarts")")
-        boot(index)
+        boot(index, origin: origin)
     }
 
     /// A node that was down has lost its database: it finds the facts about itself, and no register.
@@ -300,13 +300,13 @@ package final class VirtualCluster {
 
     // MARK: Nodes
 
-    private func boot(_ index: Int) {
+    private func boot(_ index: Int, origin: DirectoryOrigin = .unstated) {
         let virtual = virtualNodes[index]
         virtual.run += 1
         virtual.tickedMs = nowMs
         virtual.node = Node(
             identity: virtual.identity, clusterName: "test", limits: limits, store: virtual.store, time: time(index),
-            randomSeed: entropy.next())
+            randomSeed: entropy.next(), origin: origin)
         observer?.happened(.started(index))
         perform(index, after: .start)
         for (other, peer) in virtualNodes.enumerated() where peer.run > 0 && (reportsTheDead || peer.isUp) {
@@ -372,13 +372,15 @@ package final class VirtualCluster {
         switch output {
         case .send(let node, let request, let message):
             let to = Int(node.rawValue) - 1
-            // Greetings only compare epochs, and are said all the time.
-            if message != .ringRequest { trace("n\(index + 1) → n\(to + 1) \(text(message))") }
+            if message.isTraced { trace("n\(index + 1) → n\(to + 1) \(text(message))") }
             guard let header = header(index, message, request, answer: false) else { return }
             observer?.happened(.sent(by: index, to: node, message))
             let channel = ChannelID(UInt64(virtualNodes[index].run) << 32 | UInt64(index) << 16 | UInt64(to))
+            if weather.losesLogStates, message.type == .logState { return }
+            // Marks describe the moment of a connection, and no connection outlives its ends.
+            let outlives = weather.outlivesEnds && message.type != .marks
             transmit(
-                from: index, to: to, toRun: weather.outlivesEnds ? -1 : virtualNodes[to].run,
+                from: index, to: to, toRun: outlives ? -1 : virtualNodes[to].run,
                 mayRepeat: message.isIdempotent,
                 .request(channel, peer: virtualNodes[index].identity.id, header, message))
         case .reply(let channel, let request, let message):
@@ -387,7 +389,7 @@ package final class VirtualCluster {
                 answer(Int(channel.rawValue & ~Self.clientBit), message)
             } else {
                 let to = Int(channel.rawValue >> 16 & 0xFFFF)
-                trace("n\(index + 1) → n\(to + 1) \(text(message))")
+                if message.isTraced { trace("n\(index + 1) → n\(to + 1) \(text(message))") }
                 guard let header = header(index, message, request, answer: true) else { return }
                 if let observer,
                     let asked = requests[RequestPlace(channel: channel, request: request, node: index)]
@@ -526,6 +528,9 @@ struct NetworkCounts: Sendable {
 }
 
 extension Message {
+    /// Greetings and progress marks pass all the time, and would bury the messages that a trace is read for.
+    fileprivate var isTraced: Bool { type != .ringRequest && type != .marks }
+
     /// Whether the rules between nodes allow for a second delivery. What is passed on for a client comes once: the
     /// connection sees to that.
     fileprivate var isIdempotent: Bool {

@@ -21,4 +21,6 @@ package struct Weather: Sendable, Hashable {
     /// Whether requests between nodes are also delivered to a later run of the receiver, and everything after the sender's
     /// end; else messages die with either end, as those of a connection do.
     var outlivesEnds = false
+    /// Whether every response to a comparison of logs is lost.
+    package var losesLogStates = false
 }

@@ -34,6 +34,7 @@ extension Simulator {
         case .joins, .leaves, .replacements, .deadReplacements, .factorChanges: return changeRing(fault)
         case .lostDatabases: return loseDatabase(fault)
         case .damagedRegisters: return damageRegisters(fault)
+        case .rolledBackDisks: images[index] = virtual.store.afterCrash()
         default: return
         }
         plan(.end(fault: index), inMs: fault.forMs)
@@ -53,6 +54,7 @@ extension Simulator {
         case .flaps: cluster.connect(fault.node, fault.other)
         case .fullDisks: virtual.store.readOnlyReason = nil
         case .slowDisks: virtual.syncMs = nil
+        case .rolledBackDisks: restoreImage(of: index)
         case .clockJumps, .wildClocks: virtual.skewMs = scenario.skewMs[fault.node]
         case .falseDeaths: if virtual.isUp { cluster.announce(fault.node, .alive) }
         default: break

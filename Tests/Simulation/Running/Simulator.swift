@@ -14,6 +14,7 @@ package final class Simulator: ClusterObserver {
         case end(fault: Int)
         case crash(node: Int, downMs: UInt64)
         case restart(node: Int)
+        case loseTail(LostTail)
         /// An operator asks for his change, for the first time or again.
         case ask(change: Int)
         /// An operator changes his mind.
@@ -42,6 +43,10 @@ package final class Simulator: ClusterObserver {
     var changes: [RingOrder] = []
     var logs = LogClients()
     var groups = GroupClients()
+    /// Images of disks that will be restored, by the index of their fault.
+    var images: [Int: MemoryStore] = [:]
+    /// When the last node that was restored may start.
+    var restoresEndMs: UInt64 = 0
     private var lastStamp: UInt64 = 0
 
     private var invariants: [any Invariant]
@@ -104,6 +109,7 @@ package final class Simulator: ClusterObserver {
         isStormy = true
         for index in cluster.virtualNodes.indices { applyDiskPlan(to: index) }
         for (index, fault) in scenario.faults.enumerated() { plan(.begin(fault: index), inMs: fault.atMs) }
+        if let fault = scenario.lostTail { plan(.loseTail(fault), inMs: fault.atMs) }
         startClients()
         startLogClients()
         startGroups()
@@ -117,6 +123,7 @@ package final class Simulator: ClusterObserver {
     private func calm() {
         note("the faults end")
         isStormy = false
+        if restoresEndMs > cluster.nowMs { cluster.run(forMs: restoresEndMs - cluster.nowMs) }
         cluster.weather = Weather()
         cluster.syncMs = 1...2
         for (index, virtual) in cluster.virtualNodes.enumerated() {
@@ -213,6 +220,7 @@ package final class Simulator: ClusterObserver {
         switch event {
         case .started(let index): applyDiskPlan(to: index)
         case .crashed(let index): nodeCrashed(index)
+        case .applied(_, .register(let key, _)) where key == MarkLedger.key: break
         case .applied(let index, .register), .applied(let index, .append), .applied(let index, .truncate),
             .applied(let index, .log):
             nodeApplied(index)
@@ -240,6 +248,7 @@ package final class Simulator: ClusterObserver {
         case .end(let fault): end(fault)
         case .crash(let node, let downMs): crash(node, downMs: downMs)
         case .restart(let node): cluster.restart(node)
+        case .loseTail(let fault): loseTail(fault)
         case .ask(let change): ask(change)
         case .takeBack: order(.abort)
         case .log(let step): go(step)

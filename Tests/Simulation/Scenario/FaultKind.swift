@@ -64,6 +64,8 @@ package enum FaultKind: String, CaseIterable, Sendable {
     case impatience
     /// Requests of clients and their answers are lost.
     case clientLoss
+    /// A node stops, and starts again from an older image of its disk.
+    case rolledBackDisks
 
     /// Whether the ring changes.
     var changesRing: Bool {
@@ -74,7 +76,7 @@ package enum FaultKind: String, CaseIterable, Sendable {
     }
 
     /// Whether nodes lose what they had.
-    var loses: Bool { self == .lostDatabases || self == .damagedRegisters }
+    var loses: Bool { self == .lostDatabases || self == .damagedRegisters || self == .rolledBackDisks }
 }
 
 /// A fault that happens at a certain time.

@@ -7,7 +7,7 @@ extension Scenario {
         // Now and then everything is well: what fails then needs no faults.
         let share = dice.chance(0.03) ? 0 : dice.pick(0.1...0.5)
         let ringShare = dice.chance(0.4) ? dice.pick(0.2...0.7) : 0
-        for kind in FaultKind.allCases {
+        for kind in FaultKind.allCases where kind != .rolledBackDisks {
             if dice.chance(kind.changesRing ? ringShare : kind.loses ? share / 2 : share) { kinds.insert(kind) }
         }
         if aim != .nothing {

@@ -37,6 +37,8 @@ package struct Scenario: Sendable {
 
     /// What the clients do with topics; nil where they use registers.
     var logs: LogPlan?
+    /// The only fault of the scenario, when it has one of this kind.
+    var lostTail: LostTail?
     /// What the members of consumer groups do; nil where there are none.
     var groups: GroupPlan?
     /// For how long leases are asked for, in milliseconds.
@@ -60,10 +62,13 @@ package struct Scenario: Sendable {
         limits.repair.hintUnreadablePauseMs = limits.repair.hintRetryPauseMs
         drawFaults()
         if workload == .logs { drawLogMoves() }
+        drawRollbacks()
         skewMs = drawnSkews()
         switch workload {
         case .registers: drawClients()
-        case .logs: drawLogClients()
+        case .logs:
+            drawLogClients()
+            drawLostTail()
         case .groups: drawGroups()
         }
     }

@@ -22,7 +22,8 @@ extension PartitionReplicas {
 
     /// Reads the configuration, unless that is on its way.
     mutating func load(_ id: PartitionID, _ context: inout NodeContext) {
-        guard case .follower(let follower)? = partitions[id]?.role, !follower.isLoading else { return }
+        guard case .follower(let follower)? = partitions[id]?.role, !follower.isLoading, follower.comparison == nil
+        else { return }
         follower.isLoading = true
         follower.nextLoadMs = context.nowMs + context.limits.operationTimeoutMs / 4
         context.start(.read(.quorum), key: PartitionConfiguration.key(id), for: .partition(id, .load))
@@ -85,6 +86,7 @@ extension PartitionReplicas {
         let isReplica = configuration.replicas.contains(context.identity.id)
         follower.isReplica = isReplica
         partition.topic = configuration.topic
+        reviewRefusal(partition, follower, configuration, context)
         if partition.log != nil, !isReplica {
             refuseWaiting(partition, .notPrimary, elsewhere(id, configuration, context), &context)
             // What was given up before has its new identity already.
@@ -98,7 +100,11 @@ extension PartitionReplicas {
             refuseWaiting(partition, .notPrimary, elsewhere(id, configuration, context), &context)
             return nominateAnother(partition, configuration, version: cell.version, &context)
         }
-        elect(partition, configuration, version: cell.version, &context)
+        guard !context.isAwaitingMarks else {
+            follower.nextLoadMs = 0
+            return refuseWaiting(partition, .notReady, "\(context.identity.name) has just started", &context)
+        }
+        standForElection(partition, follower, configuration, version: cell.version, &context)
     }
 
     private func elsewhere(_ id: PartitionID, _ configuration: PartitionConfiguration, _ context: NodeContext) -> String
@@ -109,15 +115,18 @@ extension PartitionReplicas {
     // MARK: Whose turn it is
 
     /// Whether this node should be primary: it is named, or the named one is dead and it is this one's turn among the
-    /// living members of the in-sync set. Never without the log that the set knows: that would be an unclean election.
-    private func mayLead(
+    /// living members of the in-sync set, or the named one lacks committed records. Never without the log that the set knows:
+    /// that would be an unclean election.
+    func mayLead(
         _ partition: Partition, _ follower: Follower, _ configuration: PartitionConfiguration, _ context: NodeContext
     )
         -> Bool
     {
         guard configuration.inSync.contains(ownMember(partition, configuration, context)) else { return false }
         guard !isLeaving else { return false }
-        if configuration.primary == context.identity.id { return context.store.acceptsDeletions }
+        if configuration.primary == context.identity.id || follower.refusedEpoch == configuration.epoch {
+            return context.store.acceptsDeletions
+        }
         guard context.isDead(configuration.primary) else {
             follower.leaderlessSinceMs = nil
             return false
@@ -172,7 +181,7 @@ extension PartitionReplicas {
     // MARK: Taking the leadership
 
     /// Asks for the next epoch.
-    private mutating func elect(
+    mutating func elect(
         _ partition: Partition, _ present: PartitionConfiguration, version: Ballot, _ context: inout NodeContext
     ) {
         var configuration = present
@@ -242,6 +251,7 @@ extension PartitionReplicas {
             beganMs: context.nowMs)
         if Mutation.electedServesEnd.isOn { primary.highWatermark = log.end }
         partition.log = log
+        partition.isLogConfirmed = true
         partition.role = .primary(primary)
         // What stands in the log may still be on its way to the disk: it counts when the disk has it.
         partition.generation += 1
@@ -307,7 +317,7 @@ extension PartitionReplicas {
         nominate(partition, successor, configuration, version: version, &context)
     }
 
-    private mutating func nominate(
+    mutating func nominate(
         _ partition: Partition, _ successor: NodeID, _ present: PartitionConfiguration, version: Ballot,
         _ context: inout NodeContext
     ) {

@@ -12,7 +12,14 @@ extension PartitionReplicas {
                 "\(context.name(of: node)) shipped batches of partition \(label(id)) that do not follow on each other from offset \(append.previousEnd): it is at fault"
             )
         }
+        guard !context.isAwaitingMarks else { return }
         let partition = touch(id)
+        // The first append of an epoch shows where the new primary's log ends.
+        if append.epoch > partition.log?.facts.epoch ?? .max,
+            refuseIfBelowCommitted(append.previousEnd, append, partition, &context)
+        {
+            return
+        }
         restartIfPassed(partition, by: append, &context)
         let isNew = partition.log == nil
         if isNew {
@@ -85,7 +92,10 @@ extension PartitionReplicas {
             }
             return
         }
-        if let truncateTo { cut(partition, at: truncateTo, for: append, &context) }
+        if let truncateTo {
+            guard !refuseIfBelowCommitted(truncateTo, append, partition, &context) else { return }
+            cut(partition, at: truncateTo, for: append, &context)
+        }
         let fresh = append.batches[from...]
         if let first = fresh.first {
             guard let end = partition.log?.end, first.baseOffset == end else {
@@ -107,6 +117,8 @@ extension PartitionReplicas {
             apply(.append(partition.id, Array(fresh)), to: partition, context)
         }
         let matchedEnd = append.batches.last?.endOffset ?? append.previousEnd
+        if matchedEnd >= append.highWatermark { partition.isLogConfirmed = true }
+        if let log = partition.log, matchedEnd >= log.facts.highWatermark { partition.follower?.refusedEpoch = nil }
         if let known = partition.log?.facts.highWatermark {
             partition.log?.facts.highWatermark = max(known, min(append.highWatermark, matchedEnd))
         }

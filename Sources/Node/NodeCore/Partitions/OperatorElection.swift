@@ -98,6 +98,8 @@ extension PartitionReplicas {
             // The primary hands over to the preferred one when the publishes under way are answered.
             wanted.target = [context.identity.id] + present.wanted.filter { $0 != context.identity.id }
             if wanted.target == present.replicas { wanted.target = [] }
+            // Settles a conflict in favour of the in-sync set: a replica outside of it may have kept other records.
+            if election.order.unclean { wanted.uncleanEpoch = max(present.uncleanEpoch, present.epoch) }
         } else {
             guard election.order.unclean else {
                 let names = present.inSync.map { context.name(of: $0.node) }.joined(separator: ", ")
@@ -110,6 +112,7 @@ extension PartitionReplicas {
             answer.unclean = true
             wanted.primary = context.identity.id
             wanted.inSync = [own]
+            wanted.uncleanEpoch = present.epoch + 1
         }
         guard wanted != present else { return finish(id, election, present, answer, &context) }
         elections[id]?.proposal = (wanted, answer)

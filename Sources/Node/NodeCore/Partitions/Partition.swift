@@ -42,6 +42,10 @@ final class Partition {
     var lastChange = JournalSequence.start
     /// Whether a batch of the log could not be read whole.
     var isDamaged = false
+    /// Whether the log was found complete since the node's start: by a primary's append, or by winning an election.
+    var isLogConfirmed = false
+    /// `PartitionConfiguration.uncleanEpoch` as last read.
+    var uncleanEpoch: LogEpoch = 0
     /// The topic's name, once a configuration of this partition was read.
     var topic: String?
     /// Whether the topic is compacted by key, as far as known.
@@ -102,6 +106,10 @@ final class Follower {
     var isLoading = false
     /// When it may be read again.
     var nextLoadMs: UInt64 = 0
+    /// The comparison of logs that precedes an election, while it runs.
+    var comparison: LogComparison?
+    /// The epoch whose appends are refused, because its primary lacks committed records.
+    var refusedEpoch: LogEpoch?
     /// The epoch in which this replica was begun, with nothing before it; nil when that was not in this run.
     var copiedIn: LogEpoch?
     /// When it looks at the topic again; nil before the first time.

@@ -39,6 +39,9 @@ package struct PartitionConfiguration: Hashable, Sendable {
     package var inSync: [LogMember]
     /// Below this many members of the in-sync set nothing is acknowledged.
     package var minInSync: Int
+    /// An operator has accepted the loss of committed records of all epochs below this one; 0 without an unclean election.
+    /// It is stored only when it is not 0, after the other fields, where versions without it do not look.
+    package var uncleanEpoch: LogEpoch = 0
 
     package init(
         topic: String, epoch: LogEpoch, primary: NodeID, replicas: [NodeID], target: [NodeID] = [],
@@ -90,6 +93,7 @@ package struct PartitionConfiguration: Hashable, Sendable {
             $0.integer($1.node.rawValue)
             $0.integer($1.logID)
         }
+        if uncleanEpoch > 0 { writer.integer(uncleanEpoch) }
         return writer.bytes
     }
 
@@ -115,6 +119,7 @@ package struct PartitionConfiguration: Hashable, Sendable {
             let node = NodeID(try reader.integer("node"))
             return LogMember(node: node, logID: try reader.integer("log id"))
         }
+        if reader.remaining > 0 { uncleanEpoch = try reader.integer("unclean epoch") }
     }
 
     /// With `Mutation.setComparesEpoch`: a cell with the epoch that a change keeps passes for the one it compares with.

@@ -158,6 +158,8 @@ struct PartitionReplicas {
             guard let partition = partitions[order[(nextTickedPartition + step) % order.count]] else { continue }
             switch partition.role {
             case .primary: tickPrimary(partition, &context)
+            case .follower(let follower) where follower.comparison != nil:
+                continueComparison(partition, follower, &context)
             case .follower(let follower) where !follower.isLoading:
                 tickFollower(partition, follower, &context)
                 reviewTopic(of: partition, follower, &context)
@@ -170,7 +172,8 @@ struct PartitionReplicas {
 
     /// A replica without a living primary looks at the configuration: it may be its turn.
     private mutating func tickFollower(_ partition: Partition, _ follower: Follower, _ context: inout NodeContext) {
-        guard context.ring != nil, follower.isReplica ?? (partition.log != nil), context.nowMs >= follower.nextLoadMs,
+        guard context.ring != nil, !context.isAwaitingMarks, follower.isReplica ?? (partition.log != nil),
+            context.nowMs >= follower.nextLoadMs,
             // After a start, or a death, there may be more to read than may be in flight: clients have a share too.
             context.hasRoomForBackgroundWork
         else { return }
@@ -186,6 +189,8 @@ struct PartitionReplicas {
             guard let partition = partitions[id], let primary = partition.primary,
                 let index = primary.followers.firstIndex(where: { $0.node == node })
             else { continue }
+            // The follower may have restarted from an older image, without records that it had acknowledged.
+            primary.followers[index].acknowledged = 0
             restartShipping(partition, primary, index, &context)
         }
     }
@@ -214,6 +219,9 @@ extension PartitionReplicas {
             .init(
                 name: "partitions_under_replicated",
                 value: UInt64(partitionOrder.count { partitions[$0]?.primary?.isUnderReplicated == true })),
+            .init(
+                name: "logs_in_conflict",
+                value: UInt64(partitionOrder.count { partitions[$0]?.follower?.refusedEpoch != nil })),
             .init(name: "logs_damaged", value: UInt64(partitionOrder.count { partitions[$0]?.isDamaged == true })),
         ]
     }

@@ -53,7 +53,9 @@ struct RegisterReplica {
             }
             switch message {
             case .subscribe(let request): return (subscribe(request, for: peer, &context), nil)
-            case .collect(let request): return try collect(request, &context)
+            case .collect(let request):
+                if let refusal = refusalIfRecovering(nil, &context) { return (refusal, nil) }
+                return try collect(request, &context)
             case .prepare(let prepare):
                 if let refusal = refusalIfRecovering(prepare.key, &context) { return (refusal, nil) }
                 let state = try acceptorState(prepare.key, context)
@@ -115,7 +117,7 @@ struct RegisterReplica {
 
     /// Why this node does not answer for a key (nil: for a range): its own copy is lost, damaged, or being cleared.
     private mutating func refusalIfRecovering(_ key: Key?, _ context: inout NodeContext) -> Message? {
-        if stateLoss != nil { return recovering(&context) }
+        if stateLoss != nil || context.isAwaitingMarks { return recovering(&context) }
         if let key {
             if damaged.holds(key) { return recovering(&context) }
             if key.isLocal || !unservedRanges.contains(where: { $0.contains(key.token) }) { return nil }

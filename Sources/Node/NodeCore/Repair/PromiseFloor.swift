@@ -2,11 +2,12 @@ package import Wire
 
 /// A ballot that counts as promised for every key. It is set when promises were lost: at the ballot ceiling, which was
 /// durable before any promise near it was, so it stands above all that were ever given. It only ever rises.
-struct PromiseFloor {
+package struct PromiseFloor {
     /// The floor; zero for a node that has never lost anything.
-    private(set) var ballot: Ballot
+    package private(set) var ballot: Ballot
 
-    init(recovered bytes: [UInt8]?) {
+    /// The floor that `NodeFact.promiseFloor` holds.
+    package init(recovered bytes: [UInt8]?) {
         ballot =
             bytes.flatMap { bytes in
                 bytes.withUnsafeBytes { bytes in

@@ -40,7 +40,7 @@ extension RegisterReplica {
             context.store.readOnlyReason == nil,
             context.store.backlogBytes < context.limits.backlogBytesMax
         else { return false }
-        return isReady && ring.replicas(of: key.token).contains(context.identity.id)
+        return context.isReplicaReady && ring.replicas(of: key.token).contains(context.identity.id)
     }
 
 }

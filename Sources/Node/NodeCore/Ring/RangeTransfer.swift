@@ -230,7 +230,10 @@ extension RegisterReplica {
             if case .rangePage(let page)? = answer { page } else { nil }
         }
         let range = self[purpose].segments[self[purpose].done].range
-        let merged = RangeMerge(pages, range: range)
+        guard let merged = merge(pages, of: range, for: purpose, &context) else {
+            self[purpose].nextMs = context.nowMs + context.limits.ringStepPauseMs
+            return
+        }
         self[purpose].pageEnd = (merged.last, merged.hasMore)
         var bytes = 0
         for (key, states) in merged.states {
@@ -257,6 +260,29 @@ extension RegisterReplica {
             context.start(.read(.quorum), key: key, for: .transferKey(purpose, page, key))
         }
         endPageIfSettled(purpose, &context)
+    }
+
+    /// Merges the pages of the other replicas. After a rollback this node may hold keys that they have deleted and
+    /// collected since, so a recovery visits its own keys too. Returns nil when those cannot be read.
+    private mutating func merge(
+        _ pages: [RangePage], of range: TokenRange, for purpose: TransferPurpose, _ context: inout NodeContext
+    ) -> RangeMerge? {
+        guard purpose == .stateLoss, !Mutation.rollbackKeepsCollected.isOn else {
+            return RangeMerge(pages, range: range)
+        }
+        do throws(StoreError) {
+            let own = try context.store.registers(
+                in: range, after: rebuild.after, limit: Int(context.limits.copyPageKeys),
+                bytesMax: WireLimits.scanBytesMax)
+            let items = own.items.map { RangePage.Item(key: $0.key, state: $0.state) }
+            return RangeMerge(pages, range: range, visiting: RangePage(items: items, hasMore: own.hasMore))
+        } catch {
+            context.counters.storeErrors += 1
+            if !noticeDamage(nil, error, &context) {
+                context.note(.error, "\(context.identity.name) cannot read the keys that it recovers: \(error)")
+            }
+            return nil
+        }
     }
 
     /// A key whose copies differed has been read.
@@ -305,7 +331,12 @@ extension RegisterReplica {
         _ purpose: TransferPurpose, _ key: Key, _ copy: RegisterState, _ context: inout NodeContext
     ) {
         do throws(StoreError) {
-            let own = try context.store.register(key)
+            var own = try context.store.register(key)
+            if purpose == .stateLoss, copy.accepted == nil, own.accepted != nil {
+                // A majority of the others lacks the cell: it was never acknowledged, or it was deleted since.
+                context.gate.wrote(key, context.store.apply(.forget(key)))
+                own = .empty
+            }
             var state = own
             if !Mutation.copyWithoutPromises.isOn { state.promised = max(own.promised, copy.promised) }
             if let accepted = copy.accepted, accepted.ballot > own.accepted?.ballot ?? .zero {
@@ -341,7 +372,9 @@ struct RangeMerge {
     /// Whether there is more behind it.
     private(set) var hasMore = false
 
-    init(_ pages: [RangePage], range: TokenRange) {
+    /// The keys of `visited` are listed too, without its states.
+    init(_ replicaPages: [RangePage], range: TokenRange, visiting visited: RangePage? = nil) {
+        let pages = replicaPages + (visited.map { [$0] } ?? [])
         func precedes(_ a: Key, _ b: Key) -> Bool {
             a.token == b.token ? a < b : range.distance(to: a.token) < range.distance(to: b.token)
         }
@@ -368,6 +401,7 @@ struct RangeMerge {
                     found.append(.empty)
                 }
             }
+            if visited != nil { found.removeLast() }
             states.append((key, found))
             if horizon == nil { last = key }
         }

@@ -25,6 +25,8 @@ struct FrameSubject {
         case .append(let request): topic = request.partition.topic
         case .appended(let request): topic = request.partition.topic
         case .reconfigured(let request): topic = request.partition.topic
+        case .logQuery(let request): topic = request.partition.topic
+        case .logState(let request): topic = request.partition.topic
         case .createTopic(let request), .alterTopic(let request): topicName = request.name
         case .describeTopics(let request), .deleteTopic(let request): topicName = request.name
         case .electPrimary(let request): topicName = request.topic

@@ -88,6 +88,12 @@ public enum Message: Hashable, Sendable {
     case appended(Appended)
     /// The configuration of a partition has changed.
     case reconfigured(Reconfigured)
+    /// Asks where a replica's log ends.
+    case logQuery(LogQuery)
+    /// Where it ends.
+    case logState(LogState)
+    /// How far the disks of two nodes have come.
+    case marks(Marks)
     /// Proposes the first ring.
     case bootstrapRequest(BootstrapRequest)
     /// The vote.
@@ -214,6 +220,9 @@ public enum Message: Hashable, Sendable {
         case .append: .append
         case .appended: .appended
         case .reconfigured: .reconfigured
+        case .logQuery: .logQuery
+        case .logState: .logState
+        case .marks: .marks
         case .bootstrapRequest: .bootstrapRequest
         case .bootstrapVote: .bootstrapVote
         case .watchRequest: .watchRequest
@@ -325,6 +334,9 @@ public enum Message: Hashable, Sendable {
         case .append(let body): body.encode(into: &writer)
         case .appended(let body): body.encode(into: &writer)
         case .reconfigured(let body): body.encode(into: &writer)
+        case .logQuery(let body): body.encode(into: &writer)
+        case .logState(let body): body.encode(into: &writer)
+        case .marks(let body): body.encode(into: &writer)
         case .bootstrapRequest(let body): body.encode(into: &writer)
         case .bootstrapVote(let body): body.encode(into: &writer)
         case .watchRequest(let body): body.encode(into: &writer)
@@ -414,6 +426,9 @@ public enum Message: Hashable, Sendable {
         case .append: self = .append(try Append(from: &reader))
         case .appended: self = .appended(try Appended(from: &reader))
         case .reconfigured: self = .reconfigured(try Reconfigured(from: &reader))
+        case .logQuery: self = .logQuery(try LogQuery(from: &reader))
+        case .logState: self = .logState(try LogState(from: &reader))
+        case .marks: self = .marks(try Marks(from: &reader))
         case .bootstrapRequest: self = .bootstrapRequest(try BootstrapRequest(from: &reader))
         case .bootstrapVote: self = .bootstrapVote(try BootstrapVote(from: &reader))
         case .watchRequest: self = .watchRequest(try WatchRequest(from: &reader))

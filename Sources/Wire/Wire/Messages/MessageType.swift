@@ -63,6 +63,8 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
     case append = 80
     case appended = 81
     case reconfigured = 82
+    case logQuery = 83
+    case logState = 84
 
     // Ring and membership.
     case bootstrapRequest = 96
@@ -85,6 +87,7 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
     case collected = 117
     case repairRequest = 118
     case repairStatus = 119
+    case marks = 120
 
     // Observation.
     case ping = 128
@@ -111,11 +114,12 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
         switch self {
         // generated: bodies
         case .clusterRequest, .statsRequest, .peersRequest, .offsetRequest, .offsetAnswer, .elected, .subscribed,
-            .reconfigured, .ringRequest, .rangesTransferred, .done, .repairRequest, .repairStatus, .ping, .pong,
-            .reachRequest, .aboutRequest, .eventsRequest, .historyRequest, .countRequest, .traceRequest:
+            .reconfigured, .logQuery, .logState, .ringRequest, .rangesTransferred, .done, .repairRequest,
+            .repairStatus, .ping, .pong, .reachRequest, .aboutRequest, .eventsRequest, .historyRequest,
+            .countRequest, .traceRequest:
             64
         case .hello, .challenge, .proof, .welcome, .error, .watchRequest, .electPrimary, .subscribe, .changeRing,
-            .forgetMember, .rangeRequest, .treeRequest, .tapRequest:
+            .forgetMember, .rangeRequest, .treeRequest, .marks, .tapRequest:
             4_096
         case .gossip:
             1_048_576
@@ -137,8 +141,8 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
         switch self {
         // generated: partners
         case .prepare, .accept, .replicaRead, .replicaScan, .subscribe, .changedKeys, .append, .appended,
-            .reconfigured, .bootstrapRequest, .bootstrapVote, .ringRequest, .ringState, .rangesTransferred,
-            .rangeRequest, .treeRequest, .collect:
+            .reconfigured, .logQuery, .logState, .bootstrapRequest, .bootstrapVote, .ringRequest, .ringState,
+            .rangesTransferred, .rangeRequest, .treeRequest, .collect, .marks:
             true
         default: false
         // end of generated

@@ -10,10 +10,12 @@ public struct ProtocolFeatures: OptionSet, Hashable, Sendable {
     public static let traceContext = ProtocolFeatures(rawValue: 1 << 0)
     /// The messages of the group *Observation* are known.
     public static let observation = ProtocolFeatures(rawValue: 1 << 1)
+    /// The messages `marks`, `logQuery` and `logState` are known.
+    public static let rollback = ProtocolFeatures(rawValue: 1 << 2)
     /// A node takes `forward`.
     public static let forwarding = ProtocolFeatures(rawValue: 1 << 7)
     // end of generated
 
     /// What this program knows.
-    public static let known: ProtocolFeatures = [.traceContext, .observation, .forwarding]
+    public static let known: ProtocolFeatures = [.traceContext, .observation, .rollback, .forwarding]
 }

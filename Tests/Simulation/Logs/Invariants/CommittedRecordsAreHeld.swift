@@ -56,7 +56,9 @@ struct CommittedRecordsAreHeld: Invariant {
         let known = committed[id] ?? Committed()
         if append.epoch > known.epoch {
             committed[id, default: Committed()].epoch = append.epoch
-            if let problem = missing(known.batches, of: store.allBatches(id), first: append.firstOffset) {
+            if !store.hasLostTail,
+                let problem = missing(known.batches, of: store.allBatches(id), first: append.firstOffset)
+            {
                 return "n\(node + 1) becomes primary of \(id) in epoch \(append.epoch), and \(problem)"
             }
         }
@@ -79,7 +81,8 @@ struct CommittedRecordsAreHeld: Invariant {
         for found in inForce.look(id, cluster) {
             for member in found.configuration.inSync {
                 let node = Int(member.node.rawValue) - 1
-                guard let log = cluster.virtualNodes[node].store.durableLog(id), log.facts.logID == member.logID else {
+                let store = cluster.virtualNodes[node].store
+                guard let log = store.durableLog(id), log.facts.logID == member.logID, !store.mayLackCommitted else {
                     continue
                 }
                 if let problem = missing(wanted, of: log.batches, first: log.facts.firstOffset) {
@@ -92,7 +95,9 @@ struct CommittedRecordsAreHeld: Invariant {
     }
 
     private mutating func cut(_ id: PartitionID, _ from: Offset, _ node: Int, _ cluster: VirtualCluster) -> String? {
-        guard let known = committed[id], from < known.end else { return nil }
+        guard let known = committed[id], from < known.end, !cluster.virtualNodes[node].store.hasLostTail else {
+            return nil
+        }
         let logID = cluster.virtualNodes[node].store.logFacts(id)?.logID
         for found in inForce.look(id, cluster) {
             guard found.configuration.inSync.contains(where: { Int($0.node.rawValue) - 1 == node && $0.logID == logID })

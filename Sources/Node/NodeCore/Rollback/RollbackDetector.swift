@@ -1,0 +1,139 @@
+import Wire
+
+/// Notices that this node runs on an older image of its disk: a restored snapshot or a copied directory.
+///
+/// Such a disk is intact and has forgotten promises and acknowledgements, so only other nodes can expose it. Each node
+/// numbers its progress, and its peers store the latest number. Three rules keep an old image from voting:
+///
+/// - The node uses no message of a peer before it has checked that peer's mark.
+/// - After a start it neither votes nor leads until every member of the ring has reported its mark, is dead, or has been
+///   waited for.
+/// - It sends its own mark only to peers whose mark it has checked, so it never overwrites the evidence.
+struct RollbackDetector {
+    private var ledger = MarkLedger()
+    private let run: UInt64
+    /// The latest mark of this run that is on the disk.
+    private var durableMark: ProgressMark?
+    private var pendingMark: (mark: ProgressMark, sequence: JournalSequence)?
+    /// The peers whose mark was checked in this run.
+    private var checked: [NodeID] = []
+    /// The last journal entry that a mark covers; nil while this era of this run has no mark.
+    private var markedEntry: JournalSequence?
+    private var hasUnsavedPeers = false
+    private var savedMs: UInt64 = 0
+    private var nextRequestMs: UInt64 = 0
+
+    /// Any id that no operation uses will do, because responses are recognised by their type.
+    private static let requestID = OperationTable.foreignRequest(1)
+
+    /// Reads the stored marks. `run` must differ from that of every other start.
+    init(run: UInt64, _ context: inout NodeContext) {
+        self.run = run
+        do throws(StoreError) { ledger = try MarkLedger(store: context.store) } catch {
+            context.note(
+                .warning, "\(context.identity.name) cannot check whether its data directory was restored: \(error)")
+            beginEra(after: 0, &context)
+        }
+        context.isAwaitingMarks = !Mutation.votesBeforeMarks.isOn
+        endWaitIfComplete(&context)
+    }
+
+    /// Whether the messages of a peer may be used.
+    func hasChecked(_ node: NodeID) -> Bool { checked.contains(node) || Mutation.votesBeforeMarks.isOn }
+
+    /// Whether a peer remembers a mark of this node that its disk has not reached.
+    func isBehind(_ mark: ProgressMark, _ context: NodeContext) -> Bool {
+        ledger.isBehind(mark, era: context.era) && !Mutation.rollbackUnnoticed.isOn
+    }
+
+    /// Makes all marks up to an era obsolete. Every other entry of a recovery must precede this one in the journal: after a
+    /// crash in between, the peers' marks then start the recovery again.
+    mutating func beginEra(after era: UInt64, _ context: inout NodeContext) {
+        let next = min(max(context.era, era), .max - 1) + 1
+        context.gate.holdAnswers(until: context.store.apply(.fact(.logsLost, LogLosses.encode(next))))
+        (durableMark, pendingMark, markedEntry) = (nil, nil, nil)
+    }
+
+    // MARK: The exchange
+
+    /// Asks a peer for its mark. This is the first frame on a connection, so the peer checks before it reads anything else.
+    func requestMarks(of node: NodeID, _ context: inout NodeContext) {
+        guard !context.peers.isOlder(node) else { return }
+        context.send(message(for: node), to: node, Self.requestID)
+    }
+
+    /// Records that a peer runs a version without marks.
+    mutating func skipCheck(of node: NodeID, _ context: inout NodeContext) {
+        if !checked.contains(node) { checked.append(node) }
+        endWaitIfComplete(&context)
+    }
+
+    /// Records a peer's message. The caller has acted on `isBehind` already.
+    mutating func record(_ marks: Marks, from node: NodeID, _ context: inout NodeContext) {
+        if let mark = marks.own, ledger.remember(mark, of: node) { hasUnsavedPeers = true }
+        guard !checked.contains(node) else { return }
+        checked.append(node)
+        if durableMark != nil { context.send(message(for: node), to: node) }
+        endWaitIfComplete(&context)
+    }
+
+    /// The marks for a peer.
+    func message(for node: NodeID) -> Message {
+        .marks(Marks(own: checked.contains(node) ? durableMark : nil, yours: ledger.mark(of: node)))
+    }
+
+    /// Sends the new mark to the peers once it is durable.
+    mutating func durable(upTo sequence: JournalSequence, _ context: inout NodeContext) {
+        guard let pending = pendingMark, pending.sequence <= sequence else { return }
+        (durableMark, pendingMark) = (pending.mark, nil)
+        for node in context.peers.connected where checked.contains(node) && !context.peers.isOlder(node) {
+            context.send(message(for: node), to: node)
+        }
+    }
+
+    /// Ends the wait at its deadline, repeats lost requests, and saves the marks of a node that has gone quiet.
+    mutating func tick(_ context: inout NodeContext) {
+        endWaitIfComplete(&context)
+        if context.nowMs >= nextRequestMs {
+            nextRequestMs = context.nowMs + 2 * context.limits.markIntervalMs
+            for node in context.peers.connected where node != context.identity.id && !checked.contains(node) {
+                requestMarks(of: node, &context)
+            }
+        }
+        if context.nowMs >= savedMs + 2 * context.limits.markIntervalMs { save(&context) }
+    }
+
+    /// Saves the marks together with entries that wait for a sync anyway, so that a busy node needs no further sync.
+    mutating func saveWithPendingEntries(_ context: inout NodeContext) {
+        guard context.nowMs >= savedMs + context.limits.markIntervalMs, context.store.latest > context.gate.durable
+        else { return }
+        save(&context)
+    }
+
+    private mutating func save(_ context: inout NodeContext) {
+        let hasProgress = markedEntry != context.store.latest
+        guard hasProgress || hasUnsavedPeers, pendingMark == nil, context.store.acceptsDeletions,
+            let ring = context.ring
+        else { return }
+        ledger.keepPeers { [peers = context.peers] in ring.member($0) != nil || peers.isConnected($0) }
+        // Saving the marks of peers is no progress: two idle nodes would keep each other writing.
+        let step = hasProgress ? ledger.advance(run: run) : nil
+        let sequence = context.store.apply(ledger.entry)
+        if let step { pendingMark = (ProgressMark(era: context.era, run: run, step: step), sequence) }
+        (markedEntry, hasUnsavedPeers, savedMs) = (sequence, false, context.nowMs)
+    }
+
+    private func endWaitIfComplete(_ context: inout NodeContext) {
+        guard context.isAwaitingMarks else { return }
+        let isComplete = (context.ring?.allMembers ?? []).allSatisfy {
+            $0.id == context.identity.id || checked.contains($0.id) || context.isDead($0.id)
+        }
+        guard isComplete || context.nowMs >= context.startedMs + context.limits.marksWaitMs else { return }
+        context.isAwaitingMarks = false
+    }
+}
+
+extension NodeContext {
+    /// How often this node has lost its data or was rolled back.
+    var era: UInt64 { LogLosses.decode(store.fact(.logsLost)) }
+}
