@@ -13,6 +13,7 @@ final class TestPeer: ConnectionDelegate {
         var closed: [CloseReason] = []
         var failed: [CloseReason] = []
         var received: [Frame] = []
+        var lookupFailures: [String] = []
         var readsCompleted = 0
         /// Frames that came at once, before anybody else had a turn.
         var framesOfRead = 0
@@ -51,6 +52,7 @@ final class TestPeer: ConnectionDelegate {
         }
     }
     func connectionClosed(_ connection: Connection, reason: CloseReason) { state.withLock { $0.closed.append(reason) } }
+    func lookupFailed(_ line: String) { state.withLock { $0.lookupFailures.append(line) } }
     func handshakeFailed(with remoteAddress: String, isOutgoing: Bool, reason: CloseReason) {
         state.withLock { $0.failed.append(reason) }
     }

@@ -33,6 +33,9 @@ package protocol ConnectionDelegate: AnyObject, Sendable {
 
     /// A connection ended before its handshake was finished; `remoteAddress` is the other end.
     func handshakeFailed(with remoteAddress: String, isOutgoing: Bool, reason: CloseReason)
+
+    /// The host name of an outgoing connection did not resolve. `line` is for the log, and comes once a minute for each host.
+    func lookupFailed(_ line: String)
 }
 
 extension ConnectionDelegate {
@@ -44,6 +47,9 @@ extension ConnectionDelegate {
 
     /// Nothing, for owners that do not listen.
     package func handshakeFailed(with remoteAddress: String, isOutgoing: Bool, reason: CloseReason) {}
+
+    /// Nothing, for owners that show the error of the attempt instead.
+    package func lookupFailed(_ line: String) {}
 }
 
 /// Sees every frame of open connections as it passes. Called on their event loop.
@@ -59,9 +65,17 @@ protocol ConnectionOwner: AnyObject, Sendable {
     func opened(_ connection: Connection)
     func closed(_ connection: Connection, reason: CloseReason)
     func failed(_ reason: CloseReason)
+    /// Serves a `forward`, which never reaches the delegate.
+    func forward(_ forward: Forward, _ header: FrameHeader, from connection: Connection)
 }
 
 extension ConnectionOwner {
     /// There is, for owners that do not listen.
     func admit(_ hello: Hello) -> ErrorMessage? { nil }
+
+    /// Refuses, for owners that do not listen.
+    func forward(_ forward: Forward, _ header: FrameHeader, from connection: Connection) {
+        let refusal = ErrorMessage(code: .invalid, detail: "only the side that listens forwards requests")
+        connection.send(.error(refusal), requestID: header.requestID, answer: true)
+    }
 }

@@ -266,7 +266,11 @@ final class ConnectionHandler: ChannelInboundHandler {
                             let bytes = UnsafeRawBufferPointer(rebasing: rest[..<taken])
                             observer.passed(bytes, frame.message, isReceived: true, on: connection)
                         }
-                        delegate.connection(connection, received: frame)
+                        if case .forward(let forward) = frame.message {
+                            owner.forward(forward, frame.header, from: connection)
+                        } else {
+                            delegate.connection(connection, received: frame)
+                        }
                     }
                 } catch {
                     if handshakeBytes == 0, !isOpen, TLSNegotiation.isTLS(rest) == true {

@@ -28,6 +28,40 @@ package enum Connector {
             let reason = CloseReason.failed(SocketFailure.text(of: error))
             return eventLoop.execute { owner.failed(reason) }
         }
+        guard eventLoop.inEventLoop else {
+            return eventLoop.execute {
+                connect(
+                    to: address, purpose: purpose, configuration: configuration, delegate: delegate, owner: owner,
+                    eventLoop: eventLoop, attempt: attempt)
+            }
+        }
+        let resolver = configuration.resolver
+        let lookup = HostLookup(target, by: resolver, on: eventLoop)
+        attempt.lookup = lookup
+        lookup.start(timeoutMs: configuration.lookupTimeoutMs) { outcome in
+            let addresses: [SocketAddress]
+            switch outcome {
+            case .success(let found): addresses = found
+            case .failure(let failure):
+                // The handshake proves who answers, so an address that may be out of date is safe to try.
+                addresses = resolver.lastAddresses(of: target)
+                if resolver.claimReport(for: target.host) {
+                    let outcome = addresses.isEmpty ? "cannot connect to" : "using the last known address of"
+                    delegate.lookupFailed("\(outcome) \(address): \(failure)")
+                }
+                guard !addresses.isEmpty else { return owner.failed(.failed("\(failure)")) }
+            }
+            connect(
+                to: target, at: addresses, purpose: purpose, configuration: configuration, delegate: delegate,
+                owner: owner, eventLoop: eventLoop, attempt: attempt)
+        }
+    }
+
+    private static func connect(
+        to target: HostPort, at addresses: [SocketAddress], purpose: ConnectionPurpose,
+        configuration: TransportConfiguration, delegate: any ConnectionDelegate, owner: any ConnectionOwner,
+        eventLoop: any EventLoop, attempt: ConnectionAttempt
+    ) {
         var bootstrap = ClientBootstrap(group: eventLoop)
             .connectTimeout(.milliseconds(configuration.connectTimeoutMs))
             .channelOption(.autoRead, value: false)
@@ -41,11 +75,11 @@ package enum Connector {
             bootstrap = bootstrap.channelOption(option, value: value)
         }
         let connected: EventLoopFuture<any Channel>
-        // An IP address needs no resolver, which would cost a thread switch.
-        if let ip = try? SocketAddress(ipAddress: target.host, port: target.port) {
-            connected = bootstrap.connect(to: ip)
+        if let only = addresses.first, addresses.count == 1 {
+            connected = bootstrap.connect(to: only)
         } else {
-            connected = bootstrap.connect(host: target.host, port: target.port)
+            connected = bootstrap.resolver(KnownAddresses(addresses, on: eventLoop))
+                .connect(host: target.host, port: target.port)
         }
         // The handler is put in once the socket is connected, since of the addresses of a name several are tried and one
         // is used. Until then nothing is read.
@@ -56,8 +90,8 @@ package enum Connector {
             owner = TLSFallback(owner) { [owner] in
                 attempt.isWithoutTLS = true
                 connect(
-                    to: address, purpose: purpose, configuration: configuration, delegate: delegate, owner: owner,
-                    eventLoop: eventLoop, attempt: attempt)
+                    to: target, at: addresses, purpose: purpose, configuration: configuration, delegate: delegate,
+                    owner: owner, eventLoop: eventLoop, attempt: attempt)
             }
         }
         connected.flatMapThrowing { [owner] channel in
@@ -75,6 +109,8 @@ package enum Connector {
 
 /// An attempt to connect that is under way. Confined to its event loop.
 final class ConnectionAttempt: @unchecked Sendable {
+    /// The search for the host's addresses, which comes first.
+    fileprivate(set) var lookup: HostLookup?
     /// One for each address that is tried.
     fileprivate var sockets: [any Channel] = []
     /// The handshake, once a socket is connected.

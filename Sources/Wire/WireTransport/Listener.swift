@@ -20,6 +20,7 @@ package final class Listener: @unchecked Sendable {
 
     private let configuration: TransportConfiguration
     private let delegate: any ConnectionDelegate
+    fileprivate let forwarder: RequestForwarder
     private var socket: (any Channel)?
     // By the order of their arrival.
     private var handshaking: [UInt64: ConnectionHandler] = [:]
@@ -30,6 +31,7 @@ package final class Listener: @unchecked Sendable {
         self.configuration = configuration
         self.delegate = delegate
         self.eventLoop = eventLoop
+        forwarder = RequestForwarder(configuration: configuration, node: delegate, eventLoop: eventLoop)
     }
 
     /// Listens on an address; port 0 takes any free one. Throws `addressInUse` or `cannotListen`.
@@ -52,7 +54,9 @@ package final class Listener: @unchecked Sendable {
             bootstrap = bootstrap.childChannelOption(option, value: value)
         }
         do {
-            let socket = try await bootstrap.bind(host: host, port: port).get()
+            let addresses = try await configuration.resolver.addresses(
+                of: HostPort(host: host, port: port), timeoutMs: configuration.listenLookupTimeoutMs, on: eventLoop)
+            let socket = try await bootstrap.bind(to: addresses[0]).get()
             try await eventLoop.submit {
                 listener.socket = socket
                 listener.port = socket.localAddress?.port ?? port
@@ -75,6 +79,7 @@ package final class Listener: @unchecked Sendable {
     package func close() async {
         let gone = eventLoop.flatSubmit { () -> EventLoopFuture<Void> in
             self.isClosed = true
+            self.forwarder.close()
             let promise = self.eventLoop.makePromise(of: Void.self)
             self.whenEmpty = promise
             for handlers in [self.handshaking, self.open] {
@@ -160,7 +165,19 @@ private final class Accepted: ConnectionOwner {
     }
 
     func admit(_ hello: Hello) -> ErrorMessage? { listener.admit(hello) }
-    func opened(_ connection: Connection) { listener.opened(number) }
-    func closed(_ connection: Connection, reason: CloseReason) { listener.ended(number, inHandshake: false) }
     func failed(_ reason: CloseReason) { listener.ended(number, inHandshake: true) }
+
+    func opened(_ connection: Connection) {
+        listener.forwarder.accepted(connection)
+        listener.opened(number)
+    }
+
+    func closed(_ connection: Connection, reason: CloseReason) {
+        listener.forwarder.closed(connection)
+        listener.ended(number, inHandshake: false)
+    }
+
+    func forward(_ forward: Forward, _ header: FrameHeader, from connection: Connection) {
+        listener.forwarder.forward(forward, header, from: connection)
+    }
 }

@@ -45,6 +45,9 @@ package final class PeerLink: @unchecked Sendable {
         backoff = Backoff(pauseMs: configuration.reconnectPauseMs)
     }
 
+    /// The host whose addresses the present attempt is waiting for; nil at any other time.
+    package var unresolvedHost: String? { attempt?.lookup.flatMap { $0.isPending ? $0.target.host : nil } }
+
     /// Begins to connect; nothing when it has begun.
     package func start() {
         eventLoop.assertInEventLoop()
@@ -59,6 +62,10 @@ package final class PeerLink: @unchecked Sendable {
         isRunning = false
         retry?.cancel()
         retry = nil
+        if let lookup = attempt?.lookup, lookup.isPending {
+            lookup.cancel()
+            attempt = nil
+        }
         connection?.close(.local("the link is no longer needed"))
     }
 

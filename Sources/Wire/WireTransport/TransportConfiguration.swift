@@ -12,6 +12,12 @@ package struct TransportConfiguration: Sendable {
     /// How long a peer may take from the first byte to the end of the handshake, in milliseconds: a few round trips
     /// over a bad line; a stranger who says nothing holds a descriptor no longer.
     package var handshakeTimeoutMs: Int64 = 5_000
+    /// Finds the addresses of host names.
+    package var resolver = HostResolver.system
+    /// How long an attempt to connect waits for DNS, in milliseconds. The lookup goes on, and a later attempt uses its result.
+    package var lookupTimeoutMs: Int64 = 2_000
+    /// How long a listener waits for DNS to resolve its own address, in milliseconds: three name servers at the usual 5 s each.
+    package var listenLookupTimeoutMs: Int64 = 15_000
     /// How long a TCP connection may take to be made, in milliseconds: two lost SYN packets.
     package var connectTimeoutMs: Int64 = 2_000
     /// How long the other host may take to acknowledge what was sent, in milliseconds; then the connection is closed and
