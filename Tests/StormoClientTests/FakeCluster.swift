@@ -18,11 +18,15 @@ final class FakeCluster: Sendable {
     let store = FakeStore()
     private let listed = Mutex<[FakeNode]>([])
 
+    let id: ClusterID
+
+    private init(id: ClusterID) { self.id = id }
+
     var nodes: [FakeNode] { listed.withLock { $0 } }
 
     /// Starts nodes with ids 1, 2, … that form a ring.
-    static func start(_ count: Int) async throws -> FakeCluster {
-        let cluster = FakeCluster()
+    static func start(_ count: Int, id: UInt64 = 1) async throws -> FakeCluster {
+        let cluster = FakeCluster(id: ClusterID(high: 1, low: id))
         for index in 1...count {
             let node = FakeNode(id: NodeID(UInt64(index)), store: cluster.store)
             try await node.listen()
@@ -50,7 +54,7 @@ final class FakeCluster: Sendable {
                 })
         }
         let ring = Ring(
-            clusterID: ClusterID(high: 1, low: 1), epoch: Epoch(epoch), layout: layout(members),
+            clusterID: id, epoch: Epoch(epoch), layout: layout(members),
             next: next.map(layout))
         store.state.withLock { $0.ring = ring }
     }

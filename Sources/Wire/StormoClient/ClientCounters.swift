@@ -37,6 +37,10 @@ final class ClientCounters: Sendable {
     let recordsFetched = Atomic<UInt64>(0)
     /// Fetch answers dropped since they came from a primary of the past.
     let staleFetches = Atomic<UInt64>(0)
+    /// Requests that reached a primary through another node.
+    let forwarded = Atomic<UInt64>(0)
+    /// Records that retention deleted before a consumer of this client had read them.
+    let recordsLost = Atomic<UInt64>(0)
 
     /// All statistics, in a fixed order.
     var items: [NodeStatistics.Item] {
@@ -51,6 +55,7 @@ final class ClientCounters: Sendable {
             item("client_publish_retries_total", publishRetries),
             item("client_records_published_total", recordsPublished),
             item("client_records_fetched_total", recordsFetched), item("client_stale_fetches_total", staleFetches),
+            item("client_forwarded_total", forwarded), item("client_records_lost_total", recordsLost),
         ]
     }
 

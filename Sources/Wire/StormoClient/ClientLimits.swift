@@ -29,6 +29,14 @@ enum ClientLimits {
     /// How long a caller who makes a topic waits for the primaries of its partitions at most, in milliseconds: several
     /// elections.
     static let primariesWaitMs: Int64 = 1_000
+    /// How long a starting client waits for its other seeds after the first has answered, in milliseconds, to compare their
+    /// clusters. Only a seed that neither answers nor refuses costs this time.
+    static let seedsWaitMs: UInt64 = 500
+    /// How long a first connection to a primary is awaited before another node forwards, in milliseconds.
+    static let directConnectionWaitMs: Int64 = 500
+    /// The greatest age of the partition count by which records with a key are routed, in milliseconds. A publisher refreshes
+    /// it in the background at half this age, and adding partitions takes this long.
+    static let partitionCountAgeMaxMs: Int64 = 1_000
     /// Operations that wait for a node to become reachable; more are refused as `overloaded`.
     static let waitingMax = 65_536
     /// Raw bytes of records in one batch: large enough for LZ4 to reach its ratio, small enough to pass in a few

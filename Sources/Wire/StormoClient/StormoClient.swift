@@ -22,7 +22,8 @@ public final class StormoClient: Sendable {
     public func run() async throws { try await router.run() }
 
     /// Returns when the client has a ring and a live node. Throws `unreachable` after `timeoutMs`, and `refused` as soon as
-    /// every seed refuses this side for its secret, cluster or version; both say what the seeds have answered.
+    /// every seed refuses this side for its secret, cluster or version, or the seeds belong to two clusters; both say what the
+    /// seeds have answered.
     public func waitUntilReady(timeoutMs: UInt64) async throws(ClientError) {
         try await router.waitUntilReady(timeoutMs: timeoutMs)
     }
@@ -121,8 +122,8 @@ public final class StormoClient: Sendable {
     /// All topics, with the offsets of their partitions, as their primaries report them.
     public func topics() async throws(ClientError) -> [TopicInfo] { try await router.topics() }
 
-    /// Changes how a topic is kept. Partitions can be added, never taken away: records with a key go by the new number from
-    /// then on.
+    /// Changes how a topic is kept. Partitions can be added, never taken away: every publish that begins after this
+    /// call has returned routes records with a key by the new number. That makes adding partitions take a second.
     public func alterTopic(_ name: String, _ configuration: TopicConfiguration) async throws(ClientError) -> TopicInfo {
         try await router.alterTopic(name, configuration)
     }

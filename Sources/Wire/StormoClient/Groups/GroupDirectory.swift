@@ -73,17 +73,20 @@ struct GroupDirectory: Sendable {
         } catch { found = nil }
         let nowMs = client.router.nowMs
         var lag: GroupPartition.Lag?
+        var lost: UInt64?
         if let found, let committed = register?.offset {
             // What retention has taken is not waited for any more.
             let next = max(committed, found.firstOffset)
             let records = found.highWatermark - min(next, found.highWatermark)
+            lost = next - committed
             lag = .init(records: records, ms: records > 0 ? nowMs - min(nowMs, found.appendedMs) : 0)
         }
         let isHeld = register?.isHeld(atMs: nowMs) ?? false
         return GroupPartition(
             topic: topic, partition: id.index,
             holder: isHeld ? register.map { .init(member: $0.owner, leaseEndMs: $0.leaseEndMs) } : nil,
-            token: register?.token ?? 0, committed: register?.offset, end: found?.highWatermark, lag: lag)
+            token: register?.token ?? 0, committed: register?.offset, end: found?.highWatermark, lag: lag,
+            lost: lost)
     }
 
     /// The registers of a group, or of all groups. Skips those that cannot be read: they are of another version.
@@ -168,7 +171,8 @@ struct GroupDirectory: Sendable {
             let nowMs = client.router.nowMs
             let members = Set(registers.filter { $0.register.isHeld(atMs: nowMs) }.map(\.register.owner))
             guard isForced || members.isEmpty else { return .inUse(members: members.sorted()) }
-            for found in registers {
+            // Partition 0 last: without its position a member that is left would start the group again halfway through.
+            for found in registers.reversed() {
                 let answer = try await client.delete(found.key, if: isForced ? .none : .version(found.version))
                 if answer.applied { deleted.insert(found.key) }
             }

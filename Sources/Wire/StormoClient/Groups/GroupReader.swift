@@ -14,8 +14,10 @@ struct GroupReader: Sendable {
     private let name: String
     /// The name of this run; never used by another.
     private let owner: String
+    private let onLoss: @Sendable (RetentionLoss) -> Void
 
-    init(consumer: GroupConsumer) {
+    init(consumer: GroupConsumer, onLoss: @escaping @Sendable (RetentionLoss) -> Void) {
+        self.onLoss = onLoss
         self.consumer = consumer
         router = consumer.client.router
         var random = SystemRandomNumberGenerator()
@@ -74,7 +76,7 @@ struct GroupReader: Sendable {
                     let replaced = await update(
                         share, &members, partitions: UInt32(now.partitions.count), replacesNamesakes: replacesNamesakes)
                     if replaced != nil { replacesNamesakes = false }
-                    for partition in share.all.subtracting(held).sorted() {
+                    for partition in await readable(share.all.subtracting(held), of: now).sorted() {
                         let id = PartitionID(topic: topic.id, index: partition)
                         guard let lease = await take(id, replacing: replaced ?? []) else { continue }
                         held.insert(partition)
@@ -117,6 +119,20 @@ struct GroupReader: Sendable {
         }
     }
 
+    /// The partitions among `wanted` that may be taken now. In a group that starts at the end, a partition needs its start
+    /// position first.
+    private func readable(_ wanted: Set<UInt32>, of topic: TopicInfo) async -> Set<UInt32> {
+        guard consumer.start == .latest, !wanted.isEmpty else { return wanted }
+        let start = GroupStart(client: consumer.client, group: consumer.group, topic: topic)
+        let failures = await start.setPositionsAtEnd()
+        if let (partition, error) = failures.max(by: { $0.key < $1.key }) {
+            consumer.logger.warning(
+                "group '\(consumer.group)' waits to start at the end of partition \(partition) of '\(topic.name)': \(error)"
+            )
+        }
+        return wanted.subtracting(failures.keys)
+    }
+
     /// The topic as it is now; nil when this life of it is over.
     private func present(_ topic: TopicInfo, holdsAny: Bool) async -> TopicInfo? {
         do throws(ClientError) {
@@ -144,8 +160,11 @@ struct GroupReader: Sendable {
     private func read(
         _ partition: UInt32, _ topic: TopicInfo, _ lease: PartitionLease, _ share: Share, _ handle: @escaping Handler
     ) async {
+        var logger = consumer.logger
+        logger[metadataKey: "group"] = "\(consumer.group)"
         let source = PartitionSource(
-            router: router, topic: topic.name, incarnation: topic.id, partition: partition, logger: consumer.logger)
+            router: router, topic: topic.name, incarnation: topic.id, partition: partition, logger: logger,
+            onLoss: onLoss)
         var lease = lease
         let place = "partition \(partition) of '\(topic.name)' in group '\(consumer.group)'"
         consumer.logger.debug("took \(place) at offset \(lease.offset.map { "\($0)" } ?? "none")")
@@ -157,7 +176,7 @@ struct GroupReader: Sendable {
                 guard let found = try await holding(&lease, { try await source.read(from: from, while: isMine) }) else {
                     break
                 }
-                for part in found.records.byTrace {
+                for part in found.records.byTrace where !part.records.isEmpty {
                     guard let partMax = consumer.partMax else {
                         try await deliver(part.records, place, &lease, handle)
                         continue
@@ -194,9 +213,9 @@ struct GroupReader: Sendable {
 
     private func begin(_ source: PartitionSource, _ lease: inout PartitionLease) async throws -> Offset {
         if let offset = lease.offset { return offset }
-        let start = consumer.start
-        let offset = try await holding(&lease) { try await source.offset(of: start) }
-        // Kept at once: who takes over before the first commit must not begin at a later end.
+        // Also in a group that started at the end: there, only a partition that was added since has no position.
+        let offset = try await holding(&lease) { try await source.offset(of: .earliest) }
+        // Committed at once, so that the group's lag is known.
         guard await lease.commit(offset) else { throw LeaseLost() }
         return offset
     }

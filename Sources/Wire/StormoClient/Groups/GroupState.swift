@@ -40,6 +40,9 @@ public struct GroupState: Hashable, Sendable {
         unknownPartitions > 0 ? nil : partitions.reduce(0) { $0 + ($1.lag?.records ?? 0) }
     }
 
+    /// Unread records that retention has deleted, in all partitions; nil while the end of one is not known.
+    public var lostRecords: UInt64? { unknownPartitions > 0 ? nil : partitions.reduce(0) { $0 + ($1.lost ?? 0) } }
+
     /// How long the oldest record waits that the group has not read, in milliseconds: 0 when there is none, nil when that is
     /// not known.
     public var lagMs: UInt64? { unknownPartitions > 0 ? nil : partitions.reduce(0) { max($0, $1.lag?.ms ?? 0) } }
@@ -87,9 +90,22 @@ public struct GroupPartition: Hashable, Sendable {
     public let end: Offset?
     /// What the group has not read; nil before its first commit and when the primary does not answer.
     public let lag: Lag?
+    /// Records after the group's position that retention has deleted; nil like `lag`. It returns to 0 when a member has
+    /// reported the loss and continued.
+    public let lost: UInt64?
 
+    /// A partition in which the group has lost nothing.
     public init(
         topic: String, partition: UInt32, holder: Holder?, token: UInt64, committed: Offset?, end: Offset?, lag: Lag?
+    ) {
+        self.init(
+            topic: topic, partition: partition, holder: holder, token: token, committed: committed, end: end, lag: lag,
+            lost: lag == nil ? nil : 0)
+    }
+
+    public init(
+        topic: String, partition: UInt32, holder: Holder?, token: UInt64, committed: Offset?, end: Offset?, lag: Lag?,
+        lost: UInt64?
     ) {
         self.topic = topic
         self.partition = partition
@@ -98,6 +114,7 @@ public struct GroupPartition: Hashable, Sendable {
         self.committed = committed
         self.end = end
         self.lag = lag
+        self.lost = lost
     }
 }
 

@@ -20,14 +20,7 @@ struct PartitionLease: Sendable {
         client: StormoClient
     ) async throws(ClientError) -> PartitionLease? {
         let key = GroupRegister.key(group: group, partition: partition)
-        var previous: (register: GroupRegister, version: Ballot)?
-        if let found = try await client.get(key) {
-            do throws(WireError) { previous = (try GroupRegister(found.value), found.version) } catch {
-                throw .refused(
-                    .invalid,
-                    "the register of group '\(group)' for partition \(partition.index) of '\(topic)': \(error)")
-            }
-        }
+        let previous = try await register(of: partition, group: group, topic: topic, client: client)
         let bounds = GroupLease.Bounds(
             lengthMs: client.configuration.sessionLeaseMs, driftMaxMs: client.configuration.clockDriftMaxMs,
             marginMs: ClientLimits.leaseMarginMs)
@@ -49,6 +42,19 @@ struct PartitionLease: Sendable {
         }
         return version.map {
             PartitionLease(client: client, key: key, lease: GroupLease(attempt, version: $0, bounds))
+        }
+    }
+
+    /// Reads a group's register for a partition; nil when there is none. Throws `refused(.invalid)` for one that is damaged.
+    static func register(
+        of partition: PartitionID, group: String, topic: String, client: StormoClient
+    ) async throws(ClientError) -> (register: GroupRegister, version: Ballot)? {
+        guard let found = try await client.get(GroupRegister.key(group: group, partition: partition)) else {
+            return nil
+        }
+        do throws(WireError) { return (try GroupRegister(found.value), found.version) } catch {
+            throw .refused(
+                .invalid, "the register of group '\(group)' for partition \(partition.index) of '\(topic)': \(error)")
         }
     }
 

@@ -31,8 +31,15 @@ final class NodeLink: ConnectionDelegate, @unchecked Sendable {
     var isDirty = false
     /// Whether it rests because another address leads to the same node.
     private(set) var isAlias = false
+    /// The cluster that the node has shown on this connection; `.none` while it has joined none.
+    var shownClusterID = ClusterID.none {
+        didSet { hasReportedStranger = false }
+    }
 
     private let engine: RouterEngine
+    private let createdAt = NIODeadline.now()
+    private var hasReportedStranger = false
+    private var hasReportedForwarding = false
     private var link: PeerLink?
     private var lastLogged: String?
 
@@ -50,11 +57,20 @@ final class NodeLink: ConnectionDelegate, @unchecked Sendable {
     var status: String {
         if connection != nil { return "connected" }
         if isAlias { return "leads to a node that is connected under another address" }
-        return link?.lastFailure?.reason ?? "no answer yet"
+        if let failure = link?.lastFailure { return failure.reason }
+        return link?.unresolvedHost.map { "the DNS lookup of '\($0)' has got no answer yet" } ?? "no answer yet"
     }
 
     /// Whether the first attempt to connect is still under way.
     var isNew: Bool { connection == nil && !isAlias && link.map { $0.lastFailure == nil } ?? false }
+
+    /// Whether the first attempt to connect is so young that waiting for it beats a detour through another node.
+    func isAboutToOpen(at now: NIODeadline) -> Bool {
+        isNew && now - createdAt < .milliseconds(ClientLimits.directConnectionWaitMs)
+    }
+
+    /// Whether the node is known to be in the client's cluster. One that has joined none may bootstrap another at any moment.
+    var isInCluster: Bool { shownClusterID == engine.clusterID }
 
     /// Why it has refused this side, or been refused, when only another setting removes the reason.
     var refusal: ErrorCode? { connection == nil ? link?.lastFailure?.permanentRefusal : nil }
@@ -81,6 +97,21 @@ final class NodeLink: ConnectionDelegate, @unchecked Sendable {
     func rest() {
         isAlias = true
         link?.stop()
+    }
+
+    /// Closes the connection to a node of another cluster, and logs that once.
+    func rejectStranger() {
+        if !hasReportedStranger { engine.logger.error("\(engine.seedCheck.report(ofStranger: address))") }
+        hasReportedStranger = true
+        connection?.close(.local("it belongs to another cluster"))
+    }
+
+    /// Logs, once for each outage, that requests for this node take a detour.
+    func reportForwarding(to name: String) {
+        guard !hasReportedForwarding, connection == nil else { return }
+        hasReportedForwarding = true
+        engine.logger.warning(
+            "no connection to '\(name)' at \(address) (\(status)): other nodes forward requests to it")
     }
 
     /// Whether there is no reason to prefer another node.
@@ -127,6 +158,7 @@ final class NodeLink: ConnectionDelegate, @unchecked Sendable {
         nodeID = connection.peer.id
         name = connection.peer.name
         lastLogged = nil
+        hasReportedForwarding = false
         isSilent = false
         isClockRight = false
         _ = engine.clock.merge(connection.peerTime, from: connection.peer.id)
@@ -158,10 +190,15 @@ final class NodeLink: ConnectionDelegate, @unchecked Sendable {
     func handshakeFailed(with remoteAddress: String, isOutgoing: Bool, reason: CloseReason) {
         // It was reported already, by the node that shuts down itself.
         if case .refusedByPeer(let error) = reason, error.code == .draining { return }
+        if reason.permanentRefusal == .wrongCluster, engine.clusterID != .none {
+            return rejectStranger()
+        }
         // A command ends with it, and says so then.
         if reason.permanentRefusal != nil, engine.configuration.role == .tool { return }
         log("no connection to \(address): \(reason)")
     }
+
+    func lookupFailed(_ line: String) { log(line) }
 
     private func drifted(_ connection: Connection, _ aheadMs: UInt64) {
         guard connection.isOpen else { return }
@@ -181,6 +218,15 @@ final class NodeLink: ConnectionDelegate, @unchecked Sendable {
 }
 
 extension [NodeLink] {
+    /// Nodes that are alive again are connected to at once, not after the pause that has grown while they were away.
+    func tryReturned(_ state: ClusterState, since previous: ClusterState?) {
+        let away = Set((previous?.members ?? []).lazy.filter { $0.state != .alive }.map(\.identity.id))
+        guard !away.isEmpty else { return }
+        for member in state.members where member.state == .alive && away.contains(member.identity.id) {
+            for link in self where link.address == member.identity.address { link.tryNow() }
+        }
+    }
+
     /// Why all refuse this side: what the first one says, since the others say the same of themselves.
     var refusal: (code: ErrorCode, words: String)? {
         guard let first, let code = first.refusal, allSatisfy({ $0.refusal != nil }) else { return nil }
@@ -199,5 +245,16 @@ extension [NodeLink] {
             }
         }
         return reasons.map { "\($0.addresses.joined(separator: ", ")): \($0.status)" }.joined(separator: "; ")
+    }
+}
+
+extension TransportConfiguration {
+    /// The settings of a client's links. Each call makes a new incarnation.
+    init(of client: ClientConfiguration) {
+        self.init(
+            clusterName: client.clusterName, credentials: client.credentials,
+            identity: PeerIdentity(
+                role: client.role, id: .none, name: client.name, incarnation: SystemClock.wallMs, address: ""))
+        reconnectPauseMs = client.reconnectPauseMs
     }
 }

@@ -8,7 +8,8 @@ enum Route: Sendable {
     case key(Key)
     /// This node and no other, waited for until the deadline.
     case node(NodeID)
-    /// This node, now: when it cannot be reached, is silent or refuses, the caller decides how to go on.
+    /// This node, now: when it cannot be reached, is silent or refuses, the caller decides how to go on. Requests about
+    /// partitions go through another node while there is no connection to this one.
     case primary(NodeID)
     /// Any node that lives.
     case anyNode
@@ -49,6 +50,8 @@ final class Operation: @unchecked Sendable {
     var retryAt = NIODeadline.uptimeNanoseconds(0)
     /// Rounds over all nodes that failed.
     var backoff: Backoff
+    /// The node to which the present attempt is forwarded; nil when it went there directly.
+    var forwardedTo: PeerIdentity?
     /// What went wrong last.
     var lastError: ClientError?
 

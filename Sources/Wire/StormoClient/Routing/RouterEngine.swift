@@ -37,9 +37,8 @@ final class RouterEngine: @unchecked Sendable {
     private let inbox = LoopInbox<Operation>()
     private var lifecycle = Lifecycle.idle
     private var links: [NodeLink] = []
-    private var nodes: [NodeID: NodeLink] = [:]
-    private var open: [NodeLink] = []
-    private var turn = 0
+    private var open = OpenLinks()
+    private(set) var seedCheck = SeedCheck()
     private var ring: Ring?
     private var book: AddressBook
     private var waiting: [Operation] = []
@@ -50,7 +49,7 @@ final class RouterEngine: @unchecked Sendable {
     private var isRefreshing = false
     private var nextRefresh: NextRefresh?
     private var random = SystemRandomNumberGenerator()
-    private let incarnation: UInt64
+    private let transport: TransportConfiguration
 
     init(configuration: ClientConfiguration, logger: Logger, eventLoop: any EventLoop) {
         self.configuration = configuration
@@ -58,7 +57,7 @@ final class RouterEngine: @unchecked Sendable {
         self.eventLoop = eventLoop
         clock = ClientClock(driftMaxMs: configuration.clockDriftMaxMs)
         book = AddressBook(seeds: configuration.seeds)
-        incarnation = SystemClock.wallMs
+        transport = TransportConfiguration(of: configuration)
     }
 
     var isRunning: Bool { lifecycle == .running }
@@ -67,7 +66,7 @@ final class RouterEngine: @unchecked Sendable {
     var epoch: Epoch { ring?.epoch ?? .none }
 
     /// The cluster's id once known.
-    var clusterID: ClusterID { ring?.clusterID ?? .none }
+    var clusterID: ClusterID { seedCheck.clusterID }
 
     // MARK: Any thread
 
@@ -98,7 +97,7 @@ final class RouterEngine: @unchecked Sendable {
     }
 
     /// Gives a node what this process has to add to traces.
-    private func giveSpans() { _ = open.first { $0.take(spans) } }
+    private func giveSpans() { _ = open.all.first { $0.take(spans) } }
 
     /// Ends every operation and closes the connections: writes that a node may have taken with `outcomeUnknown`, all else
     /// with `closed`.
@@ -113,8 +112,7 @@ final class RouterEngine: @unchecked Sendable {
         waiting = []
         for link in links { link.stop() }
         links = []
-        nodes = [:]
-        open = []
+        open = OpenLinks()
         for operation in requests where operation.isOnce && !operation.isDone {
             counters.outcomesUnknown.count()
             operation.complete(.failure(.outcomeUnknown("the client was closed before a node answered")))
@@ -142,7 +140,7 @@ final class RouterEngine: @unchecked Sendable {
     }
 
     /// The nodes that answer at present, whatever the others think of them.
-    var answering: Set<NodeID> { Set(nodes.filter { !$0.value.isSilent }.keys) }
+    var answering: Set<NodeID> { open.answering }
 
     /// What every address says, for people.
     private var report: String {
@@ -174,9 +172,11 @@ final class RouterEngine: @unchecked Sendable {
     private func dispatch(_ operation: Operation, _ now: NIODeadline) {
         guard lifecycle != .closed else { return operation.complete(.failure(.closed)) }
         guard !operation.isDone else { return }
-        guard let link = choose(operation), let connection = link.connection, let node = link.nodeID else {
-            return noNode(operation, now)
-        }
+        let direct = open.choose(for: operation, in: ring)
+        let target = direct == nil ? forwardingTarget(of: operation, now) : nil
+        guard let link = target == nil ? direct : open.chooseForwarder(for: operation),
+            let connection = link.connection, let node = link.nodeID
+        else { return noNode(operation, now) }
         if let refusal = link.refusal(of: operation.message) { return fail(operation, refusal) }
         guard let id = link.requests.insert(operation) else {
             counters.overloaded.count()
@@ -188,51 +188,25 @@ final class RouterEngine: @unchecked Sendable {
         operation.noteTried(node)
         operation.attemptDeadline = now + .milliseconds(operation.attemptMs)
         if operation.isOnce, configuration.findsLostWrites { operation.sentAt = clock.now() }
-        connection.send(operation.message, requestID: id, answer: false, trace: operation.traced?.context)
+        operation.forwardedTo = target
+        let message = target.map { .forward(Forward(operation.message, to: $0.id)) } ?? operation.message
+        connection.send(message, requestID: id, answer: false, trace: operation.traced?.context)
         guard !link.isDirty else { return }
         link.isDirty = true
         dirty.append(link)
     }
 
-    /// The best node that has not been tried in this round; nil when there is none.
-    private func choose(_ operation: Operation) -> NodeLink? {
-        switch operation.route {
-        case .node(let id), .primary(let id):
-            return nodes[id].flatMap { operation.hasTried(id) ? nil : $0 }
-        case .key(let key):
-            guard let ring else { return nil }
-            // While the ring changes, its layout in force: there is where a key's operations meet.
-            let replicas = ring.replicas(of: key.token)
-            if let link = first(of: replicas, operation, { $0.isGood }) { return link }
-            if let link = first(of: replicas, operation, { _ in true }) { return link }
-            return next(operation)
-        case .anyNode:
-            return next(operation)
-        }
-    }
-
-    private func first(of replicas: [NodeID], _ operation: Operation, _ isGood: (NodeLink) -> Bool) -> NodeLink? {
-        for id in replicas {
-            if let link = nodes[id], !operation.hasTried(id), isGood(link) { return link }
-        }
-        return nil
-    }
-
-    /// The nodes in turn, silent and doubted ones last.
-    private func next(_ operation: Operation) -> NodeLink? {
-        turn &+= 1
-        var second: NodeLink?
-        for step in open.indices {
-            let link = open[(turn &+ step) % open.count]
-            guard let id = link.nodeID, !operation.hasTried(id) else { continue }
-            if link.isGood { return link }
-            second = second ?? link
-        }
-        return second
+    /// The node to which another must forward the operation: this client has no connection to it, yet the cluster sees it alive.
+    private func forwardingTarget(of operation: Operation, _ now: NIODeadline) -> PeerIdentity? {
+        guard case .primary(let id) = operation.route, operation.message.type.isForwardable, !operation.hasTried(id),
+            let target = livingUnconnected(id)
+        else { return nil }
+        return links.contains { $0.address == target.address && $0.isAboutToOpen(at: now) } ? nil : target
     }
 
     private func noNode(_ operation: Operation, _ now: NIODeadline) {
         guard operation.inFlight == 0 else { return }
+        if case .conflict(let text) = seedCheck.verdict { return fail(operation, .refused(.wrongCluster, text)) }
         if case .primary(let id) = operation.route, !isBeingReached(id) {
             return operation.complete(
                 .failure(operation.lastError ?? .unreachable("node \(id) is not connected: \(report)")))
@@ -249,9 +223,13 @@ final class RouterEngine: @unchecked Sendable {
 
     /// Whether a living node is being connected to for the first time, as all are when a client has just started.
     private func isBeingReached(_ node: NodeID) -> Bool {
-        let member = cluster.withLock { $0?.members.first { $0.identity.id == node } }
-        guard nodes[node] == nil, let member, member.state == .alive else { return false }
-        return links.contains { $0.address == member.identity.address && $0.isNew }
+        guard let member = livingUnconnected(node) else { return false }
+        return links.contains { $0.address == member.address && $0.isNew }
+    }
+
+    private func livingUnconnected(_ node: NodeID) -> PeerIdentity? {
+        guard open[node] == nil else { return nil }
+        return cluster.withLock { $0?.members.first { $0.identity.id == node && $0.state == .alive }?.identity }
     }
 
     private func fail(_ operation: Operation, _ error: ClientError) {
@@ -276,8 +254,12 @@ final class RouterEngine: @unchecked Sendable {
         guard let operation = link.requests.remove(frame.header.requestID) else { return counters.lateAnswers.count() }
         operation.inFlight -= 1
         guard !operation.isDone else { return counters.lateAnswers.count() }
-        guard case .error(let error) = frame.message else { return operation.complete(.success(frame.message)) }
-        refused(operation, error, by: link)
+        if case .error(let error) = frame.message { return refused(operation, error, by: link) }
+        if let target = operation.forwardedTo {
+            counters.forwarded.count()
+            links.first { $0.address == target.address }?.reportForwarding(to: target.name)
+        }
+        operation.complete(.success(frame.message))
     }
 
     private func complained(_ error: ErrorMessage, _ link: NodeLink) {
@@ -293,6 +275,14 @@ final class RouterEngine: @unchecked Sendable {
         if case .outcomeUnknown = refusal.error { counters.outcomesUnknown.count() }
         if case .final(let error) = refusal { return operation.complete(.failure(error)) }
         operation.lastError = refusal.error
+        if let target = operation.forwardedTo {
+            // Only after `notReady` may another forwarder do better: any other refusal is the target's own.
+            if error.code == .notReady {
+                operation.lastError = .unreachable("no connection to '\(target.name)', and \(error.detail)")
+            } else {
+                operation.noteTried(target.id)
+            }
+        }
         again(operation)
     }
 
@@ -306,10 +296,9 @@ final class RouterEngine: @unchecked Sendable {
 
     /// The connection of a link ended with these requests in flight.
     func lost(_ link: NodeLink, node: NodeID?, _ requests: [Operation], _ reason: CloseReason) {
-        open.removeAll { $0 === link }
+        let wasInUse = open.remove(link, to: node)
         guard lifecycle == .running else { return }
-        if let node, nodes[node] === link {
-            nodes[node] = nil
+        if wasInUse {
             // Another address may lead to the same node.
             for other in links where other.isAlias { other.start() }
             refresh()
@@ -334,8 +323,7 @@ final class RouterEngine: @unchecked Sendable {
         guard !link.isLeaving, let node = link.nodeID else { return }
         link.isLeaving = true
         logger.debug("'\(link.name)' at \(link.address) is shutting down")
-        open.removeAll { $0 === link }
-        if nodes[node] === link { nodes[node] = nil }
+        open.remove(link, to: node)
         var movable: [Operation] = []
         link.requests.removeAll { operation in
             if !operation.isDone, operation.isOnce { return false }
@@ -369,9 +357,8 @@ final class RouterEngine: @unchecked Sendable {
 
     private func armSweep() {
         guard sweep == nil, lifecycle != .closed else { return }
-        guard !waiting.isEmpty || !readyWaiters.isEmpty || links.contains(where: { $0.requests.count > 0 }) else {
-            return
-        }
+        let isWaiting = !waiting.isEmpty || !readyWaiters.isEmpty || seedCheck.isCountingDown
+        guard isWaiting || links.contains(where: { $0.requests.count > 0 }) else { return }
         sweep = eventLoop.assumeIsolated().scheduleTask(in: .milliseconds(ClientLimits.sweepMs)) { [weak self] in
             self?.sweep = nil
             self?.lookOver()
@@ -381,6 +368,7 @@ final class RouterEngine: @unchecked Sendable {
     /// One skip everything that waits. The requests of a link are looked over first and ended after: what ends one
     /// may send the next.
     private func lookOver() {
+        if seedCheck.isCountingDown { checkSeeds() }
         let now = NIODeadline.now()
         for link in links where link.requests.count > 0 {
             var silent: [Operation] = []
@@ -448,7 +436,8 @@ final class RouterEngine: @unchecked Sendable {
         guard !readyWaiters.isEmpty else { return }
         let isReady = isReady
         // A wrong secret stays wrong, however long one waits.
-        let refusal = links.refusal
+        var refusal = links.refusal
+        if case .conflict(let text) = seedCheck.verdict { refusal = (.wrongCluster, text) }
         readyWaiters.removeAll { waiter in
             guard isReady || refusal != nil || now >= waiter.deadline else { return false }
             let error = refusal.map { ClientError.refused($0.code, $0.words) } ?? .unreachable(report)
@@ -461,13 +450,41 @@ final class RouterEngine: @unchecked Sendable {
 
     /// A link's connection opened.
     func opened(_ link: NodeLink) {
-        guard lifecycle == .running, let node = link.nodeID else { return link.stop() }
+        guard lifecycle == .running, let connection = link.connection else { return link.stop() }
         counters.connects.count()
-        if let other = nodes[node], other !== link { return link.rest() }
-        nodes[node] = link
-        open.append(link)
-        probe(link, node, timeoutMs: configuration.operationTimeoutMs)
+        seedCheck.record(connection.peerClusterID, at: link.address, nowMs: SystemClock.monotonicMs)
+        if seedCheck.verdict == .passed { use(link) } else { checkSeeds() }
         wake()
+    }
+
+    /// Puts the connections to the seeds into use, once it is clear that they lead to one cluster.
+    private func checkSeeds() {
+        let previous = seedCheck.verdict
+        seedCheck.decide(isAwaitingSeeds: links.contains(where: \.isNew), nowMs: SystemClock.monotonicMs)
+        guard seedCheck.verdict != previous else { return }
+        // A command ends with the conflict as its error.
+        if case .conflict(let text) = seedCheck.verdict, configuration.role != .tool { logger.error("\(text)") }
+        if seedCheck.verdict == .passed { for link in links { use(link) } }
+    }
+
+    private func use(_ link: NodeLink) {
+        guard let connection = link.connection, connection.isOpen, !link.isLeaving else { return }
+        guard confirm(connection.peerClusterID, of: link) else { return }
+        let node = connection.peer.id
+        if let other = open[node], other !== link { return link.rest() }
+        open.add(link, to: node)
+        probe(link, node, timeoutMs: configuration.operationTimeoutMs)
+    }
+
+    /// Records the cluster that a node has shown. Returns false, and closes the connection, when it is not this client's.
+    private func confirm(_ id: ClusterID, of link: NodeLink) -> Bool {
+        guard seedCheck.accept(id, at: link.address) else {
+            open.remove(link, to: link.nodeID)
+            link.rejectStranger()
+            return false
+        }
+        link.shownClusterID = id
+        return true
     }
 
     /// Tries everything that waits now instead of after its pause.
@@ -501,10 +518,10 @@ final class RouterEngine: @unchecked Sendable {
         armSweep()
     }
 
-    /// Asks nodes that are silent, or whose clock may be wrong, for a sign of life, so that no caller has to find out
-    /// whether they are back.
+    /// Asks nodes that are silent, whose clock may be wrong or whose cluster is unknown for their state, so that no caller has
+    /// to find out whether they are back.
     private func probeDoubtful() {
-        for link in open where link.isSilent || !link.isClockRight {
+        for link in open.all where link.isSilent || !link.isClockRight || !link.isInCluster {
             guard let node = link.nodeID else { continue }
             probe(link, node, timeoutMs: configuration.refreshIntervalMs)
         }
@@ -543,12 +560,13 @@ final class RouterEngine: @unchecked Sendable {
 
     private func apply(_ state: ClusterState) {
         if let received = state.ring {
-            guard received.epoch >= epoch else { return }
+            if let link = open[state.answeredBy], !confirm(received.clusterID, of: link) { return }
+            guard received.clusterID == clusterID, received.epoch >= epoch else { return }
             ring = received
         } else if ring != nil {
             return
         }
-        for (node, isDoubted) in state.doubts { nodes[node]?.isDoubted = isDoubted }
+        for (node, isDoubted) in state.doubts { open[node]?.isDoubted = isDoubted }
         let previous = cluster.withLock { $0 }
         // Who is cut off is not believed while somebody answers who sees more of the cluster.
         if let previous, state.isSeenAlone, !previous.isSeenAlone, previous.answeredBy != state.answeredBy,
@@ -559,17 +577,8 @@ final class RouterEngine: @unchecked Sendable {
         cluster.withLock { $0 = state }
         book.learn(state)
         updateLinks()
-        tryReturned(state, since: previous)
+        links.tryReturned(state, since: previous)
         wake()
-    }
-
-    /// Nodes that are alive again are connected to at once, not after the pause that has grown while they were away.
-    private func tryReturned(_ state: ClusterState, since previous: ClusterState?) {
-        let away = Set((previous?.members ?? []).lazy.filter { $0.state != .alive }.map(\.identity.id))
-        guard !away.isEmpty else { return }
-        for member in state.members where member.state == .alive && away.contains(member.identity.id) {
-            for link in links where link.address == member.identity.address { link.tryNow() }
-        }
     }
 
     /// One link for every address in the book; the others are dropped.
@@ -579,11 +588,6 @@ final class RouterEngine: @unchecked Sendable {
             link.isUnwanted = !wanted.contains(link.address)
             if link.isUnwanted, link.connection == nil { drop(link) } else if link.isUnwanted { leave(link) }
         }
-        var transport = TransportConfiguration(
-            clusterName: configuration.clusterName, credentials: configuration.credentials,
-            identity: PeerIdentity(
-                role: configuration.role, id: .none, name: configuration.name, incarnation: incarnation, address: ""))
-        transport.reconnectPauseMs = configuration.reconnectPauseMs
         for address in wanted where !links.contains(where: { $0.address == address }) {
             let link = NodeLink(address: address, engine: self, configuration: transport)
             links.append(link)

@@ -19,7 +19,7 @@ public struct GroupConsumer: Sendable {
     public let topic: String
     /// The group's name.
     public let group: String
-    /// Where a partition begins that the group has never committed.
+    /// Where the group begins when it first reads the topic. Partitions that are added later are read from their beginning.
     public let start: StartPosition
     /// What becomes of records that cannot be handled; nil to try for ever.
     public let deadLetters: DeadLetterPolicy?
@@ -58,7 +58,16 @@ public struct GroupConsumer: Sendable {
     /// partitions evenly; one that comes or goes only moves what has to move. Unreachable clusters are waited for. On
     /// cancellation the leases are given back.
     public func run(_ handle: @escaping @Sendable ([PositionedRecord]) async throws -> Void) async throws {
-        try await GroupReader(consumer: self).run(handle)
+        try await run(onLoss: { _ in }, handle)
+    }
+
+    /// The same, and calls `onLoss` when retention has deleted records that the group had not read, before the group's position
+    /// moves past them.
+    public func run(
+        onLoss: @escaping @Sendable (RetentionLoss) -> Void,
+        _ handle: @escaping @Sendable ([PositionedRecord]) async throws -> Void
+    ) async throws {
+        try await GroupReader(consumer: self, onLoss: onLoss).run(handle)
     }
 }
 
@@ -85,6 +94,15 @@ public struct TopicTail: Sendable {
         from positions: [UInt32: Offset] = [:], start: StartPosition = .latest,
         _ handle: @escaping @Sendable (_ records: [PositionedRecord], _ next: RecordPosition) async throws -> Void
     ) async throws {
-        try await TailReader(tail: self).run(from: positions, start: start, handle)
+        try await run(from: positions, start: start, onLoss: { _ in }, handle)
+    }
+
+    /// The same, and calls `onLoss` when retention has deleted records that the tail had not read.
+    public func run(
+        from positions: [UInt32: Offset] = [:], start: StartPosition = .latest,
+        onLoss: @escaping @Sendable (RetentionLoss) -> Void,
+        _ handle: @escaping @Sendable (_ records: [PositionedRecord], _ next: RecordPosition) async throws -> Void
+    ) async throws {
+        try await TailReader(tail: self, onLoss: onLoss).run(from: positions, start: start, handle)
     }
 }

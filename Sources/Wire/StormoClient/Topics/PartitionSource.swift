@@ -9,6 +9,7 @@ struct PartitionSource: Sendable {
     let incarnation: TopicID
     let partition: UInt32
     let logger: Logger
+    let onLoss: @Sendable (RetentionLoss) -> Void
 
     /// The topic of this life exists no more.
     struct Gone: Error {}
@@ -22,8 +23,8 @@ struct PartitionSource: Sendable {
     }
 
     /// Records from an offset on, at least one: waits for them, and for the cluster while it is away; nil as soon as they
-    /// are not wanted any more. Skips, and says so, what retention has taken. Throws `Gone` and when the task is
-    /// cancelled.
+    /// are not wanted any more. When retention has deleted the offset, it reports the loss and returns no records, only the
+    /// offset to continue from. Throws `Gone` and when the task is cancelled.
     func read(
         from offset: Offset, while isWanted: @Sendable () -> Bool = { true }
     ) async throws -> FetchedRecords? {
@@ -38,15 +39,24 @@ struct PartitionSource: Sendable {
                     let ends = try await fetch(from: .max, waitMs: 0)
                     // Beyond the end: it will come, at the latest when the primary has caught up with what it promised.
                     guard ends.firstOffset > from else { throw error }
-                    logger.warning(
-                        "records \(from) to \(ends.firstOffset - 1) of partition \(partition) of '\(topic)' are gone by retention: reading on behind them"
-                    )
-                    return try await fetch(from: ends.firstOffset, waitMs: ClientLimits.pollMs)
+                    return FetchedRecords(
+                        records: [], nextOffset: ends.firstOffset, highWatermark: ends.highWatermark,
+                        firstOffset: ends.firstOffset)
                 }
+            }
+            if found.firstOffset > from {
+                report(RetentionLoss(topic: topic, partition: partition, offsets: from..<found.firstOffset))
+                return found
             }
             if !found.records.isEmpty { return found }
             offset = found.nextOffset
         }
+    }
+
+    private func report(_ loss: RetentionLoss) {
+        router.engine.counters.recordsLost.count(loss.records)
+        logger.warning("\(loss); reading continues after them")
+        onLoss(loss)
     }
 
     private func fetch(from offset: Offset, waitMs: UInt32) async throws(ClientError) -> FetchedRecords {

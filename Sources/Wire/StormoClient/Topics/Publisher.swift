@@ -88,7 +88,10 @@ final class Publisher: Sendable {
         let deadline = NIODeadline.now() + .milliseconds(Int64(engine.configuration.publishTimeoutMs))
         let info: TopicInfo
         do throws(ClientError) {
-            guard let found = try await directory.info(topic, creating: configuration), !found.partitions.isEmpty else {
+            let isKeyed = records.contains { $0.key != nil }
+            guard let found = try await directory.infoForRouting(topic, isKeyed: isKeyed, creating: configuration),
+                !found.partitions.isEmpty
+            else {
                 throw .refused(
                     .unknownTopic,
                     "topic '\(topic)' does not exist\(configuration == nil ? "" : " and could not be made")")
@@ -289,7 +292,10 @@ final class Publisher: Sendable {
         let info: TopicInfo
         do throws(ClientError) {
             for record in records { try Self.check(record) }
-            guard let found = try await directory.info(topic), !found.partitions.isEmpty else {
+            // Records without a key are routed by the producer's number, which makes it their key.
+            guard let found = try await directory.infoForRouting(topic, isKeyed: true, creating: nil),
+                !found.partitions.isEmpty
+            else {
                 throw .refused(.unknownTopic, "topic '\(topic)' does not exist")
             }
             info = found

@@ -7,8 +7,10 @@ struct TailReader: Sendable {
 
     private let tail: TopicTail
     private let router: Router
+    private let onLoss: @Sendable (RetentionLoss) -> Void
 
-    init(tail: TopicTail) {
+    init(tail: TopicTail, onLoss: @escaping @Sendable (RetentionLoss) -> Void) {
+        self.onLoss = onLoss
         self.tail = tail
         router = tail.client.router
     }
@@ -77,13 +79,15 @@ struct TailReader: Sendable {
         _ handle: @escaping Handler
     ) async throws -> Event {
         let source = PartitionSource(
-            router: router, topic: topic.name, incarnation: topic.id, partition: partition, logger: tail.logger)
+            router: router, topic: topic.name, incarnation: topic.id, partition: partition, logger: tail.logger,
+            onLoss: onLoss)
         do {
             var offset: Offset
             if let position { offset = position } else { offset = try await source.offset(of: start) }
             while true {
                 guard let found = try await source.read(from: offset) else { continue }
                 offset = found.nextOffset
+                guard !found.records.isEmpty else { continue }
                 try await handle(found.records, RecordPosition(partition: partition, offset: offset))
             }
         } catch is PartitionSource.Gone {

@@ -3,12 +3,16 @@ import Synchronization
 import Wire
 
 /// What the client knows of topics: which node is the primary of which partition. Descriptions are kept until one of
-/// them proves wrong.
+/// them proves wrong, or is too old to route records by.
 final class TopicDirectory: Sendable {
     private struct Known {
         var info: TopicInfo
         /// When it was reported.
         var at: NIODeadline
+        /// When it was asked for: the topic had no more partitions than these at that moment.
+        var askedAt: NIODeadline
+        /// Whether the nodes failed to describe the topic since. Publishes then do not wait for a newer description.
+        var isRefreshFailing = false
     }
 
     private struct State {
@@ -30,18 +34,46 @@ final class TopicDirectory: Sendable {
         return try await askedNow(name, creating: configuration)
     }
 
+    /// The topic for a publish that begins now. Records with a key need a recent partition count, since a stale one sends a
+    /// key to another partition than other publishers do; records without a key never wait for one.
+    func infoForRouting(
+        _ name: String, isKeyed: Bool, creating configuration: TopicConfiguration?
+    ) async throws(ClientError) -> TopicInfo? {
+        let begin = NIODeadline.now()
+        let ageMax = TimeAmount.milliseconds(ClientLimits.partitionCountAgeMaxMs)
+        // Twice at most: the first question may be one that was already on its way, and slow.
+        for _ in 0..<2 {
+            guard let known = state.withLock({ $0.topics[name] }) else { break }
+            let age = begin - known.askedAt
+            if age < ageMax || !isKeyed || known.isRefreshFailing {
+                if age * 2 >= ageMax { _ = question(name, creating: nil) }
+                return known.info
+            }
+            do throws(ClientError) { _ = try await askedNow(name) } catch {
+                // Without any node there is no primary either. Without a quorum, partitions may still take records.
+                if error.isUnreachable { throw error }
+            }
+        }
+        return try await info(name, creating: configuration)
+    }
+
     /// The topic of a name as a node describes it now. Callers at the same time share one question.
     func askedNow(_ name: String, creating configuration: TopicConfiguration? = nil) async throws(ClientError)
         -> TopicInfo?
     {
-        let task = state.withLock { state in
+        try await question(name, creating: configuration).value.get()
+    }
+
+    private func question(
+        _ name: String, creating configuration: TopicConfiguration?
+    ) -> Task<Result<TopicInfo?, ClientError>, Never> {
+        state.withLock { state in
             let key = configuration == nil ? name : "\(name)+"
             if let task = state.asking[key] { return task }
             let task = Task { await self.ask(name, creating: configuration, key: key) }
             state.asking[key] = task
             return task
         }
-        return try await task.value.get()
     }
 
     /// A description led to a node that is not the primary, or to a topic that is gone: the next one asks again, unless
@@ -61,8 +93,9 @@ final class TopicDirectory: Sendable {
             throw .refused(.invalid, "a topic has a name of 1 to \(WireLimits.nameBytesMax) bytes")
         }
         if let configuration { return await led(try await create(name, configuration)) }
+        let askedAt = NIODeadline.now()
         guard let topic = try await topics(named: name).first(where: { $0.name == name }) else { return nil }
-        keep(topic)
+        keep(topic, askedAt: askedAt)
         return topic
     }
 
@@ -106,12 +139,17 @@ final class TopicDirectory: Sendable {
 
     /// Changes how a topic is kept; partitions can be added.
     func alter(_ name: String, _ configuration: TopicConfiguration) async throws(ClientError) -> TopicInfo {
+        let before = try? await askedNow(name)
         let request = Message.alterTopic(CreateTopic(name: name, configuration: configuration))
+        let askedAt = NIODeadline.now()
         guard case .topics(let answer) = try await engine.send(request, to: .anyNode, safety: .repeatable),
             let topic = answer.topics.first(where: { $0.name == name })
         else { throw Router.unexpectedAnswer }
-        keep(topic)
-        return await led(topic)
+        keep(topic, askedAt: askedAt)
+        let oldCountsExpire = ContinuousClock.now + .milliseconds(ClientLimits.partitionCountAgeMaxMs)
+        let altered = await led(topic)
+        if before?.partitions.count != topic.partitions.count { try? await Task.sleep(until: oldCountsExpire) }
+        return altered
     }
 
     /// A topic whose partitions are new, once each of them has its primary: that takes a moment. As it is when it takes longer.
@@ -120,9 +158,10 @@ final class TopicDirectory: Sendable {
         let deadline = NIODeadline.now() + .milliseconds(ClientLimits.primariesWaitMs)
         while topic.partitions.contains(where: { $0.extent == nil }), NIODeadline.now() < deadline {
             do { try await Task.sleep(for: .milliseconds(ClientLimits.topicNewsMs)) } catch { return topic }
+            let askedAt = NIODeadline.now()
             guard let found = try? await topics(named: topic.name).first(where: { $0.id == topic.id }) else { continue }
             topic = found
-            keep(topic)
+            keep(topic, askedAt: askedAt)
         }
         return topic
     }
@@ -131,12 +170,19 @@ final class TopicDirectory: Sendable {
         TopicInfo?, ClientError
     > {
         let result: Result<TopicInfo?, ClientError>
+        let askedAt = NIODeadline.now()
         do throws(ClientError) {
             var found = try await Self.describe(name, at: .anyNode, engine).first { $0.name == name }
-            if found == nil, let configuration { found = try await create(name, configuration) }
-            if let found { keep(found) }
+            if let found {
+                keep(found, askedAt: askedAt)
+            } else {
+                state.withLock { if let known = $0.topics[name], known.at < askedAt { $0.topics[name] = nil } }
+                if let configuration { found = try await create(name, configuration) }
+            }
             result = .success(found)
         } catch {
+            // After `unreachable` the next publish must ask again: the topic may have changed while this client was cut off.
+            if !error.isUnreachable { state.withLock { $0.topics[name]?.isRefreshFailing = true } }
             result = .failure(error)
         }
         state.withLock { $0.asking[key] = nil }
@@ -145,18 +191,25 @@ final class TopicDirectory: Sendable {
 
     private func create(_ name: String, _ configuration: TopicConfiguration) async throws(ClientError) -> TopicInfo {
         let request = Message.createTopic(CreateTopic(name: name, configuration: configuration))
+        let askedAt = NIODeadline.now()
         // Asks for a topic to exist: asking twice makes one.
         guard case .topics(let answer) = try await engine.send(request, to: .anyNode, safety: .repeatable),
             let topic = answer.topics.first(where: { $0.name == name })
         else { throw Router.unexpectedAnswer }
-        keep(topic)
+        keep(topic, askedAt: askedAt)
         return topic
     }
 
-    private func keep(_ topic: TopicInfo) {
+    private func keep(_ topic: TopicInfo, askedAt: NIODeadline) {
         state.withLock { state in
+            // Partitions are only ever added: a description with fewer was overtaken on its way.
+            if let known = state.topics[topic.name]?.info, known.id == topic.id,
+                known.partitions.count > topic.partitions.count
+            {
+                return
+            }
             if state.topics.count >= ClientLimits.topicsMax { state.topics = [:] }
-            state.topics[topic.name] = Known(info: topic, at: .now())
+            state.topics[topic.name] = Known(info: topic, at: .now(), askedAt: askedAt)
         }
     }
 
@@ -196,6 +249,8 @@ final class TopicDirectory: Sendable {
 }
 
 extension ClientError {
+    fileprivate var isUnreachable: Bool { if case .unreachable = self { true } else { false } }
+
     /// Whether another primary, or the same one a moment later, may do it: nothing was done so far.
     var asksForPrimary: Bool {
         switch self {

@@ -1,0 +1,73 @@
+import Wire
+import WireTransport
+
+/// The links that take requests at present, one for each node, and which of them an operation goes to.
+struct OpenLinks {
+    /// In the order in which they opened.
+    private(set) var all: [NodeLink] = []
+    private var byNode: [NodeID: NodeLink] = [:]
+    private var turn = 0
+
+    var isEmpty: Bool { all.isEmpty }
+
+    /// The nodes that answer at present, whatever the others think of them.
+    var answering: Set<NodeID> { Set(byNode.filter { !$0.value.isSilent }.keys) }
+
+    subscript(node: NodeID) -> NodeLink? { byNode[node] }
+
+    mutating func add(_ link: NodeLink, to node: NodeID) {
+        byNode[node] = link
+        all.append(link)
+    }
+
+    /// Returns whether the link was the one in use for the node.
+    @discardableResult
+    mutating func remove(_ link: NodeLink, to node: NodeID?) -> Bool {
+        all.removeAll { $0 === link }
+        guard let node, byNode[node] === link else { return false }
+        byNode[node] = nil
+        return true
+    }
+
+    /// The best node that has not been tried in this round; nil when there is none.
+    mutating func choose(for operation: Operation, in ring: Ring?) -> NodeLink? {
+        switch operation.route {
+        case .node(let id), .primary(let id):
+            return byNode[id].flatMap { operation.hasTried(id) ? nil : $0 }
+        case .key(let key):
+            guard let ring else { return nil }
+            // While the ring changes, its layout in force: there is where a key's operations meet.
+            let replicas = ring.replicas(of: key.token)
+            if let link = first(of: replicas, operation, { $0.isGood }) { return link }
+            if let link = first(of: replicas, operation, { _ in true }) { return link }
+            return next(operation) { _ in true }
+        case .anyNode:
+            return next(operation) { _ in true }
+        }
+    }
+
+    /// A node that can forward the operation and has not been tried in this round; nil when there is none.
+    mutating func chooseForwarder(for operation: Operation) -> NodeLink? {
+        next(operation) { $0.connection?.features.contains(.forwarding) == true }
+    }
+
+    private func first(of replicas: [NodeID], _ operation: Operation, _ isGood: (NodeLink) -> Bool) -> NodeLink? {
+        for id in replicas {
+            if let link = byNode[id], !operation.hasTried(id), isGood(link) { return link }
+        }
+        return nil
+    }
+
+    /// The nodes in turn, silent and doubted ones last.
+    private mutating func next(_ operation: Operation, where isSuitable: (NodeLink) -> Bool) -> NodeLink? {
+        turn &+= 1
+        var second: NodeLink?
+        for step in all.indices {
+            let link = all[(turn &+ step) % all.count]
+            guard let id = link.nodeID, !operation.hasTried(id), link.isInCluster, isSuitable(link) else { continue }
+            if link.isGood { return link }
+            second = second ?? link
+        }
+        return second
+    }
+}
