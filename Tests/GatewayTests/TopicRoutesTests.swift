@@ -514,7 +514,7 @@ import WireTransport
             let sought = try await call(port, "POST /groups/g%2F1/seek", #"{"topic":"t","to":"earliest"}"#)
             #expect(sought.status == "200" && items(sought.body?["positions"]).count == 2, "\(sought.text)")
             let behind = try await call(port, "GET /groups/g%2F1")
-            #expect(number(behind.body?["lag"]) == 20, "\(behind.text)")
+            #expect(number(behind.body?["lag"]) == 20 && number(behind.body?["lost"]) == 0, "\(behind.text)")
             guard case .number(let seconds)? = behind.body?["lag_seconds"] else {
                 Issue.record("\(behind.text)")
                 return

@@ -263,6 +263,16 @@ import Wire
         #expect(report.lagSeconds == 150 && report.partitions[1].lag == nil)
     }
 
+    @Test func `a group that retention has overtaken shows what it lost`() {
+        let partition = GroupPartition(
+            topic: "t", partition: 2, holder: nil, token: 1, committed: 3, end: 10, lag: .init(records: 0, ms: 0),
+            lost: 7)
+        let report = GroupReport(GroupState(name: "g", partitions: [partition]))
+        #expect(report.lines.first == "group g: 0 members, nothing unread; 7 lost to retention")
+        #expect(report.lines.last == "lost: retention deleted 7 unread records of partition 2 of 't' (offsets 3 to 9)")
+        #expect(report.lost == 7 && report.partitions[0].lost == 7)
+    }
+
     @Test func `the lag of a group is unknown while a partition has no primary, and not 0`() {
         let group = GroupState(
             name: "g",

@@ -165,6 +165,7 @@ extension Operation {
                 .object([
                     .required("name", .text), .required("members", .list(.text)),
                     .required("lag", .count.orNull, "Records."), .required("lag_seconds", .number.orNull),
+                    .required("lost", .count.orNull, "Unread records that retention has deleted."),
                     .required(
                         "partitions",
                         .list(
@@ -173,6 +174,7 @@ extension Operation {
                                 .required("member", .text.orNull), .required("lease_ends_at", .moment.orNull),
                                 .required("committed_offset", .count.orNull), .required("next_offset", .count.orNull),
                                 .required("lag", .count.orNull), .required("lag_seconds", .number.orNull),
+                                .required("lost", .count.orNull),
                             ]))),
                 ])), unknownGroup,
         ])

@@ -50,6 +50,7 @@ struct GroupRoutes {
             $0.strings("members", group.members)
             $0.member("lag", group.lagRecords)
             $0.member("lag_seconds", group.lagMs.map { Double($0) / 1_000 })
+            $0.member("lost", group.lostRecords)
             $0.name("partitions")
             $0.array { for partition in group.partitions { $0.partition(partition) } }
         }
@@ -126,6 +127,7 @@ extension JSONWriter {
             $0.member("next_offset", partition.end)
             $0.member("lag", partition.lag?.records)
             $0.member("lag_seconds", partition.lag.map { Double($0.ms) / 1_000 })
+            $0.member("lost", partition.lost)
         }
     }
 }

@@ -44,7 +44,10 @@ struct GroupCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Show a group's positions, lag and members.",
             discussion:
-                "BEHIND is the age of the first unread record. Exits with 1 when there is no such group."
+                """
+                BEHIND is the age of the first unread record. Unread records that retention has deleted are shown as lost, \
+                until a member continues after them. Exits with 1 when there is no such group.
+                """
         )
 
         @Argument(help: "The group.") var group: String

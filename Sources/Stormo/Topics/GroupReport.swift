@@ -22,6 +22,8 @@ struct GroupReport: Encodable, Sendable, Hashable {
         var lag: UInt64?
         /// How long the oldest of them waits.
         var lagSeconds: Double?
+        /// Unread records that retention has deleted; absent like `lag`.
+        var lost: UInt64?
     }
 
     /// Its name.
@@ -32,6 +34,8 @@ struct GroupReport: Encodable, Sendable, Hashable {
     var lag: UInt64?
     /// How long the oldest of them waits; absent like the records.
     var lagSeconds: Double?
+    /// Unread records that retention has deleted, in all; absent like `lag`.
+    var lost: UInt64?
     /// By topic and index.
     var partitions: [Partition]
 
@@ -41,12 +45,13 @@ struct GroupReport: Encodable, Sendable, Hashable {
         members = group.members
         lag = group.lagRecords
         lagSeconds = group.lagMs.map { Double($0) / 1_000 }
+        lost = group.lostRecords
         partitions = group.partitions.map { partition in
             Partition(
                 topic: partition.topic, partition: partition.partition, member: partition.holder?.member,
                 leaseEndsAt: partition.holder.map { Timestamp.rfc3339(milliseconds: $0.leaseEndMs) },
                 committedOffset: partition.committed, nextOffset: partition.end, lag: partition.lag?.records,
-                lagSeconds: partition.lag.map { Double($0.ms) / 1_000 })
+                lagSeconds: partition.lag.map { Double($0.ms) / 1_000 }, lost: partition.lost)
         }
     }
 
@@ -65,7 +70,21 @@ struct GroupReport: Encodable, Sendable, Hashable {
                 hasCommitted ? Text.known(partition.lagSeconds, Self.duration) : "-", partition.member ?? "",
             ])
         }
-        return ["group \(name): \(members.count) members, \(behind)", ""] + table.lines
+        return ["group \(name): \(members.count) members, \(behind)\(lostNote)", ""] + table.lines + losses
+    }
+
+    private var lostNote: String {
+        let records = partitions.reduce(0) { $0 + ($1.lost ?? 0) }
+        return records == 0 ? "" : "; \(lost == nil ? "at least " : "")\(records) lost to retention"
+    }
+
+    private var losses: [String] {
+        let lines = partitions.compactMap { partition -> String? in
+            guard let first = partition.committedOffset, let lost = partition.lost, lost > 0 else { return nil }
+            let offsets = first..<first + lost
+            return "lost: \(RetentionLoss(topic: partition.topic, partition: partition.partition, offsets: offsets))"
+        }
+        return lines.isEmpty ? [] : [""] + lines
     }
 
     private var behind: String {

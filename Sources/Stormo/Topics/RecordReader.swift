@@ -20,6 +20,8 @@ struct RecordReader: Sendable {
     var limit = Int.max
     /// Go on with what comes later.
     var follows = false
+    /// Called when retention has deleted records before they were read.
+    var onLoss: @Sendable (RetentionLoss) -> Void = { Console.error("warning: \($0)") }
 
     /// How often a group's positions are looked at, in milliseconds.
     private static let lookMs: UInt64 = 300
@@ -98,7 +100,7 @@ struct RecordReader: Sendable {
         }
         do {
             try await TopicTail(client: client, topic: topic.name, logger: Self.quiet).run(
-                from: positions, start: .earliest
+                from: positions, start: .earliest, onLoss: onLoss
             ) { records, _ in
                 _ = count.print(records, line)
                 if count.isFull { throw Enough() }
@@ -121,7 +123,7 @@ struct RecordReader: Sendable {
             logger: Self.quiet)
         try await withThrowingTaskGroup(of: Void.self) { [ends] tasks in
             tasks.addTask {
-                try await consumer.run { records in
+                try await consumer.run(onLoss: onLoss) { records in
                     let taken = count.print(records, line)
                     guard taken < records.count || count.isFull, let last = records.prefix(taken).last else {
                         // Nothing of it was printed: it is the next reader's.

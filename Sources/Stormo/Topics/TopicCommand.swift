@@ -168,7 +168,10 @@ struct TopicCommand: AsyncParsableCommand {
     struct Alter: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Change how a topic is kept; what is not given stays.",
-            discussion: "With more partitions, records with a key go to other ones than before.")
+            discussion: """
+                With more partitions, records with a key go to other ones than before: a key's new records may be read before \
+                its old ones. Every publish that begins after this command has returned uses the new number.
+                """)
 
         @Argument(help: "The topic.") var topic: String
         @OptionGroup var keeping: Keeping

@@ -143,6 +143,11 @@ extension TopicCommand {
                 until an interrupt. -o jsonl prints each record as a document on a line, as it comes. With --group it \
                 reads as a member of that group: what the group has not read yet, and remembers it.
 
+                A group commits a record as soon as it is written to standard output. With a pipe that is before the next \
+                program has read it: when that program dies, the group does not deliver the records in the pipe again. \
+                To lose none, write a batch to a file and process the file, or use the Swift client's GroupConsumer, which \
+                commits after its handler has returned.
+
                   stormo topic consume orders --from -10
                   stormo topic consume orders --from @-1h -o jsonl
                   stormo topic consume orders --from @2026-01-01T00:00:00Z -n 100
@@ -155,7 +160,7 @@ extension TopicCommand {
         @Option(
             parsing: .unconditional,
             help: ArgumentHelp(
-                "Where to begin: \(TopicPlace.help). A group begins there (start or end) where it has not read yet."
+                "Where to begin: \(TopicPlace.help). A new group begins at start or end, and reads partitions that are added later from their start."
             )) var from = "start"
         @Option(help: "Only this partition.") var partition: UInt32?
         @Flag(help: "Go on with what comes later.") var follow = false
