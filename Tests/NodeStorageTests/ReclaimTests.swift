@@ -131,6 +131,33 @@ final class ReclaimTests {
         try test.engine.close()
     }
 
+    @Test func aNodeStartsOnADiskThatAFailedFlushFilledWithoutAReserve() throws {
+        let before = try TestEngine(disk.directory) { $0.journalSegmentBytes = 1 << 20 }
+        before.apply(.log(partition, facts()))
+        try append(before, batches: 40)
+        before.drain()
+        try append(before, batches: 16)
+        before.apply(.fact(.peers, [1]))
+        before.settle()
+        try write([UInt8](repeating: 1, count: 400 << 10), to: disk.directory.path + "/gap")
+        try disk.fill()
+        unlink(disk.directory.path + "/gap")
+        before.engine.flush()
+        before.until { before.engine.readOnlyReason != nil }
+        try before.engine.close()
+        // The closed database has given up its write-ahead log, and needs 32 KiB of that to open.
+        try write([UInt8](repeating: 1, count: 32 << 10), to: disk.directory.path + "/gap")
+        try disk.fill()
+        unlink(disk.directory.path + "/gap")
+
+        let test = try open()
+        #expect(try test.offsets(from: 0, bytesMax: 8 << 20).count == 56)
+        test.apply(.remove(partition))
+        maintain(test) { test.engine.frozen.isEmpty && test.engine.active.isEmpty && test.engine.readOnlyReason == nil }
+        #expect(test.engine.fact(.peers) == [1])
+        try test.engine.close()
+    }
+
     /// Another process takes all space while a memtable larger than the reserve waits.
     @Test func aDeletedLogMakesRoomForTheFlushBeforeIt() throws {
         let test = try open()

@@ -21,7 +21,7 @@ final class SmallDisk {
     func fill() throws {
         let file = try PosixFile(directory.path + "/filler", O_WRONLY | O_CREAT)
         defer { file.close() }
-        var at = 0
+        var at = try file.count()
         for piece in [64 << 10, 4_096] {
             while (try? file.write([UInt8](repeating: 1, count: piece), at: at)) != nil { at += piece }
         }

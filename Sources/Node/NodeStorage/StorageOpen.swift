@@ -71,7 +71,7 @@ extension StorageEngine {
         let path = directory + "/state.sqlite"
         let damage = DatabaseDamage()
         // A damaged one is recreated from the database.
-        var factsFile = try unlessCorrupt { () throws(StorageOpenError) in try FactsFile.load(from: directory) }
+        let factsFile = try unlessCorrupt { () throws(StorageOpenError) in try FactsFile.load(from: directory) }
         let isInUse = try StorageOpenError.fromDisk { () throws(DiskError) in
             try PosixDirectory.exists(directory + "/FACTS") && seed == nil
         }
@@ -92,23 +92,25 @@ extension StorageEngine {
         let limits = JournalLimits(
             segmentBytes: configuration.journalSegmentBytes, segmentsMax: configuration.journalSegmentsMax,
             saltSeed: random.next())
-        let journal = try Journal.recover(disk: disk, limits: limits, flushedUse: use) {
+        var journal = try Journal.recover(disk: disk, limits: limits, flushedUse: use) {
             (entry) throws(StorageOpenError) in try recovery.apply(entry)
         }
         let recovered = try sql { () throws(SQLiteError) in try recovery.recoveredLogs(reader.index) }
         recovery.finish()
-        if factsFile?.facts != recovery.facts {
-            let file = FactsFile(facts: recovery.facts, use: journal.lastUse)
-            do throws(DiskError) { try file.store(in: directory) } catch { throw .disk(error) }
-            factsFile = file
+        let isCurrent = factsFile?.facts == recovery.facts
+        let file = (isCurrent ? factsFile : nil) ?? FactsFile(facts: recovery.facts, use: journal.lastUse)
+        var writer = try sql { () throws(SQLiteError) in
+            try MemtableWriter(database, configuration: configuration, factsFile: file)
         }
-        let writer = try sql { () throws(SQLiteError) in
-            try MemtableWriter(
-                database, configuration: configuration,
-                factsFile: factsFile ?? FactsFile(facts: recovery.facts, use: journal.lastUse))
+        let reserve = DiskReserve(configuration)
+        if reserve.freeBytes ?? .max < reserve.bytes {
+            // There was no reserve to release. A failed flush and the journal may hold the space that a start needs.
+            try? writer.deleteRecordsAhead(of: [recovery.memtable])
+            try? journal.shrink()
         }
+        if !isCurrent { try StorageOpenError.fromDisk { () throws(DiskError) in try file.store(in: directory) } }
         return StorageParts(
-            configuration: configuration, lock: lock, reserve: DiskReserve(configuration), disk: disk, journal: journal,
+            configuration: configuration, lock: lock, reserve: reserve, disk: disk, journal: journal,
             writer: writer, reader: reader,
             facts: recovery.facts, logs: recovery.logs, recovered: recovered, replayed: recovery.memtable,
             damage: damage, onDurable: onDurable)

@@ -133,7 +133,11 @@ final class SQLiteDatabase: @unchecked Sendable {
             try? execute("PRAGMA temp_store = MEMORY")
         }
         if size.bytes - size.freeBytes > Self.rebuildInMemoryBytesMax { try execute("PRAGMA temp_store = FILE") }
-        try execute("PRAGMA auto_vacuum = INCREMENTAL; VACUUM")
+        // Not noted as damage: SQLite reports a failed read of its temporary file as corruption.
+        let code = sqlite3_exec(connection, "PRAGMA auto_vacuum = INCREMENTAL; VACUUM", nil, nil, nil)
+        guard code == SQLITE_OK else {
+            throw SQLiteError(code: code, message: String(cString: sqlite3_errmsg(connection)), path: path)
+        }
     }
 
     private final class Poll {

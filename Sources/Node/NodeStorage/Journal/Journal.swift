@@ -106,7 +106,7 @@ package struct Journal: Sendable {
         roundedUp(max(segmentBytes / 16, SegmentHeader.blocksOffset + 1), to: SegmentHeader.pageBytes)
     }
 
-    /// Returns space to the file system: two slots stay, or those in use and one spare, and all but the sealed ones become short.
+    /// Returns space to the file system: two slots stay, or those in use and one spare, and they lose their unused ends.
     mutating func shrink() throws(DiskError) {
         guard begun == nil else { return }
         let short = Self.shortBytes(segmentBytes: segmentBytes)
@@ -116,14 +116,19 @@ package struct Journal: Sendable {
             try disk.remove(slots.remove(at: index).number)
         }
         for index in slots.indices {
-            let isOpen = slots[index].number == open?.slot
-            guard isOpen || slots[index].use == nil else { continue }
-            let bytes = max(short, isOpen ? roundedUp(open?.position ?? 0, to: SegmentHeader.pageBytes) : 0)
+            guard let end = knownEnd(of: slots[index]) else { continue }
+            let bytes = max(short, roundedUp(end, to: SegmentHeader.pageBytes))
             guard bytes < slots[index].bytes else { continue }
             try disk.shorten(slots[index].number, to: bytes)
             slots[index].bytes = bytes
-            if isOpen { open?.bytes = bytes }
+            if slots[index].number == open?.slot { open?.bytes = bytes }
         }
+    }
+
+    // Where a slot's blocks end; nil for uses before the last sealed one.
+    private func knownEnd(of slot: Slot) -> Int? {
+        guard let use = slot.use else { return 0 }
+        return use == open?.header.use ? open?.position : use == closedUse ? closedEnd : nil
     }
 
     /// Writes down that everything committed is durable, so that damage to the last block cannot pass for a torn write.
