@@ -7,8 +7,9 @@ import WireTransport
 @Suite struct HandshakeMachineTests {
     typealias Terms = HandshakeMachine.Terms
 
-    static let connectorMAC = "a660a8c66dbbcfb0d739d2be4cf0f750b902cf76a165c0ba861fc0f9da81d3e7"
-    static let listenerMAC = "4b5582cec9add1a3141e70b9c0f85123791a66e27273bcfd9235478ede9465cc"
+    // Both bodies carry `ProtocolFeatures.known`, here 0x87: a new feature changes the codes.
+    static let connectorMAC = "95e0a74b9290a5d345b47deb73c0a3aa911d276943858a62217de510be67817f"
+    static let listenerMAC = "76ed076e25df1097b034dcab013d8925af87adf3187fe01eb16647dffd66ab2a"
 
     func terms(_ name: String, id: UInt64, incarnation: UInt64, nonce: UInt8) -> Terms {
         Terms(
