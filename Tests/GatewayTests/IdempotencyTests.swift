@@ -1,4 +1,7 @@
+import HTTPTypes
+import HummingbirdCore
 import StormoClient
+import Synchronization
 import TestKit
 import Testing
 import Wire
@@ -41,6 +44,105 @@ import Wire
             #expect(other.status == "422" && other.code == "idempotency_key_reused", "\(other.text)")
             #expect(try await publish(gateway, "b").text != first.text)
             #expect(try await records(gateway) == 2)
+        }
+    }
+
+    @Test(arguments: ["/kv/a", "/key/a"]) func aRepeatedWriteLeavesALaterValueAlone(_ path: String) async throws {
+        try await RealGateway.with { gateway in
+            for (method, body, status) in [("PUT", #"{"value":1}"#, "200"), ("DELETE", nil, "204")] {
+                let key = ["Idempotency-Key: \(method)"]
+                let first = try await gateway.call("\(method) \(path)", body, headers: key)
+                #expect(first.status == status && !first.headers.contains("idempotency-replayed"), "\(first.text)")
+                try await gateway.client.put(Key("a"), Array("2".utf8))
+                let again = try await gateway.call("\(method) \(path)", body, headers: key)
+                #expect(again.status == status && again.text == first.text, "\(again.text)")
+                #expect(again.headers.contains("idempotency-replayed: true"))
+                let conditional = try await gateway.call("\(method) \(path)", body, headers: key + ["If-Match: *"])
+                #expect(conditional.code == "idempotency_key_reused", "\(conditional.text)")
+                #expect(try await gateway.client.get(Key("a"))?.value == Array("2".utf8))
+            }
+        }
+    }
+
+    /// A connection that repeats its headers is otherwise served in front of the HTTP parser.
+    @Test func aKeptConnectionHonoursTheKey() async throws {
+        try await RealGateway.with { gateway in
+            let socket = try #require(HTTPSocket(port: gateway.port))
+            for round in 0..<3 {
+                socket.send(
+                    "PUT /kv/a HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer an-admin-token\r\n"
+                        + "Idempotency-Key: k\r\nContent-Type: application/json\r\nContent-Length: 11\r\n\r\n{\"value\":1}"
+                )
+                let answer = try HTTPExchange(await socket.receive(until: "\"}"))
+                #expect(answer.headers.contains("idempotency-replayed") == (round > 0), "\(answer.headers)")
+                if round == 0 { try await gateway.client.put(Key("a"), Array("2".utf8)) }
+            }
+            #expect(try await gateway.client.get(Key("a"))?.value == Array("2".utf8))
+        }
+    }
+
+    @Test func anInterruptedWriteIsCompletedUnlessTheKeyHasChanged() async throws {
+        try await RealGateway.with { gateway in
+            // What the key holds after the interruption, the response to the repetition, and what it holds then.
+            let cases: [(method: String, meanwhile: String?, status: String, after: String?)] = [
+                ("PUT", nil, "200", "1"), ("PUT", "1", "200", "1"), ("PUT", "2", "504", "2"),
+                ("DELETE", nil, "204", nil), ("DELETE", "2", "504", "2"),
+            ]
+            for (index, item) in cases.enumerated() {
+                let (name, body) = ("k\(index)", item.method == "PUT" ? #"{"value":1}"# : nil)
+                let head = "\(item.method) /kv/\(name)"
+                try await gateway.client.put(Key(name), Array("0".utf8))
+                try await leaveClaim(gateway, name, head, body ?? "")
+                if let value = item.meanwhile { try await gateway.client.put(Key(name), Array(value.utf8)) }
+                for _ in 0..<2 {
+                    let answer = try await gateway.call(head, body, headers: ["Idempotency-Key: \(name)"])
+                    #expect(answer.status == item.status, "\(item): \(answer.text)")
+                }
+                #expect(try await gateway.client.get(Key(name))?.value == item.after.map { Array($0.utf8) }, "\(item)")
+            }
+        }
+    }
+
+    @Test func aFailedRetryRemembersTheInterruptedAttempt() async throws {
+        let resumed = Mutex<[Bool]>([])
+        var failing = GatewayExtension()
+        let operation = Operation("fail", .keys, "Fails.", idempotencyKey: .resumes, answers: [])
+        failing.routes = [
+            Route(.post, "/fail", .client, operation) { call in
+                resumed.withLock { $0.append(call.unfinishedSince != nil) }
+                throw ClientError.noQuorum("too few")
+            }
+        ]
+        try await RealGateway.with(extensions: { _ in [failing] }) { gateway in
+            try await leaveClaim(gateway, "f", "POST /fail", "")
+            for _ in 0..<2 {
+                #expect(try await gateway.call("POST /fail", headers: ["Idempotency-Key: f"]).status == "503")
+            }
+        }
+        #expect(resumed.withLock { $0 } == [true, true])
+    }
+
+    /// A key that belongs to another request is refused before any handler runs, which shows that the route looked it up.
+    @Test func everyRouteThatChangesSomethingHonoursTheKey() async throws {
+        var routes: [Route] = []
+        func extensions(_ context: GatewayContext) -> [GatewayExtension] {
+            var undescribed = GatewayExtension()
+            undescribed.routes = [Route(.patch, "/undescribed", .client) { _ in Response(status: .noContent) }]
+            let services = GatewayServices(
+                context, extensions: [undescribed], accounts: { Accounts() }, monotonicMs: { 0 })
+            routes = services.routes.filter { $0.method != .get }
+            return [undescribed]
+        }
+        try await RealGateway.with(extensions: extensions) { gateway in
+            try await leaveClaim(gateway, "taken", "POST /another", "")
+            var ignoring: Set<String> = []
+            for route in routes {
+                let head = "\(route.method) " + route.path.replacing(/\{[^}]*\}/, with: "x")
+                let body = route.body == .json ? #"{"value":1}"# : nil
+                let answer = try await gateway.call(head, body, headers: ["Idempotency-Key: taken"])
+                if answer.code != "idempotency_key_reused" { ignoring.insert(head) }
+            }
+            #expect(routes.count > 20 && ignoring == ["POST /login", "POST /logout"])
         }
     }
 

@@ -35,9 +35,10 @@ struct ShortCalls: Sendable {
         return Int(length).map { $0 <= bodyBytesMax } ?? false
     }
 
-    /// A request as the routes see it; nil for one that has no such form, or whose caller is not known without asking.
+    /// A request as the routes see it; nil for one that has no such form, whose caller is not known without asking, or whose
+    /// `Idempotency-Key` must be claimed first.
     func request(_ head: HTTPRequestHead) -> ShortRequest? {
-        guard let request = HTTPRequest(head) else { return nil }
+        guard let request = HTTPRequest(head), !request.headerFields.contains(.idempotencyKey) else { return nil }
         return pipeline.authenticator.shown(in: request.headerFields).map { ShortRequest(request, showing: $0) }
     }
 

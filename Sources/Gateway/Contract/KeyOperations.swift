@@ -96,11 +96,11 @@ extension Operation {
             .closed([.required("value", .any, "Any JSON."), Schema.timeToLive]).named("NewValue"),
             .closed([.required("value_base64", .base64, "Bytes that are no JSON."), Schema.timeToLive]).named(
                 "NewBytes"),
-        ]).example(#"{"value":{"colour":"green"},"ttl":3600}"#),
+        ]).example(#"{"value":{"colour":"green"},"ttl":3600}"#), idempotencyKey: .resumes,
         answers: [.json(.written, headers: ["ETag"]), preconditionFailed, computedKey, invalidKey])
 
     static let deleteKey = Operation(
-        "deleteKey", .keys, "Deletes a key.", parameters: [key, .ifMatch],
+        "deleteKey", .keys, "Deletes a key.", parameters: [key, .ifMatch], idempotencyKey: .resumes,
         answers: [.empty("it is gone, or was not there"), preconditionFailed, computedKey, invalidKey])
 
     static let compareAndSetKey = Operation(
@@ -201,8 +201,10 @@ extension Operation {
 
     static let renewLock = Operation(
         "renewLock", .keys, "Extends a lock.", body: .closed([lockName, fencingToken] + leaseTime),
+        idempotencyKey: .isRepeatable,
         answers: [held, lost])
 
     static let releaseLock = Operation(
-        "releaseLock", .keys, "Gives a lock back.", body: .object([lockName, fencingToken]), answers: [held, lost])
+        "releaseLock", .keys, "Gives a lock back.", body: .object([lockName, fencingToken]),
+        idempotencyKey: .isRepeatable, answers: [held, lost])
 }

@@ -197,14 +197,14 @@ extension Route {
                 ?? .path(name, .text(1...255))
         }
         let (caller, answer) =
-            operation.idempotencyKey == .isHandled
+            idempotencyKey == .isHandled
             ? ("by anybody", "what it has made, as that stands by then") : ("by the same caller", "the first answer")
         let key = Operation.Parameter.header(
             "Idempotency-Key", .text(1...255),
             "Names the request: sent again \(caller) within 24 hours, byte for byte, it gets \(answer), marked by `Idempotency-Replayed`."
         )
         return inPath + operation.parameters.filter { $0.place != .path }
-            + (operation.idempotencyKey == .ignored ? [] : [key])
+            + (idempotencyKey == .ignored ? [] : [key])
     }
 
     /// Its answers and the problems that it can have because of what it is, by status.
@@ -232,7 +232,7 @@ extension Route {
             add(.unsupportedMediaType, "unsupported_media_type", "the body is not declared as JSON")
             add(.unprocessableContent, "invalid_body", "fields are missing or wrong: `errors` names all of them")
         }
-        if operation.idempotencyKey != .ignored {
+        if idempotencyKey != .ignored {
             add(.unprocessableContent, "idempotency_key_reused", "the key was used for another request")
         }
         add(.unprocessableContent, "invalid_parameter", "a parameter is unknown or wrong")

@@ -123,8 +123,8 @@ package struct Operation: Sendable {
     package var parameters: [Parameter] = []
     /// The body; nil for none.
     package var body: Schema?
-    /// What `Idempotency-Key` does; calls that create something take it.
-    package var idempotencyKey = IdempotencyKey.ignored
+    /// What `Idempotency-Key` does, if the route honours it: see `Route.idempotencyKey`.
+    package var idempotencyKey = IdempotencyKey.keepsAnswer
     /// The same for a call that refuses numbers which are not finite (`NaN`, `Infinity`) each by itself: programs write them into
     /// what is meant to be JSON, and the rest of the body may be good.
     package var takingNonFinite: Operation {
@@ -143,7 +143,7 @@ package struct Operation: Sendable {
     /// What a call takes and answers.
     package init(
         _ id: String, _ group: Group, _ summary: String, details: String = "", parameters: [Parameter] = [],
-        body: Schema? = nil, idempotencyKey: IdempotencyKey = .ignored, answers: [Answer]
+        body: Schema? = nil, idempotencyKey: IdempotencyKey = .keepsAnswer, answers: [Answer]
     ) {
         self.id = id
         self.group = group

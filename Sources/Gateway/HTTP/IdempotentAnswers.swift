@@ -77,7 +77,10 @@ struct IdempotentAnswers: Sendable {
 
     /// What distinguishes a request from others, without its body.
     private static func request(of call: Call) -> [UInt8] {
-        Array("\(call.head.method.rawValue) \(call.head.path ?? "")\n".utf8)
+        let conditions = [HTTPField.Name.ifMatch, .ifNoneMatch].compactMap { name in
+            call.header(name).map { "\(name.canonicalName): \($0)\n" }
+        }
+        return Array("\(call.head.method.rawValue) \(call.head.path ?? "")\n\(conditions.joined())".utf8)
     }
 
     /// Claims a key. As long as that is not certain nothing has been done, which is what the caller learns.
@@ -133,11 +136,10 @@ struct IdempotentAnswers: Sendable {
                 // When this fails, others learn that the outcome is not known; this client knows it.
                 _ = try? await client.replace(register, with: kept.bytes, if: condition, ttlMs: Self.keptMs)
             }
-            return Response(
-                status: response.status, headers: response.headers, body: .init(byteBuffer: ByteBuffer(bytes: body)))
+            return Response(BufferedResponse(status: response.status, headers: response.headers, body: body))
         } catch {
             let status = Pipeline.problem(of: error).status
-            if mayHaveBegun(status) {
+            if mayHaveBegun(status, claim) {
                 // Whoever repeats it goes on with it at once.
                 var open = version.map { claim.begun(at: $0) } ?? claim
                 open.untilMs = 0
@@ -150,10 +152,11 @@ struct IdempotentAnswers: Sendable {
     }
 
     /// Whether some of a request may have been done that ended in a problem, and it can be gone on with.
-    private func mayHaveBegun(_ status: HTTPResponse.Status) -> Bool {
+    private func mayHaveBegun(_ status: HTTPResponse.Status, _ claim: KeptAnswer) -> Bool {
         switch kind {
         case .isRepeatable: status.kind != .clientError || status == .conflict
-        case .resumes: status == .gatewayTimeout
+        // A retry that fails says nothing about the unfinished attempt before it.
+        case .resumes: status == .gatewayTimeout || (claim.since != nil && status.kind == .serverError)
         default: false
         }
     }
@@ -190,8 +193,7 @@ struct KeptAnswer {
             for header in headers {
                 if let name = HTTPField.Name(header.name) { fields[name] = header.value }
             }
-            return Response(
-                status: .init(code: status), headers: fields, body: .init(byteBuffer: ByteBuffer(bytes: body)))
+            return Response(BufferedResponse(status: .init(code: status), headers: fields, body: body))
         }
     }
 
@@ -268,7 +270,7 @@ extension Problem {
     /// An `Idempotency-Key` belongs to one request.
     static let keyReused = Problem(
         .unprocessableContent, "idempotency_key_reused", "The idempotency key was used for another request",
-        "send the same method, path and body with it, or another key")
+        "send the same method, path, conditions and body with it, or another key")
 
     /// Nobody knows what became of the first request with an `Idempotency-Key`.
     static let unfinished = Problem(

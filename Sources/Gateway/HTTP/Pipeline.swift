@@ -190,8 +190,8 @@ final class Pipeline: Sendable {
     }
 
     private func carryOut(_ route: Route, _ call: Call) async throws -> Response {
-        guard let kind = route.operation?.idempotencyKey, kind != .ignored, let key = call.header(.idempotencyKey)
-        else { return try await route.handler(call) }
+        let kind = route.idempotencyKey
+        guard kind != .ignored, let key = call.header(.idempotencyKey) else { return try await route.handler(call) }
         let answers = IdempotentAnswers(client: client, kind: kind)
         if kind == .isHandled {
             try await answers.reserve(key, for: call)

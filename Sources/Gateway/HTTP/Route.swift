@@ -40,6 +40,12 @@ package final class Route: Sendable {
         role >= .operator && method != .get && method != .head && operation?.group != .keys
     }
 
+    /// What `Idempotency-Key` does here. Every route that changes something honours it, unless it is open to everybody: an anonymous
+    /// client must not be able to store responses in the cluster, and the response to a sign-in contains a token.
+    var idempotencyKey: Operation.IdempotencyKey {
+        method == .get || role == .open ? .ignored : operation?.idempotencyKey ?? .keepsAnswer
+    }
+
     /// What `handler` does for requests to a path, for everybody of a role.
     /// - Parameter operation: says the body and whether the answer is a stream too.
     package convenience init(

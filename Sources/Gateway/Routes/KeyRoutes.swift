@@ -234,6 +234,11 @@ struct KeyRoutes {
 
     private func write(_ call: Call) async throws -> Response {
         let write = try Write(call, services.computedKeys)
+        // A quorum read cannot confirm a write to all replicas.
+        let effect: Cell.Content? = write.condition == .none && write.consistency != .all ? .value(write.value) : nil
+        if let done = try await earlierWrite(of: call, to: write.key, recognisedBy: effect) {
+            return Response(write.answer(done))
+        }
         let answer = try await write.condition.apply(to: write.key, services.context) { wanted throws(ClientError) in
             switch wanted {
             case .none:
@@ -248,10 +253,26 @@ struct KeyRoutes {
         let key = try KeyName.key(call.parameter("key"), field: "key")
         try services.computedKeys.refuseWrite(to: key)
         let condition = try WriteCondition(call)
+        if try await earlierWrite(of: call, to: key, recognisedBy: condition == .none ? .tombstone : nil) != nil {
+            return Response(status: .noContent)
+        }
         _ = try await condition.apply(to: key, services.context) { wanted throws(ClientError) in
             try await services.client.delete(key, if: wanted)
         }
         return Response(status: .noContent)
+    }
+
+    /// Settles an earlier attempt at this request whose outcome is unknown. Returns nil if there was none or the key has not changed
+    /// since, so that the write is safe, and the result if the key holds `effect`. Otherwise it throws 504: writing again could
+    /// overwrite a later value.
+    private func earlierWrite(of call: Call, to key: Key, recognisedBy effect: Cell.Content?) async throws
+        -> WriteAnswer?
+    {
+        guard call.unfinishedSince != nil, let cell = try await services.client.cell(of: key),
+            call.mayHaveWritten(cell.version)
+        else { return nil }
+        guard cell.content == effect else { throw Problem.unfinished }
+        return WriteAnswer(applied: true, version: cell.version, expiryMs: cell.expiryMs, current: nil)
     }
 
     private func compareAndSet(_ call: Call) async throws -> Response {
@@ -269,9 +290,7 @@ struct KeyRoutes {
         let key = try KeyName.key(name, field: "key")
         try services.computedKeys.refuseWrite(to: key)
         try services.computedKeys.check(value, for: key)
-        if call.unfinishedSince != nil, call.mayHaveWritten(try await services.client.cell(of: key)?.version) {
-            throw Problem.unfinished
-        }
+        _ = try await earlierWrite(of: call, to: key, recognisedBy: nil)
         let comparison = ValueComparison(
             client: services.client, attemptsMax: services.configuration.limits.casAttemptsMax)
         switch try await comparison.set(key, to: value, if: expected, ttlMs: ttlMs) {

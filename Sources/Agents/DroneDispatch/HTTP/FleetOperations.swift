@@ -36,7 +36,7 @@ extension Operation {
         "readDelivery", .deliveries, "Reads a delivery.", answers: [.json(.delivery), noDelivery, damaged])
 
     static let cancelDelivery = Operation(
-        "cancelDelivery", .deliveries, "Cancels a delivery that has not been picked up.",
+        "cancelDelivery", .deliveries, "Cancels a delivery that has not been picked up.", idempotencyKey: .isRepeatable,
         answers: [
             .json(.delivery, "it is cancelled, by this call or an earlier one"), noDelivery, damaged,
             .problem(.conflict, "conflict", "it is past cancelling"),
@@ -112,7 +112,7 @@ extension Operation {
             ]).named("Report")
             return .either([report, .list(report, 1...VehicleRoutes.reportsMax)]).example(
                 #"{"position":{"lat":41.9,"lon":12.5},"battery":91.5,"heading":270}"#)
-        }(),
+        }(), idempotencyKey: .isRepeatable,
         answers: [
             .json(.mission.orNull, "its mission as it stands; null when it has none", status: .accepted), noDrone,
             noVehicle,
@@ -135,7 +135,7 @@ extension Operation {
         body: .closed([
             .required("delivery_id", .text(1...255)), .required("event", .words(MissionEvent.self)),
             .optional("reason", .text(1...255), "Why it is refused."),
-        ]).example(#"{"delivery_id":"0198c1","event":"picked_up"}"#),
+        ]).example(#"{"delivery_id":"0198c1","event":"picked_up"}"#), idempotencyKey: .isRepeatable,
         answers: [
             .json(.mission.orNull), noDrone, noVehicle, damaged,
             .problem(.conflict, "mission_gone", "it is another vehicle's by now"),

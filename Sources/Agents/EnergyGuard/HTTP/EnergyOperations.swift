@@ -266,12 +266,13 @@ extension Operation {
         Operation(
             "markRead", .alerts, "Marks alerts as read; unknown ones are skipped.",
             body: .closed([.required("ids", .list(.text, 0...limits.pageMax))]).example(
-                #"{"ids":["1:1772440200:kw_over"]}"#),
+                #"{"ids":["1:1772440200:kw_over"]}"#), idempotencyKey: .isRepeatable,
             answers: [.json(.object([.required("updated", .count, "Those that were unread.")]))])
     }
 
     static let acknowledge = Operation(
         "acknowledge", .alerts, "Says that somebody takes care of an alert: it reminds nobody any more.",
+        idempotencyKey: .isRepeatable,
         answers: [.json(.alert), noNotification])
 
     static func listSilences(_ rules: EnergySettings) -> Operation {
