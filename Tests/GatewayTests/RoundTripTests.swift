@@ -210,6 +210,18 @@ import WireTransport
         }
     }
 
+    @Test func eventStreamsDeclareTheirCharset() async throws {
+        try await RealGateway.with { gateway in
+            #expect(try await gateway.call("PUT /topics/t", #"{"partitions":1}"#).status == "201")
+            for head in ["GET /watch", "HEAD /watch", "GET /topics/t/stream"] {
+                let socket = try #require(HTTPSocket(port: gateway.port))
+                socket.send("\(head) HTTP/1.1\r\nHost: localhost\r\n\r\n")
+                let answer = try HTTPExchange(await socket.receive(until: "\r\n\r\n"))
+                #expect(answer.headers.contains("content-type: text/event-stream; charset=utf-8"), "\(head)")
+            }
+        }
+    }
+
     @Test func aPublishThatIsPartlyInSaysWhich() throws {
         let outcome = PublishOutcome(
             places: [(0, 7), (0, 0), (0, 0)].map { RecordPosition(partition: $0, offset: $1) },

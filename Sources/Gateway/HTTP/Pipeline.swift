@@ -105,7 +105,7 @@ final class Pipeline: Sendable {
         try admit(credential, to: route, channel, &record)
         if route.isStream, request.method == .head {
             return Response(
-                status: .ok, headers: [.contentType: "text/event-stream", .cacheControl: "no-store"],
+                status: .ok, headers: [.contentType: ServerSentEvent.contentType, .cacheControl: "no-store"],
                 body: ResponseBody { try await $0.finish(nil) })
         }
         let query = try Query(record.query)

@@ -2,6 +2,9 @@ import Wire
 
 /// The text of an event stream, as the HTML standard defines it (section "Server-sent events").
 enum ServerSentEvent {
+    /// Event streams are always UTF-8, but clients such as Python's `requests` decode `text/*` without a charset as Latin-1.
+    static let contentType = "text/event-stream; charset=utf-8"
+
     /// Appends an event. Line breaks in JSON stand between its tokens only, where a space means the same. The trace that
     /// the event belongs to is a field of its own, which browsers skip.
     static func append(

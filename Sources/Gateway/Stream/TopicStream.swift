@@ -92,7 +92,8 @@ struct TopicStream: Sendable {
         }
         return Response(
             status: .ok,
-            headers: [.contentType: "text/event-stream", .cacheControl: "no-store", .accelBuffering: "no"], body: body)
+            headers: [.contentType: ServerSentEvent.contentType, .cacheControl: "no-store", .accelBuffering: "no"],
+            body: body)
     }
 
     /// What a stream takes of the partitions that may be followed; given back once.

@@ -78,7 +78,8 @@ package struct WatchStream: Sendable {
         }
         return Response(
             status: .ok,
-            headers: [.contentType: "text/event-stream", .cacheControl: "no-store", .accelBuffering: "no"], body: body)
+            headers: [.contentType: ServerSentEvent.contentType, .cacheControl: "no-store", .accelBuffering: "no"],
+            body: body)
     }
 
     /// The id of an event: what is watched, the position, and the version that was sent last since.
