@@ -161,8 +161,7 @@ final class Pipeline: Sendable {
             if case .identity(let known) = credential { known.name } else {
                 record.network(by: channel)
             }
-        record.caller = name
-        try rates.admit(name, nowMs: Int64(SystemClock.monotonicMs))
+        record.quota = try rates.admit(name, nowMs: Int64(SystemClock.monotonicMs))
     }
 
     /// Takes in the body and calls the handler.
@@ -314,7 +313,7 @@ final class Pipeline: Sendable {
         // Who keeps its connection would be cut off in the middle of a call.
         if draining.isSet { headers[.connection] = "close" }
         for field in crossOrigin.headers(for: head.headerFields[.origin]) { headers.append(field) }
-        if let caller = record.caller { for field in rates.fields(for: caller) { headers.append(field) } }
+        record.quota?.add(to: &headers)
     }
 
     private static let unexpected = "unexpected_error"

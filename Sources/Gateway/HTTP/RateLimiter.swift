@@ -41,46 +41,61 @@ final class RateLimiter: Sendable {
     /// Whether anything is limited.
     var isNeeded: Bool { all != nil || caller != nil }
 
-    /// Lets a request in. Throws 429 with the time after which the next one will be let in.
-    func admit(_ name: String, nowMs: Int64) throws(Problem) {
-        guard isNeeded else { return }
-        let waitMs = state.withLock { state -> Int64? in
-            if let caller {
-                var bucket = state.callers[name] ?? TokenBucket(capacity: caller.burst, nowMs: nowMs)
-                let waitMs = bucket.take(capacity: caller.burst, intervalMs: caller.intervalMs, nowMs: nowMs)
-                if state.callers[name] == nil, state.callers.count >= Self.callersMax {
-                    state.callers = state.callers.filter { entry in
-                        var bucket = entry.value
-                        return !bucket.isFull(capacity: caller.burst, intervalMs: caller.intervalMs, nowMs: nowMs)
-                    }
-                    if state.callers.count >= Self.callersMax { state.callers.removeAll() }
-                }
-                state.callers[name] = bucket
-                if let waitMs { return waitMs }
+    /// Admits a request and returns the quota that is left; nil without limits. Throws 429 with the time after which every limit
+    /// admits the next request. A refused request uses up no quota.
+    @discardableResult
+    func admit(_ name: String, nowMs: Int64) throws(Problem) -> RateQuota? {
+        guard isNeeded else { return nil }
+        let (quota, isAdmitted) = state.withLock { state in
+            var own = caller.map { Meter($0, state.callers[name], nowMs: nowMs) }
+            var shared = all.map { Meter($0, state.all, nowMs: nowMs) }
+            let isAdmitted = own?.quota.left != 0 && shared?.quota.left != 0
+            if isAdmitted {
+                own?.take()
+                shared?.take()
+                state.all = shared?.bucket
+                if let own { Self.store(own, of: name, in: &state.callers) }
             }
-            guard let all else { return nil }
-            var bucket = state.all ?? TokenBucket(capacity: all.burst, nowMs: nowMs)
-            defer { state.all = bucket }
-            return bucket.take(capacity: all.burst, intervalMs: all.intervalMs, nowMs: nowMs)
+            return (RateQuota.tighter(own?.quota, shared?.quota), isAdmitted)
         }
-        guard let waitMs else { return }
+        guard let quota, !isAdmitted else { return quota }
         throw Problem(
-            .tooManyRequests, "rate_limited", "Too many requests",
-            "try again in \(max(1, (waitMs + 999) / 1_000)) s", retryAfterSeconds: Int(max(1, (waitMs + 999) / 1_000)))
+            .tooManyRequests, "rate_limited", "Too many requests", "try again in \(quota.seconds) s",
+            retryAfterSeconds: quota.seconds, headers: quota.fields)
     }
 
-    /// The limits in force for a caller, as fields of the IETF's draft "RateLimit header fields for HTTP"; empty without limits.
-    func fields(for name: String) -> HTTPFields {
-        let (ofAll, ofCaller) = state.withLock { ($0.all?.left, $0.callers[name]?.left) }
-        let limits = [(caller, ofCaller), (all, ofAll)].compactMap { limit, left in
-            limit.map { (limit: $0, left: left ?? Int($0.burst)) }
+    private static func store(_ meter: Meter, of name: String, in callers: inout [String: TokenBucket]) {
+        if callers[name] == nil, callers.count >= callersMax {
+            callers = callers.filter { entry in
+                var bucket = entry.value
+                return !bucket.isFull(
+                    capacity: meter.limit.burst, intervalMs: meter.limit.intervalMs, nowMs: meter.nowMs)
+            }
+            if callers.count >= callersMax { callers.removeAll() }
         }
-        // The one that ends first.
-        guard let (limit, left) = limits.min(by: { $0.left < $1.left }) else { return [:] }
-        let seconds = max(1, Int((limit.burst / limit.perSecond).rounded(.up)))
-        return [
-            .rateLimitPolicy: "\"requests\";q=\(Int(limit.burst));w=\(seconds)",
-            .rateLimit: "\"requests\";r=\(max(0, left));t=\(seconds)",
-        ]
+        callers[name] = meter.bucket
+    }
+}
+
+/// A bucket under its limit at one moment.
+private struct Meter {
+    let limit: RateLimit
+    let nowMs: Int64
+    private(set) var bucket: TokenBucket
+
+    init(_ limit: RateLimit, _ bucket: TokenBucket?, nowMs: Int64) {
+        self.limit = limit
+        self.nowMs = nowMs
+        self.bucket = bucket ?? TokenBucket(capacity: limit.burst, nowMs: nowMs)
+    }
+
+    /// Takes a token, or returns the milliseconds until there is one.
+    @discardableResult
+    mutating func take() -> Int64? { bucket.take(capacity: limit.burst, intervalMs: limit.intervalMs, nowMs: nowMs) }
+
+    var quota: RateQuota {
+        var trial = self
+        if let waitMs = trial.take() { return RateQuota(limit, exhaustedForMs: waitMs) }
+        return RateQuota(limit, left: trial.bucket.left + 1)
     }
 }

@@ -17,8 +17,8 @@ struct RequestRecord: Sendable {
     let query: Substring
     /// What answers it, once that is known.
     var route: Route?
-    /// Whom it counts for where callers may make only so many requests, once that is known.
-    var caller: String?
+    /// What the rate limits leave its client, once they have admitted it.
+    var quota: RateQuota?
     private let gatewayLogger: Logger
     private let forwarding: Forwarding?
 
