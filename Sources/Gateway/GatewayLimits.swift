@@ -2,8 +2,13 @@
 package struct GatewayLimits: Sendable, Hashable {
     /// How long a gateway that starts waits for the cluster before it listens, in ms: balancers turn to others as long as nobody does.
     package var startMs: UInt64 = 2_000
-    /// A request's body, in bytes: a value of the cluster has at most so many.
+    /// A request's body, in bytes, unless it carries stored values.
     package var bodyBytesMax = 1 << 20
+    /// The JSON text of one stored value, in bytes. A read returns 1 MiB of control characters as 6 MiB of escapes and 1.4 MiB of
+    /// base 64, and a write must accept that.
+    package var valueTextBytesMax = 8 << 20
+    /// Requests in progress whose body is over `bodyBytesMax`; further ones get 503.
+    package var largeBodiesMax = 16
     /// Bytes of a body that the thread of its connection may read and parse itself; larger ones would hold up others.
     package var quickBodyBytesMax = 64 << 10
     /// Requests being answered at once; above it the gateway sheds load instead of queueing without end.
@@ -15,7 +20,7 @@ package struct GatewayLimits: Sendable, Hashable {
     /// How long the head of a request may take from its first byte on, in ms: who sends a byte now and then must not hold a
     /// connection.
     package var headMs: UInt64 = 15_000
-    /// And how long its body may take: the largest one comes at 17 KiB a second.
+    /// And how long its body may take: 1 MiB comes at 17 KiB a second.
     package var bodyMs: UInt64 = 60_000
     /// Bytes of a body that is not wanted which are read all the same, so that the connection can serve a further request;
     /// with more to come it ends.

@@ -17,6 +17,8 @@ final class GatewayServices: Sendable {
     /// Nil when no topic is configured for it.
     let audit: AuditTrail?
     let topicStreams = WatcherCount()
+    /// See ``BodyAllowance``.
+    let largeBodies = WatcherCount()
     /// Milliseconds of a monotonic clock, by which attempts to sign in are counted.
     let monotonicMs: @Sendable () -> Int64
     private let openAPI = Mutex<[UInt8]?>(nil)

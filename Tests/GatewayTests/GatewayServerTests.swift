@@ -85,8 +85,10 @@ import WireTransport
     @Test func bodiesThatLieAboutTheirLength() async throws {
         try await withGateway({ $0.limits.idleMs = 300 }) { port in
             let json = "Content-Type: application/json"
-            #expect(
-                try await HTTPExchange(port, "PUT /kv/a", headers: [json, "Content-Length: 1048577"]).status == "413")
+            for (head, bytes) in [("POST /lock/acquire", 1 << 20), ("PUT /kv/a", 8 << 20), ("POST /kv/cas", 16 << 20)] {
+                let answer = try await HTTPExchange(port, head, headers: [json, "Content-Length: \(bytes + 1)"])
+                #expect(answer.status == "413", "\(head)")
+            }
             // Shorter than declared, and then the end.
             let short = try #require(HTTPSocket(port: port))
             short.send("PUT /kv/a HTTP/1.1\r\nHost: localhost\r\n\(json)\r\nContent-Length: 100\r\n\r\n{\"value\":1}")
@@ -104,7 +106,8 @@ import WireTransport
             #expect((await long.receive()).contains(" 400 "))
             // Chunks that never end, over the limit.
             let chunks = try #require(HTTPSocket(port: port))
-            chunks.send("PUT /kv/a HTTP/1.1\r\nHost: localhost\r\n\(json)\r\nTransfer-Encoding: chunked\r\n\r\n")
+            chunks.send(
+                "POST /lock/acquire HTTP/1.1\r\nHost: localhost\r\n\(json)\r\nTransfer-Encoding: chunked\r\n\r\n")
             let chunk = "10000\r\n" + String(repeating: " ", count: 0x10000) + "\r\n"
             for _ in 0..<17 { chunks.send(chunk) }
             #expect((await chunks.receive(until: "\r\n\r\n")).contains(" 413 "))

@@ -106,7 +106,7 @@ import Testing
 
     @Test func aClientThatIsStillSendingGetsItsAnswer() async throws {
         try await withGateway { port in
-            let count = 8 << 20
+            let count = 9 << 20
             let socket = try connect(
                 port, "PUT /kv/a HTTP/1.1\r\nHost: localhost\r\n\(Self.json)Content-Length: \(count)\r\n\r\n")
             // Sends all of it before it reads: more than the buffers of both sides hold.

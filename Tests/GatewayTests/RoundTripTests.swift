@@ -47,6 +47,49 @@ import WireTransport
         }
     }
 
+    /// 0xFF is read as base 64 alone. 0x01 is valid UTF-8 with the longest escape, and is read in both forms.
+    @Test(arguments: [0xFF, 0x01] as [UInt8]) func theLargestValuesCanBeWrittenBack(_ byte: UInt8) async throws {
+        try await RealGateway.with { gateway in
+            let value = [UInt8](repeating: byte, count: WireLimits.valueBytesMax)
+            try await gateway.client.put(Key("a"), value)
+            let written = try await gateway.call("PUT /kv/b", try await gateway.call("GET /kv/a").text)
+            #expect(written.status == "200", "\(written.text)")
+            let isCopy = try await gateway.client.get(Key("b"))?.value == value
+            #expect(isCopy)
+
+            #expect(try await gateway.call("PUT /topics/t", #"{"partitions":1}"#).status == "201")
+            let record = Record(key: nil, value: Array(value.dropLast(64)), timestampMs: 1)
+            try await gateway.client.publish(toExisting: "t", [record])
+            let read = try await gateway.call("GET /topics/t/records?partition=0")
+            let published = try await gateway.call("POST /topics/t/records", read.text)
+            #expect(published.status == "200", "\(published.text)")
+            let copies = try await gateway.client.fetch("t", partition: 0, offset: 1).records
+            let isSame = copies.map(\.record.value) == [record.value]
+            #expect(isSame)
+        }
+    }
+
+    @Test func aLargeBodyStoresNoMoreThanOneValue() async throws {
+        try await RealGateway.with({ $0.limits.largeBodiesMax = 1 }) { gateway in
+            let half = String(repeating: "x", count: 600_000)
+            for (head, body) in [
+                ("PUT /kv/a", #"{"value":"\#(half)\#(half)"}"#),
+                ("POST /kv/cas", #"{"key":"a","old":null,"new":"\#(half)\#(half)"}"#),
+                ("POST /topics/t/records", #"{"records":[{"value":"\#(half)"},{"value":"\#(half)"}]}"#),
+            ] {
+                #expect(try await gateway.call(head, body).code == "body_too_large", "\(head)")
+            }
+            // A request that has been asked for its body holds the only place.
+            let holder = try #require(HTTPSocket(port: gateway.port))
+            let large = ["Content-Type: application/json", "Content-Length: 2000000", "Expect: 100-continue"]
+            holder.send("PUT /kv/a HTTP/1.1\r\nHost: localhost\r\n\(large.joined(separator: "\r\n"))\r\n\r\n")
+            #expect(await holder.receive(until: "\r\n\r\n").contains(" 100 "))
+            #expect(try await gateway.call("PUT /kv/a", headers: large).code == "overloaded")
+            #expect(try await gateway.call("PUT /kv/a", #"{"value":1}"#).status == "200")
+            holder.finish()
+        }
+    }
+
     @Test func aKeyKeepsTheTimeItHasToLive() async throws {
         try await RealGateway.with { gateway in
             #expect(try await gateway.call("PUT /kv/a", #"{"value":1,"ttl":3600}"#).status == "200")

@@ -97,7 +97,8 @@ extension Operation {
             .closed([.required("value_base64", .base64, "Bytes that are no JSON."), Schema.timeToLive]).named(
                 "NewBytes"),
         ]).example(#"{"value":{"colour":"green"},"ttl":3600}"#), idempotencyKey: .resumes,
-        answers: [.json(.written, headers: ["ETag"]), preconditionFailed, computedKey, invalidKey])
+        answers: [.json(.written, headers: ["ETag"]), preconditionFailed, computedKey, invalidKey]
+    ).carryingValues(1)
 
     static let deleteKey = Operation(
         "deleteKey", .keys, "Deletes a key.", parameters: [key, .ifMatch], idempotencyKey: .resumes,
@@ -126,7 +127,8 @@ extension Operation {
                 .conflict, "comparison_failed",
                 "the value is another one: the problem has it as `current`, with its `version`"),
             computedKey, invalidKey,
-        ])
+        ]
+    ).carryingValues(2)
 
     static func listKeys(_ limits: GatewayLimits) -> Operation {
         Operation(

@@ -228,7 +228,10 @@ extension Route {
         }
         if operation.body != nil {
             add(.badRequest, "malformed_json", "the body is not JSON")
-            add(.contentTooLarge, "body_too_large", "the body is over 1 MiB")
+            add(
+                .contentTooLarge, "body_too_large",
+                "the body is over \(operation.bodyBytesMax(GatewayLimits()) >> 20) MiB, or what it stores is over 1 MiB"
+            )
             add(.unsupportedMediaType, "unsupported_media_type", "the body is not declared as JSON")
             add(.unprocessableContent, "invalid_body", "fields are missing or wrong: `errors` names all of them")
         }

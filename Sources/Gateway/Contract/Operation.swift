@@ -133,6 +133,20 @@ package struct Operation: Sendable {
         return operation
     }
 
+    /// The same for a call whose body carries `count` stored values as a read returns them, which may be far longer than the values.
+    func carryingValues(_ count: Int) -> Operation {
+        var operation = self
+        operation.valuesInBody = count
+        return operation
+    }
+
+    /// The longest body that it accepts, in bytes.
+    func bodyBytesMax(_ limits: GatewayLimits) -> Int {
+        max(limits.bodyBytesMax, valuesInBody * limits.valueTextBytesMax)
+    }
+
+    /// See ``carryingValues(_:)``.
+    private var valuesInBody = 0
     /// See ``takingNonFinite``.
     var takesNonFinite = false
     /// Whether it computes next to nothing: such calls are answered by the thread that read them, which must not be held up.

@@ -5,16 +5,17 @@ import NIOCore
 
 /// Takes in the bodies of requests.
 enum BodyReader {
-    /// The body of a request that must be JSON: 415 for another type or an encoded one, 413 over `bytesMax`, 400 for what is
+    /// The body of a request that must be JSON: 415 for another type or an encoded one, 413 over `allowance`, 400 for what is
     /// not JSON or not all there. Asks a client that waits for it (`Expect: 100-continue`) to send the body, once nothing
     /// speaks against it.
     static func json(
-        _ request: Request, on channel: any Channel, bytesMax: Int, takingNonFinite: Bool = false
+        _ request: Request, on channel: any Channel, within allowance: inout BodyAllowance,
+        takingNonFinite: Bool = false
     ) async throws(Problem) -> (bytes: [UInt8], value: JSONValue) {
         try check(request.headers)
-        if let declared = declaredCount(request), declared > bytesMax { throw tooLarge(bytesMax) }
+        if let declared = declaredCount(request) { try allowance.admit(declared) }
         if request.headers[.expect] != nil { channel.triggerUserOutboundEvent(BodyIsWanted(), promise: nil) }
-        return try json(try await collect(request, bytesMax: bytesMax), takingNonFinite: takingNonFinite)
+        return try json(try await collect(request, within: &allowance), takingNonFinite: takingNonFinite)
     }
 
     /// Throws for a body that cannot be JSON by its headers.
@@ -70,13 +71,15 @@ enum BodyReader {
         }
     }
 
-    private static func collect(_ request: Request, bytesMax: Int) async throws(Problem) -> [UInt8] {
+    private static func collect(_ request: Request, within allowance: inout BodyAllowance) async throws(Problem)
+        -> [UInt8]
+    {
         let declared = declaredCount(request)
         var bytes: [UInt8] = []
-        bytes.reserveCapacity(min(declared ?? 1_024, bytesMax))
+        bytes.reserveCapacity(declared ?? 1_024)
         do {
             for try await buffer in request.body {
-                guard bytes.count + buffer.readableBytes <= bytesMax else { throw tooLarge(bytesMax) }
+                try allowance.admit(bytes.count + buffer.readableBytes)
                 bytes.append(contentsOf: buffer.readableBytesView)
             }
         } catch let problem as Problem {
@@ -91,10 +94,5 @@ enum BodyReader {
                 "\(declared) bytes were declared, \(bytes.count) came")
         }
         return bytes
-    }
-
-    private static func tooLarge(_ bytesMax: Int) -> Problem {
-        Problem(
-            .contentTooLarge, "body_too_large", "The body is too large", "at most \(bytesMax) bytes are taken")
     }
 }

@@ -26,6 +26,7 @@ final class Pipeline: Sendable {
     let isOpen: Bool
     private let date = DateHeader()
     private let hosts: HostCheck
+    private let largeBodies: WatcherCount
     /// What all answers have alike.
     let commonHeaders: CommonHeaders
 
@@ -45,6 +46,7 @@ final class Pipeline: Sendable {
         logger = services.logger
         client = services.client
         hosts = HostCheck(configuration)
+        largeBodies = services.largeBodies
         commonHeaders = CommonHeaders(servedBy: configuration.name)
     }
 
@@ -118,7 +120,8 @@ final class Pipeline: Sendable {
             }
             return response
         }
-        let length = request.headers[.contentLength].flatMap { Int($0) } ?? 0
+        // A body of undeclared length may be of any size.
+        let length = request.headers[.contentLength].flatMap { Int($0) } ?? (route.body == .json ? .max : 0)
         if route.operation?.isQuick == true, length <= configuration.limits.quickBodyBytesMax {
             return try await handle(route, parameters, query, request, identity, channel, record)
         }
@@ -169,10 +172,12 @@ final class Pipeline: Sendable {
         _ route: Route, _ parameters: [(name: String, value: String)], _ query: Query, _ request: Request,
         _ identity: Identity, _ channel: any Channel, _ record: RequestRecord
     ) async throws -> Response {
+        var allowance = BodyAllowance(for: route.operation, limits: configuration.limits, largeBodies: largeBodies)
+        defer { allowance.release() }
         let body =
             route.body == .json
             ? try await BodyReader.json(
-                request, on: channel, bytesMax: configuration.limits.bodyBytesMax,
+                request, on: channel, within: &allowance,
                 takingNonFinite: route.operation?.takesNonFinite ?? false) : ([], .null)
         let call = Call(
             head: request.head, stream: request.body, parameters: parameters, query: query,

@@ -93,6 +93,11 @@ extension Problem {
         Problem(.badRequest, "malformed_json", "The body is not JSON", detail)
     }
 
+    /// The body, or what it asks to store, is over a limit.
+    static func bodyTooLarge(_ detail: String) -> Problem {
+        Problem(.contentTooLarge, "body_too_large", "The body is too large", detail)
+    }
+
     /// The body is JSON that cannot be accepted.
     package static func invalidBody(_ errors: [FieldError]) -> Problem {
         Problem(

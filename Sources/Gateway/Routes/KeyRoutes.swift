@@ -205,6 +205,7 @@ struct KeyRoutes {
                 "stale_possible", "replica",
             ])
             try fields.check()
+            try KeyRoutes.checkSize(of: value)
             try computedKeys.check(value, for: key)
         }
 
@@ -220,6 +221,11 @@ struct KeyRoutes {
                 if let expiry = written.expiryMs { $0.member("expires_at", Timestamp.rfc3339(milliseconds: expiry)) }
             }
         }
+    }
+
+    private static func checkSize(of value: [UInt8]) throws(Problem) {
+        guard value.count > WireLimits.valueBytesMax else { return }
+        throw .bodyTooLarge("the value has \(value.count) bytes, at most \(WireLimits.valueBytesMax) can be stored")
     }
 
     private func writeShortly(_ call: Call) throws -> ShortAnswer? {
@@ -289,6 +295,7 @@ struct KeyRoutes {
         guard let name, let expected else { preconditionFailure("fields without errors are all there") }
         let key = try KeyName.key(name, field: "key")
         try services.computedKeys.refuseWrite(to: key)
+        try Self.checkSize(of: value)
         try services.computedKeys.check(value, for: key)
         _ = try await earlierWrite(of: call, to: key, recognisedBy: nil)
         let comparison = ValueComparison(

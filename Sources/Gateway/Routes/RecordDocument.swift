@@ -12,7 +12,7 @@ enum RecordDocument {
 
     /// The records of a body `{"records":[{"key"?,"value","headers"?,"timestamp"?}]}`, made at `nowMs` when they do not say
     /// when. Takes what a read gives as it is. 422 names all that is wrong; 413 for a record over the limit.
-    static func records(of call: Call, nowMs: UInt64) throws(Problem) -> [Record] {
+    static func records(of call: Call, limits: GatewayLimits, nowMs: UInt64) throws(Problem) -> [Record] {
         var fields = try FieldReader(call)
         let elements = fields.elements("records")
         if let elements, elements.isEmpty { fields.add("records", "expected at least 1") }
@@ -28,6 +28,14 @@ enum RecordDocument {
             fields.addErrors(of: own)
         }
         try fields.check()
+        // The room above the usual body is for the encoding of values, not for more records.
+        if call.body.count > limits.bodyBytesMax {
+            let bytes = records.reduce(0) { $0 + $1.encodedCount }
+            guard bytes <= WireLimits.recordBytesMax else {
+                throw .bodyTooLarge(
+                    "the records take \(bytes) bytes, at most \(WireLimits.recordBytesMax) are accepted")
+            }
+        }
         for (index, record) in records.enumerated() where record.encodedCount > WireLimits.recordBytesMax {
             let detail = "takes \(record.encodedCount) bytes, at most \(WireLimits.recordBytesMax) are possible"
             throw Problem(

@@ -11,7 +11,7 @@ struct RecordRoutes {
 
     var routes: [Route] {
         [
-            Route(.post, "/topics/{topic}/records", .client, Operation.publishRecords.quick, publish),
+            Route(.post, "/topics/{topic}/records", .client, Operation.publishRecords.quick.carryingValues(1), publish),
             Route(.get, "/topics/{topic}/records", .client, .readRecords(limits), read),
             Route(.get, "/topics/{topic}/stream", .client, .followTopic, stream),
         ]
@@ -21,7 +21,7 @@ struct RecordRoutes {
 
     private func publish(_ call: Call) async throws -> Response {
         let topic = try TopicRoutes.name(call)
-        let records = try RecordDocument.records(of: call, nowMs: SystemClock.wallMs)
+        let records = try RecordDocument.records(of: call, limits: limits, nowMs: SystemClock.wallMs)
         let client = services.client
         let outcome: PublishOutcome
         if let number = call.idempotencyNumber {
