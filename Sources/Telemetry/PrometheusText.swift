@@ -22,7 +22,18 @@ package struct PrometheusText {
         text += " \(value)\n"
     }
 
+    /// Works on scalars: as a `Character`, CR LF is not a line feed, and a quote with a combining mark is not a quote. The format
+    /// has no other escapes, and allows every other scalar in a label value.
     private static func escaped(_ text: String) -> String {
-        text.replacing("\\", with: "\\\\").replacing("\"", with: "\\\"").replacing("\n", with: "\\n")
+        var escaped = ""
+        for scalar in text.unicodeScalars {
+            switch scalar {
+            case "\\": escaped += "\\\\"
+            case "\"": escaped += "\\\""
+            case "\n": escaped += "\\n"
+            default: escaped.unicodeScalars.append(scalar)
+            }
+        }
+        return escaped
     }
 }

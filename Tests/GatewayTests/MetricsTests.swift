@@ -70,6 +70,18 @@ struct PrometheusTests {
         ] { #expect(text.contains(line + "\n"), "\(line)") }
     }
 
+    @Test(arguments: [
+        ("a\r\nb", "a\r\\nb"), ("a\nb", "a\\nb"), ("a\\\"", "a\\\\\\\""), ("\"\u{301}", "\\\"\u{301}"),
+        ("\\\u{301}", "\\\\\u{301}"), ("\u{600}\"", "\u{600}\\\""),
+        (String(decoding: [0x61, 0xFF], as: UTF8.self), "a\u{FFFD}"),
+    ])
+    func labelValuesAreEscaped(_ name: String, _ escaped: String) {
+        let text = GatewayExposition.text(
+            metrics: GatewayMetrics(), streams: [], client: [], nodes: [node(1, name, nil)])
+        let last = text.utf8.split(separator: 0x0A).last.map { Array($0) }
+        #expect(last == Array("stormo_node_up{node=\"\(escaped)\"} 0".utf8))
+    }
+
     @Test func writesSamples() {
         let metrics = GatewayMetrics()
         #expect(metrics.begin(most: 1))
