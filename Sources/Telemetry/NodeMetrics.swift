@@ -7,7 +7,22 @@ package enum NodeMetrics {
     static let descriptions: [String: String] = keys.merging(topics) { $1 }.merging(repair) { $1 }.merging(storage) {
         $1
     }
-    .merging(network) { $1 }.merging(process) { $1 }
+    .merging(network) { $1 }.merging(process) { $1 }.merging(recent) { $1 }
+
+    private static let recent: [String: String] = [
+        "recent_pauses": "Pauses of the node's event loop of 200 ms or more in the last minute.",
+        "recent_paused_ms": "Length of the pauses of the last minute together.",
+        "recent_pause_age_ms": "Time since the latest pause of the last minute.",
+        "recent_in_sync_changes": "Changes of in-sync sets that the node proposed in the last minute.",
+        "recent_in_sync_intervals": "One-second intervals of the last minute with changes of in-sync sets.",
+        "recent_in_sync_partitions":
+            "Most partitions that the node led during the last minute's changes of in-sync sets.",
+        "recent_in_sync_age_ms": "Time since the latest change of an in-sync set in the last minute.",
+        "recent_request_p99_us": "The p99 latency of the slowest kind of client request in the last minute.",
+        "recent_slow_intervals": "One-second intervals of the last minute in which that kind of request took over 1 s.",
+        "recent_slow_age_ms": "Time since the latest such request.",
+        "data_directory_lost": "1 while the data directory that the node has open is deleted, moved or replaced.",
+    ]
 
     private static let keys: [String: String] = [
         "reads_total": "Keys read for clients and for the node's own work.",

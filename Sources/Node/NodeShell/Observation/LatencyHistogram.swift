@@ -23,6 +23,17 @@ struct LatencyHistogram {
         sumUs += us
     }
 
+    /// Adds the requests of another histogram.
+    mutating func add(_ other: LatencyHistogram) {
+        for index in counts.indices { counts[index] += other.counts[index] }
+        sumUs += other.sumUs
+    }
+
+    /// The requests that took longer than one of ``boundsUs``.
+    func count(aboveUs bound: UInt64) -> UInt64 {
+        counts.dropFirst(Self.boundsUs.count { $0 <= bound }).reduce(0, +)
+    }
+
     /// What came since an earlier state of the same histogram.
     func since(_ earlier: LatencyHistogram) -> LatencyHistogram {
         var difference = self

@@ -1,0 +1,96 @@
+import DequeModule
+import Wire
+
+/// What has delayed a node in the last minute: pauses of its event loop, changes of in-sync sets, and slow requests. Counters since the
+/// start cannot show whether that still goes on. Times are milliseconds of the monotonic clock.
+struct RecentDelays {
+    /// What happened between two samples.
+    private struct Interval {
+        let endMs: UInt64
+        let pauses: UInt64
+        let pausedMs: UInt64
+        let inSyncChanges: UInt64
+        let partitionsLed: UInt64
+        /// By request kind.
+        let latencies: [LatencyHistogram]
+    }
+
+    private static let windowMs: UInt64 = 60_000
+    private static let intervalMs: UInt64 = 1_000
+    /// The shortest gap between two ticks that counts as a pause. Ticks are 10 ms apart.
+    private static let pauseMsMin: UInt64 = 200
+    /// A request above this bound of ``LatencyHistogram`` is slow, in microseconds.
+    private static let slowUs: UInt64 = 1_000_000
+
+    private var intervals: Deque<Interval> = []
+    private var lastTickMs: UInt64?
+    private var nextSampleMs: UInt64 = 0
+    private var pauses: UInt64 = 0
+    private var pausedMs: UInt64 = 0
+    private var lastInSyncChanges: UInt64 = 0
+    private var lastNoQuorum: UInt64 = 0
+    private var lastLatencies = [LatencyHistogram](repeating: LatencyHistogram(), count: RequestKind.allCases.count)
+
+    /// Records that the event loop runs. Returns whether a sample is due.
+    mutating func tick(nowMs: UInt64) -> Bool {
+        if let lastTickMs, nowMs >= lastTickMs + Self.pauseMsMin {
+            pauses += 1
+            pausedMs += nowMs - lastTickMs
+        }
+        lastTickMs = nowMs
+        return nowMs >= nextSampleMs
+    }
+
+    /// Ends an interval. Histograms and counters are totals since the start; `partitionsLed` is called only after changes.
+    mutating func sample(
+        _ latencies: [LatencyHistogram], inSyncChanges: UInt64, noQuorum: UInt64, nowMs: UInt64,
+        partitionsLed: () -> UInt64
+    ) {
+        // Without a quorum a primary proposes the same change again and again, and nothing changes.
+        let changes = noQuorum == lastNoQuorum ? inSyncChanges - min(inSyncChanges, lastInSyncChanges) : 0
+        intervals.append(
+            Interval(
+                endMs: nowMs, pauses: pauses, pausedMs: pausedMs, inSyncChanges: changes,
+                partitionsLed: changes > 0 ? partitionsLed() : 0,
+                latencies: zip(latencies, lastLatencies).map { $0.since($1) }))
+        while let first = intervals.first, first.endMs + Self.windowMs <= nowMs { intervals.removeFirst() }
+        (pauses, pausedMs) = (0, 0)
+        (lastInSyncChanges, lastNoQuorum, lastLatencies) = (inSyncChanges, noQuorum, latencies)
+        nextSampleMs = nowMs + Self.intervalMs
+    }
+
+    /// The window as statistics. An age is the time since the last occurrence, and absent without one.
+    func items(nowMs: UInt64) -> [NodeStatistics.Item] {
+        let paused = intervals.filter { $0.pauses > 0 }
+        let changed = intervals.filter { $0.inSyncChanges > 0 }
+        let slowest = slowestKind
+        let slow = intervals.filter { $0.latencies[slowest.index].count(aboveUs: Self.slowUs) > 0 }
+        func age(_ intervals: some BidirectionalCollection<Interval>) -> UInt64? {
+            intervals.last.map { nowMs - min(nowMs, $0.endMs) }
+        }
+        let values: [(name: String, value: UInt64?)] = [
+            ("recent_pauses", paused.reduce(0) { $0 + $1.pauses }),
+            ("recent_paused_ms", paused.reduce(0) { $0 + $1.pausedMs }),
+            ("recent_pause_age_ms", age(paused)),
+            ("recent_in_sync_changes", changed.reduce(0) { $0 + $1.inSyncChanges }),
+            ("recent_in_sync_intervals", UInt64(changed.count)),
+            ("recent_in_sync_partitions", changed.map(\.partitionsLed).max() ?? 0),
+            ("recent_in_sync_age_ms", age(changed)),
+            ("recent_request_p99_us", slowest.p99Us),
+            ("recent_slow_intervals", UInt64(slow.count)),
+            ("recent_slow_age_ms", age(slow)),
+        ]
+        return values.compactMap { name, value in value.map { .init(name: name, value: $0) } }
+    }
+
+    /// The kind of client request with the highest p99, so that many fast reads cannot hide slow publishes.
+    private var slowestKind: (index: Int, p99Us: UInt64?) {
+        var slowest: (index: Int, p99Us: UInt64?) = (0, nil)
+        for kind in RequestKind.allCases where kind != .replica {
+            var window = LatencyHistogram()
+            for interval in intervals { window.add(interval.latencies[kind.index]) }
+            if let p99Us = window.quantile(0.99), p99Us >= slowest.p99Us ?? 0 { slowest = (kind.index, p99Us) }
+        }
+        return slowest
+    }
+}
