@@ -66,8 +66,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         self.logger = logger
         directory = configuration.storage.directory
         var random = SystemRandomNumberGenerator()
-        observer = NodeObserver(
-            name: configuration.name, configuration: configuration.observation, logger: logger, seed: random.next())
+        observer = NodeObserver(of: configuration, logger: logger, seed: random.next())
         core = Node(
             identity: transport.identity, clusterName: configuration.clusterName, limits: configuration.core,
             store: storage,
@@ -261,7 +260,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
 
     private func tickObserver() {
         while let line = memberNews.next(nowMs: SystemClock.monotonicMs) { note(line.level, line.text) }
-        for connection in observer.tick({ statistics }) { connection.flush() }
+        for connection in observer.tick({ statistics }, { core.counters }) { connection.flush() }
     }
 
     private func join(_ ring: Ring) {
@@ -501,7 +500,8 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         let request = frame.header.requestID
         switch frame.message {
         case .peersRequest: connection.send(.peers(peerReport), requestID: request, answer: true)
-        case .forgetMember(let order): connection.send(forget(order), requestID: request, answer: true)
+        case .forgetMember(let order):
+            connection.send(observer.audited(forget(order)), requestID: request, answer: true)
         case .reachRequest(let order):
             let reached = bulk.filter { $0.value.features.contains(.observation) }
             let others = bulkLinks.filter { reached[$0.key] == nil }.map { node, link in

@@ -1,5 +1,6 @@
 import Logging
 import NodeCore
+import NodeStorage
 import Wire
 import WireTransport
 
@@ -15,6 +16,11 @@ final class NodeObserver {
     private var spans: SpanStore
     private var events: EventLog
     private var history: StatisticsHistory
+    private var delays = RecentDelays()
+    private var directory: DataDirectoryWatch
+    private var audits = PendingAudits()
+    /// The administrative request that has just arrived, until the core or the driver takes it.
+    private var arrived: PendingAudits.Entry?
     private var pings = PeerPings()
     private var acknowledgements = AppendAcknowledgements()
     private var appends = TracedAppends()
@@ -23,8 +29,10 @@ final class NodeObserver {
     /// When that began, in nanoseconds. What the core does for a frame takes microseconds: its questions leave at this time.
     private var beganNs: UInt64 = 0
 
-    init(name: String, configuration: ObservationConfiguration, logger: Logger, seed: UInt64) {
-        self.name = name
+    init(of node: NodeConfiguration, logger: Logger, seed: UInt64) {
+        let configuration = node.observation
+        name = node.name
+        directory = DataDirectoryWatch(directory: node.storage.directory)
         self.logger = logger
         about = About(
             version: configuration.version, startedMs: SystemClock.wallMs,
@@ -50,10 +58,19 @@ final class NodeObserver {
         }
     }
 
-    /// Notes who changes something of the cluster itself.
+    /// Starts the audit of a client's request, if it is administrative. The audit line follows with the response; the process's log
+    /// has the request at once, in case the node is killed before that.
     func audit(_ message: Message, from connection: Connection, _ name: (NodeID) -> String) {
-        guard let text = AdministrativeRequest.text(message, by: connection.peer.role, name) else { return }
-        note(.audit, "\(connection.peer.name) at \(connection.remoteAddress) \(text)")
+        arrived = AdministrativeRequest.of(message, by: connection.peer.role, name).map {
+            PendingAudits.Entry(client: "\(connection.peer.name) at \(connection.remoteAddress)", request: $0)
+        }
+        if let arrived { logger.info("\(arrived.announcement)") }
+    }
+
+    /// Completes the audit of a request that the driver answers without the core, and returns the response.
+    func audited(_ response: Message) -> Message {
+        if let entry = arrived.take() { note(.audit, entry.line(for: response)) }
+        return response
     }
 
     // MARK: What goes in and out of the core
@@ -64,6 +81,7 @@ final class NodeObserver {
         beganNs = nowNs
         let key = RequestTracker.Key(channel: channel, request: frame.header.requestID)
         current = key
+        if let entry = arrived.take(), let line = audits.add(entry, as: key) { note(.audit, line) }
         requests.begin(key, frame.header, frame.message, atNs: nowNs)
         switch frame.message {
         case .append(let append):
@@ -117,6 +135,7 @@ final class NodeObserver {
     /// The core answers a request.
     func replying(_ message: Message, to channel: ChannelID, _ request: RequestID, names: (NodeID) -> String) {
         let key = RequestTracker.Key(channel: channel, request: request)
+        if let line = audits.finish(key, with: message) { note(.audit, line) }
         guard let record = requests.end(key, atNs: SystemClock.monotonicNs) else { return }
         let maker = SpanMaker(place: name)
         var found = maker.spans(of: record, answer: message, names: names)
@@ -142,7 +161,10 @@ final class NodeObserver {
     func durable(_ entry: JournalSequence) { requests.durable(entry, atNs: SystemClock.monotonicNs) }
 
     /// A connection has ended.
-    func forget(_ channel: ChannelID) { requests.forget(channel) }
+    func forget(_ channel: ChannelID) {
+        requests.forget(channel)
+        for line in audits.abandon(channel) { note(.audit, line) }
+    }
 
     // MARK: Questions
 
@@ -193,13 +215,34 @@ final class NodeObserver {
     }
 
     /// Time has passed. Returns the connections that were written to.
-    func tick(_ statistics: () -> NodeStatistics) -> [Connection] {
+    func tick(_ statistics: () -> NodeStatistics, _ counters: () -> CoreCounters) -> [Connection] {
         let nowMs = SystemClock.monotonicMs
+        if delays.tick(nowMs: nowMs) {
+            sampleDelays(statistics, NodeStatistics(items: counters().items), nowMs: nowMs)
+            checkDirectory()
+        }
         pings.tick(nowMs: nowMs)
         if history.isDue(nowMs: nowMs) {
             history.sample(requests.latencies, statistics(), nowMs: nowMs, wallMs: SystemClock.wallMs)
         }
         return taps.tick(nowMs: nowMs)
+    }
+
+    private func sampleDelays(_ statistics: () -> NodeStatistics, _ counters: NodeStatistics, nowMs: UInt64) {
+        // `statistics` reads `delays`, which therefore must not be in the middle of a change.
+        var sampled = delays
+        sampled.sample(
+            requests.latencies, inSyncChanges: counters["in_sync_changes_total"] ?? 0,
+            noQuorum: counters["no_quorum_total"] ?? 0, nowMs: nowMs
+        ) { statistics()["partitions_led"] ?? 0 }
+        delays = sampled
+    }
+
+    private func checkDirectory() {
+        guard directory.check() else { return }
+        let subject = "the data directory of \(name), \(directory.directory),"
+        guard directory.isLost else { return note(.info, "\(subject) is in place again") }
+        note(.error, "\(subject) was deleted, moved or replaced: a restart would not find what the node stores")
     }
 
     /// What it has counted itself.
@@ -211,6 +254,7 @@ final class NodeObserver {
         items.append(.init(name: "slow_requests_total", value: requests.slowRequests))
         items.append(.init(name: "traces_skipped_total", value: requests.tracesSkipped))
         items.append(.init(name: "spans_recorded_total", value: spans.recorded))
-        return items
+        items.append(.init(name: "data_directory_lost", value: directory.isLost ? 1 : 0))
+        return items + delays.items(nowMs: SystemClock.monotonicMs)
     }
 }
