@@ -32,9 +32,24 @@ package struct ClusterDiagnosis {
                     fix: "start the nodes that the log of each one names: stormo node …")
             ]
         }
-        return keys(ring) + restore + members.compactMap { node($0, ring) } + clocks.problems
-            + ConnectionMatrix(answers, labels).problems + PartitionHealth(cluster).problems(answers, labels)
-            + EarlySigns(answers, labels).problems
+        let groups: [[Problem]] = [
+            keys(ring), restore, lostDirectories, members.compactMap { node($0, ring) }, clocks.problems,
+            ConnectionMatrix(answers, labels).problems, PartitionHealth(cluster).problems(answers, labels),
+            Delays(answers).problems, EarlySigns(answers, labels).problems,
+        ]
+        return Array(groups.joined())
+    }
+
+    private var lostDirectories: [Problem] {
+        members.filter { statistic("data_directory_lost", of: $0.id) > 0 }.map { member in
+            let label = labels[member.id]
+            return Problem(
+                .dataDirectoryLost,
+                "the data directory of \(label) was deleted, moved or replaced, and a restart would lose its data",
+                fix:
+                    "keep \(label) running; move the directory back, or run 'stormo backup save DIRECTORY', start a new node and run 'stormo ring replace \(member.name) NEW-NODE'"
+            )
+        }
     }
 
     private var restore: [Problem] {
@@ -171,7 +186,8 @@ package struct ClusterDiagnosis {
                 .noAnswer, "\(label) is alive, but does not answer this command (\(error))",
                 fix: "look at its log, and at the network between here and there: stormo wire ping \(label)")
         case .success(let statistics):
-            if statistics["storage_read_only"] ?? 0 > 0 {
+            // A lost directory is reported separately, and free space would not help.
+            if statistics["storage_read_only"] ?? 0 > 0, statistics["data_directory_lost"] ?? 0 == 0 {
                 return Problem(
                     .readOnly, "\(label) is read-only, its disk is full or has failed",
                     fix: "free space, it goes on by itself"
@@ -209,7 +225,7 @@ package struct ClusterDiagnosis {
 
     /// What is going on and needs no action.
     package var notes: [String] {
-        var notes: [String] = []
+        var notes = Redundancy(answers).notes + Delays(answers).notes
         for member in members {
             func statistic(_ name: String) -> UInt64 { self.statistic(name, of: member.id) }
             let label = labels[member.id]
@@ -225,11 +241,6 @@ package struct ClusterDiagnosis {
                         + "(\(Text.size(bytes: statistic("hints_bytes")))) for nodes that missed them, the oldest written "
                         + "\(Text.duration(ms: statistic("hints_oldest_ms"))) ago")
             }
-        }
-        if let layout = cluster.ring?.layout, members.count > 1, members.count < layout.replicationFactor {
-            notes.append(
-                "keys have \(members.count) of \(layout.replicationFactor) replicas: a node more lets one be down without a pause"
-            )
         }
         // While a member is down, a spare node may have to take its place.
         if answers.cluster.ring != nil, members.allSatisfy({ isAlive($0.id) }) {

@@ -27,6 +27,10 @@ package struct Problem: Encodable, Sendable, Hashable {
         case differentVersions = "different_versions"
         case differentSettings = "different_settings"
         case unfinishedRestore = "unfinished_restore"
+        case dataDirectoryLost = "data_directory_lost"
+        case nodePaused = "node_paused"
+        case inSyncFlapping = "in_sync_flapping"
+        case slowRequests = "slow_requests"
 
         /// How bad it is.
         package var severity: Severity {

@@ -21,6 +21,8 @@ import Wire
         /// How long a node has heard nothing of another, in milliseconds.
         var silences: [[UInt64]: UInt64] = [:]
         var topics: [TopicInfo] = []
+        var ringSize: UInt64 = 3
+        var replicationFactor = 3
 
         func node(_ id: UInt64) -> PeerIdentity {
             PeerIdentity(
@@ -30,12 +32,13 @@ import Wire
 
         var answers: ClusterAnswers {
             // The ring still has the addresses that its members had when it was decided.
-            let members = (1...3).map { id in
+            let members = (1...ringSize).map { id in
                 RingMember(
                     id: NodeID(id), name: node(id).name, address: "10.9.9.\(id):7400", zone: "z", virtualNodes: 16)
             }
             let ring = Ring(
-                clusterID: ClusterID(high: 1, low: 1), epoch: Epoch(1), replicationFactor: 3, members: members)
+                clusterID: ClusterID(high: 1, low: 1), epoch: Epoch(1), replicationFactor: replicationFactor,
+                members: members)
             let infos = states.sorted { $0.key < $1.key }.map { MemberInfo(identity: node($0.key), state: $0.value) }
             var answers = ClusterAnswers(
                 cluster: ClusterState(name: "c", answeredBy: NodeID(1), ring: ring, members: infos))
@@ -100,6 +103,99 @@ import Wire
         #expect(lines[3].hasPrefix("n1    alive  10.0.0.1:7400  z"), "the address that it has now: \(lines[3])")
         #expect(lines.last == "energyguard.readings.dead           2       20  2.0 KiB  ok")
         #expect(lines.allSatisfy { $0.count <= 80 })
+    }
+
+    // MARK: Delays and redundancy
+
+    /// What a node reports, the age that belongs to it, and the finding.
+    private static let delays: [([String: UInt64], String, Problem.Kind, String)] = [
+        (
+            ["recent_pauses": 60, "recent_paused_ms": 24_000], "recent_pause_age_ms", .nodePaused,
+            "n2 was paused 60 times in the last minute, for 24s in all"
+        ),
+        (
+            ["recent_in_sync_changes": 206, "recent_in_sync_intervals": 30, "recent_in_sync_partitions": 4],
+            "recent_in_sync_age_ms", .inSyncFlapping,
+            "the in-sync sets of n2's partitions changed 206 times in the last minute"
+        ),
+        (
+            ["recent_request_p99_us": 4_600_000, "recent_slow_intervals": 12], "recent_slow_age_ms", .slowRequests,
+            "requests to n2 had a p99 of 4.6 s in the last minute"
+        ),
+    ]
+
+    @Test(arguments: delays)
+    func `a delay is a problem while it goes on, and then a note`(
+        _ statistics: [String: UInt64], _ age: String, _ kind: Problem.Kind, _ text: String
+    ) {
+        var scene = Scene()
+        scene.statistics[2] = statistics.merging([age: 500]) { $1 }
+        #expect(scene.report.problems.map(\.kind) == [kind] && scene.report.problems.first?.text == text)
+        #expect(DoctorReport(scene.answers, [:]).lines.contains("problem  latency       \(text)"))
+        scene.statistics[2]?[age] = 25_000
+        #expect(scene.report.problems.isEmpty && scene.report.notes == ["\(text); that ended 25s ago"])
+        #expect(DoctorReport(scene.answers, [:]).lines.contains("note     latency       \(text); that ended 25s ago"))
+    }
+
+    @Test(
+        arguments: [
+            // One long stall; a few short ones.
+            ["recent_pauses": 1, "recent_paused_ms": 20_000], ["recent_pauses": 8, "recent_paused_ms": 2_400],
+            // A follower of many partitions restarts; many partitions move one after the other.
+            ["recent_in_sync_changes": 800, "recent_in_sync_intervals": 4, "recent_in_sync_partitions": 100],
+            ["recent_in_sync_changes": 300, "recent_in_sync_intervals": 50, "recent_in_sync_partitions": 100],
+            // A failover; rare outliers.
+            ["recent_request_p99_us": 2_400_000, "recent_slow_intervals": 2],
+            ["recent_request_p99_us": 40_000, "recent_slow_intervals": 9],
+        ] as [[String: UInt64]])
+    func `ordinary events are not delays`(_ statistics: [String: UInt64]) {
+        var scene = Scene()
+        scene.statistics[2] = statistics.merging(Self.delays.map { ($0.1, 0) }) { $1 }
+        #expect(scene.report.problems.isEmpty && scene.report.notes.isEmpty)
+    }
+
+    @Test func `a lost data directory is a problem of the disks`() {
+        var scene = Scene()
+        scene.statistics[3] = ["data_directory_lost": 1, "storage_read_only": 1]
+        let disks = DoctorReport(scene.answers, [:]).checks.first { $0.name == "disks" }
+        #expect(scene.report.problems.map(\.kind) == [.dataDirectoryLost] && disks?.problems == scene.report.problems)
+    }
+
+    @Test(
+        arguments: [
+            (1, 3, "keys have one copy: add 2 nodes ('stormo ring add NODE')"),
+            (2, 3, "keys need both of their 2 replicas: add a node ('stormo ring add NODE')"),
+            (3, 1, "keys have one copy: run 'stormo ring set-replicas 3'"),
+        ] as [(UInt64, Int, String)])
+    func `a cluster that tolerates no failure is informed, and still ok`(
+        _ nodes: UInt64, _ factor: Int, _ reason: String
+    ) {
+        var scene = Scene()
+        (scene.ringSize, scene.replicationFactor) = (nodes, factor)
+        scene.states = scene.states.filter { $0.key <= nodes }
+        let note = "the cluster tolerates no node failure, \(reason)"
+        #expect(scene.report.problems.isEmpty && scene.report.notes == [note])
+        #expect(scene.report.lines(withStatistics: false)[0].hasSuffix(", tolerates no failure"))
+        let doctor = DoctorReport(scene.answers, [:])
+        #expect(doctor.severity == .ok && doctor.lines.contains("note     redundancy    \(note)"))
+    }
+
+    @Test func `a topic that needs every replica is named`() {
+        var scene = Scene()
+        scene.topics = [topic("safe", [partition(0)]), topic("strict", [partition(0)])]
+        scene.topics[1].configuration.minInSync = 3
+        #expect(scene.report.problems.isEmpty && scene.report.notes.count == 1)
+        #expect(scene.report.notes.first?.hasPrefix("topic strict tolerates no node failure") == true)
+    }
+
+    @Test func `names cannot control the terminal or add lines`() {
+        var scene = Scene()
+        scene.names = [3: "n\u{1B}[2J\r\nok\u{9B}", 4: "spare\u{1B}]0;title\u{7}"]
+        scene.states = [1: .alive, 2: .alive, 3: .dead, 4: .alive]
+        for lines in [scene.report.lines(withStatistics: true), DoctorReport(scene.answers, [:]).lines] {
+            #expect(lines.contains { $0.contains(#"n\x1B[2J\r\nok"#) })
+            #expect(!lines.joined().unicodeScalars.contains { $0.properties.generalCategory == .control })
+        }
     }
 
     // MARK: Nodes

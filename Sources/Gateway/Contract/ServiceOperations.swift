@@ -125,6 +125,8 @@ extension Operation {
                                 .required("fix", .text.orNull),
                             ]))),
                     .required("notes", .list(.text)),
+                    .optional(
+                        "failures_tolerated", .count.orNull, "Nodes that may be down while every key can be used."),
                     .required("ring", .map(.any).orNull),
                     .required("nodes", .list(.map(.any))),
                     .required(

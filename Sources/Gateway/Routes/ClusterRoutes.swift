@@ -70,6 +70,7 @@ struct ClusterRoutes {
                 }
             }
             writer.strings("notes", diagnosis.notes)
+            writer.member("failures_tolerated", Redundancy(answers).failuresTolerated)
             writer.name("ring")
             if let ring = cluster.ring {
                 writer.ring(ring, members.map(\.id), answers.statistics)

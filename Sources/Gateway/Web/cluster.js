@@ -76,7 +76,10 @@ function renderAge() {
 function showFindings() {
     const { problems, notes, severity, name, others } = overview;
     const count = problems.length === 1 ? "1 problem" : `${problems.length} problems`;
-    setText(byId("verdict"), { ok: "All is well", degraded: count, down: "Data cannot be used" }[severity] ?? severity);
+    const isFragile = overview.failures_tolerated === 0;
+    setData(document.body, "redundancy", isFragile ? "none" : "some");
+    const ok = isFragile ? "Tolerates no failure" : "All is well";
+    setText(byId("verdict"), { ok, degraded: count, down: "Data cannot be used" }[severity] ?? severity);
     setText(byId("verdict-detail"), `cluster ${name}${others.length > 0 ? `, with ${others.join(", ")}` : ""}`);
     const items = [
         ...problems.map(({ text, fix, severity: level }) => el(

@@ -10,9 +10,11 @@ struct DoctorReport: Encodable, Sendable {
         let name: String
         /// That of its problems, or `unknown`.
         let severity: String
-        /// What is well, in a few words; empty when there are problems.
+        /// What is well, in a few words; empty when there are problems or notes.
         let text: String
         let problems: [Problem]
+        /// Findings that need no action and leave the severity alone.
+        var notes: [String] = []
     }
 
     /// What there is to say of a check without problems.
@@ -20,6 +22,8 @@ struct DoctorReport: Encodable, Sendable {
         case well(String)
         /// Nothing was found out, and why.
         case unknown(String)
+        /// Nothing needs action, but the operator should know this.
+        case noted([String])
     }
 
     /// The worst of all checks.
@@ -35,6 +39,8 @@ struct DoctorReport: Encodable, Sendable {
             }
             return switch finding {
             case .well(let text): Check(name: name, severity: Severity.ok.rawValue, text: text, problems: [])
+            case .noted(let notes):
+                Check(name: name, severity: Severity.ok.rawValue, text: "", problems: [], notes: notes)
             case .unknown(let reason):
                 Check(name: name, severity: "unknown", text: "not known\(reason)", problems: [])
             }
@@ -88,13 +94,15 @@ struct DoctorReport: Encodable, Sendable {
                             ? "every node reaches every other one" : "those that live reach each other") + slowest)
                     : .unknown(": others had no answer from \(silent.joined(separator: ", ")) within 1 s")),
             check("clocks", [.wrongClock], together("they agree")),
-            check("disks", [.readOnly, .diskFull, .slowDisk], free),
+            check("disks", [.readOnly, .diskFull, .slowDisk, .dataDirectoryLost], free),
             check(
                 "topics", [.noData, .noPrimary, .notWritable, .underReplicated, .topicsUnknown],
                 .well(
                     "\(topics.reduce(0) { $0 + $1.partitions.count }) partitions of \(topics.count) topics are replicated"
                 )
             ),
+            check("latency", [.nodePaused, .inSyncFlapping, .slowRequests], Self.latency(answers)),
+            check("redundancy", [], Self.redundancy(answers) ?? withoutRing),
             check("certificates", [.certificateExpires, .certificateExpired, .credentialsUnusable], certificates),
             check(
                 "versions", [.differentVersions],
@@ -104,20 +112,39 @@ struct DoctorReport: Encodable, Sendable {
         severity = .worst(problems)
     }
 
+    private static func latency(_ answers: ClusterAnswers) -> Finding {
+        let notes = Delays(answers).notes
+        guard notes.isEmpty else { return .noted(notes) }
+        let count = answers.statistics.count { (try? $0.statistics.get())?["recent_pauses"] != nil }
+        guard count > 0 else { return .unknown(": no node reports it") }
+        let total = answers.statistics.count
+        let extent = count < total ? ", as far as \(count) of \(total) nodes report" : ""
+        return .well("no recurring delays in the last minute\(extent)")
+    }
+
+    /// Nil without a ring.
+    private static func redundancy(_ answers: ClusterAnswers) -> Finding? {
+        let redundancy = Redundancy(answers)
+        guard redundancy.notes.isEmpty else { return .noted(redundancy.notes) }
+        return redundancy.failuresTolerated.map {
+            .well("keys are replicated to tolerate \($0) failed \($0 == 1 ? "node" : "nodes")")
+        }
+    }
+
     var lines: [String] {
         let width = checks.map(\.name.count).max() ?? 0
         var lines: [String] = []
         for check in checks {
             let name = Text.padded(check.name, width)
-            guard !check.problems.isEmpty else {
+            if check.problems.isEmpty, check.notes.isEmpty {
                 lines.append("\(Text.padded(check.severity, 7))  \(name)  \(check.text)")
-                continue
             }
+            lines += check.notes.map { "note     \(name)  \($0)" }
             for problem in check.problems {
                 lines.append("\(problem.kind.severity == .down ? "down   " : "problem")  \(name)  \(problem.text)")
                 lines.append("         \(Text.padded("", width))  → \(problem.fix)")
             }
         }
-        return lines
+        return lines.map(TerminalText.line)
     }
 }

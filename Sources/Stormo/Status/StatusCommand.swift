@@ -15,7 +15,7 @@ struct StatusCommand: AsyncParsableCommand {
         abstract: "Show nodes, ring and topics of a cluster, and what needs action.",
         discussion: """
             Exits with 0 when all is well, 1 when something needs action (a node that is down, read-only or out of reach, a \
-            wrong clock, partitions that are under-replicated), and 2 when some data cannot be read or written. Each problem \
+            wrong clock, pauses, partitions that are under-replicated), and 2 when some data cannot be read or written. Each problem \
             stands at the end with what to do; `stormo doctor` looks more closely.
 
             A question mark stands for a number that is not known at present.

@@ -54,6 +54,8 @@ struct StatusReport: Encodable, Sendable, Hashable {
     var epoch: UInt32
     /// Replicas of every key in force.
     var replicas: Int
+    /// Nodes that may be down while every key can be read and written; absent without a ring.
+    var failuresTolerated: Int?
     /// What the ring is changing to, in words.
     var change: String?
     /// The nodes of the ring.
@@ -74,6 +76,7 @@ struct StatusReport: Encodable, Sendable, Hashable {
         self.cluster = cluster.name
         epoch = ring?.epoch.rawValue ?? 0
         replicas = ring?.replicas ?? 0
+        failuresTolerated = Redundancy(answers).failuresTolerated
         change = RingReport(cluster, statistics: []).change?.words
         nodes = cluster.ringMembers.map { member in
             let found = answers.statistics.first { $0.member.id == member.id }.flatMap { try? $0.statistics.get() }
@@ -105,7 +108,8 @@ struct StatusReport: Encodable, Sendable, Hashable {
             epoch == 0
             ? "no ring yet" : "ring \(epoch), \(replicas) replicas" + (change.map { ", changing: \($0)" } ?? "")
         let verdict = problems.isEmpty ? "ok" : problems.count == 1 ? "1 problem" : "\(problems.count) problems"
-        var lines = ["cluster \(cluster): \(verdict), \(alive) of \(nodes.count) nodes alive, \(ring)"]
+        let risk = failuresTolerated == 0 ? ", tolerates no failure" : ""
+        var lines = ["cluster \(cluster): \(verdict), \(alive) of \(nodes.count) nodes alive, \(ring)\(risk)"]
         var table = TextTable([
             .init("NODE"), .init("STATE"), .init("ADDRESS"), .init("ZONE"), .init("OWNS", right: true), .init("ID"),
         ])
@@ -140,6 +144,6 @@ struct StatusReport: Encodable, Sendable, Hashable {
         }
         // Last, where they are seen first.
         let findings = notes.map { "note: \($0)" } + problems.map { "problem: \($0.line)" }
-        return findings.isEmpty ? lines : lines + [""] + findings
+        return (findings.isEmpty ? lines : lines + [""] + findings).map(TerminalText.line)
     }
 }

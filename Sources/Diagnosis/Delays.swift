@@ -1,0 +1,78 @@
+import Settings
+import StormoClient
+import Wire
+
+/// Finds nodes that answer but delay their clients, in what they report of their last minute.
+///
+/// A delay must recur to count: one stall, a failover or a restart is not a finding. It is a problem while it goes on, and a note for
+/// the rest of the minute.
+package struct Delays {
+    /// A delay whose last occurrence is older has ended, in milliseconds.
+    private static let ongoingMs: UInt64 = 10_000
+    private static let pausesMin: UInt64 = 3
+    private static let pausedMsMin: UInt64 = 4_000
+    /// Seconds of the minute in which in-sync sets changed.
+    private static let changeIntervalsMin: UInt64 = 10
+    /// A restart of a follower changes a partition twice, and a move three times.
+    private static let changesPerPartitionMin: UInt64 = 6
+    private static let p99UsMax: UInt64 = 1_000_000
+    /// Seconds of the minute in which slow requests ended.
+    private static let slowIntervalsMin: UInt64 = 5
+
+    /// The delays that go on.
+    private(set) var problems: [Problem] = []
+    /// The delays that have ended.
+    package private(set) var notes: [String] = []
+
+    /// Nodes of older versions report no delays.
+    package init(_ answers: ClusterAnswers) {
+        let labels = NodeLabels(answers.cluster.ringMembers)
+        let nodes = answers.statistics.compactMap { report in
+            (try? report.statistics.get()).map { (name: labels[report.member.id], statistics: $0) }
+        }.sorted { $0.name < $1.name }
+        // Causes come before their symptoms.
+        for (find, age) in [
+            (Self.pauses, "recent_pause_age_ms"), (Self.flapping, "recent_in_sync_age_ms"),
+            (Self.slowRequests, "recent_slow_age_ms"),
+        ] {
+            for (name, statistics) in nodes {
+                guard let ageMs = statistics[age], let problem = find(name, statistics) else { continue }
+                if ageMs < Self.ongoingMs {
+                    problems.append(problem)
+                } else {
+                    notes.append("\(problem.text); that ended \(Text.duration(ms: ageMs)) ago")
+                }
+            }
+        }
+    }
+
+    private static func pauses(of node: String, _ statistics: NodeStatistics) -> Problem? {
+        guard let count = statistics["recent_pauses"], count >= pausesMin,
+            let pausedMs = statistics["recent_paused_ms"], pausedMs >= pausedMsMin
+        else { return nil }
+        return Problem(
+            .nodePaused,
+            "\(node) was paused \(count) times in the last minute, for \(Text.duration(ms: pausedMs)) in all",
+            fix: "on \(node): vmstat 1; look for swapping, CPU steal, a CPU quota or an overloaded host")
+    }
+
+    private static func flapping(at node: String, _ statistics: NodeStatistics) -> Problem? {
+        guard let changes = statistics["recent_in_sync_changes"],
+            changes / max(1, statistics["recent_in_sync_partitions"] ?? 0) >= changesPerPartitionMin,
+            statistics["recent_in_sync_intervals"] ?? 0 >= changeIntervalsMin
+        else { return nil }
+        return Problem(
+            .inSyncFlapping, "the in-sync sets of \(node)'s partitions changed \(changes) times in the last minute",
+            fix: "check the CPU, disk and network of \(node) and of the followers that its log names")
+    }
+
+    private static func slowRequests(at node: String, _ statistics: NodeStatistics) -> Problem? {
+        guard let p99Us = statistics["recent_request_p99_us"], p99Us > p99UsMax,
+            statistics["recent_slow_intervals"] ?? 0 >= slowIntervalsMin
+        else { return nil }
+        return Problem(
+            .slowRequests,
+            "requests to \(node) had a p99 of \(Text.fixed(Double(p99Us) / 1e6, digits: 1)) s in the last minute",
+            fix: "run 'stormo trace' to see where the time goes")
+    }
+}
