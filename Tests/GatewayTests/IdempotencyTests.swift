@@ -146,6 +146,21 @@ import Wire
         }
     }
 
+    @Test func theAuditLogDistinguishesDoneReplayedAndRefused() async throws {
+        try await RealGateway.with({ $0.auditTopic = "audit" }) { gateway in
+            _ = try await gateway.client.topic("audit", creating: TopicConfiguration(partitions: 1))
+            for body in [#"{"partitions":1}"#, #"{"partitions":1}"#, "{"] {
+                _ = try await gateway.call("PUT /topics/t", body, headers: ["Idempotency-Key: k"])
+            }
+            await eventually("the topic has the three outcomes") {
+                let records = (try? await gateway.client.fetch("audit", partition: 0, offset: 0).records) ?? []
+                let text = String(decoding: records.flatMap(\.record.value), as: UTF8.self)
+                return [#"201,"outcome":"done""#, #"201,"outcome":"replayed""#, #"400,"outcome":"refused""#]
+                    .allSatisfy { text.contains($0) }
+            }
+        }
+    }
+
     @Test func requestsAtTheSameMomentAreOne() async throws {
         try await RealGateway.with { gateway in
             #expect(try await gateway.call("PUT /topics/t", #"{"partitions":1}"#).status == "201")

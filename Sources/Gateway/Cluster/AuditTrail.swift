@@ -17,6 +17,7 @@ final class AuditTrail: Sendable {
         let method: String
         let path: String
         let status: Int
+        let outcome: AuditOutcome
         let address: String
         let requestID: String
     }
@@ -54,6 +55,7 @@ final class AuditTrail: Sendable {
             json.member("role", entry.identity.role.name)
             json.member("call", "\(entry.method) \(entry.path)")
             json.member("status", entry.status)
+            json.member("outcome", entry.outcome.rawValue)
             json.member("address", entry.address)
             json.member("request_id", entry.requestID)
         }
@@ -124,15 +126,37 @@ final class AuditTrail: Sendable {
     }
 }
 
+/// What became of an audited call.
+enum AuditOutcome: String, Sendable {
+    case done
+    /// An earlier request with the same `Idempotency-Key` did it.
+    case replayed
+    case refused
+    case unknown
+
+    /// By the HTTP contract, 4xx and 503 change nothing.
+    init(status: Int, isReplayed: Bool) {
+        switch status {
+        case ..<400: self = isReplayed ? .replayed : .done
+        case 400..<500, 503: self = .refused
+        default: self = .unknown
+        }
+    }
+}
+
 extension RequestRecord {
     /// Notes the call in the audit log and, where there is one, in its topic, whatever has come of it.
-    func audit(_ identity: Identity, _ status: Int, at channel: any Channel, in trail: AuditTrail?) {
+    func audit(
+        _ identity: Identity, _ status: Int, isReplayed: Bool = false, at channel: any Channel, in trail: AuditTrail?
+    ) {
         let address = address(by: channel)
+        let outcome = AuditOutcome(status: status, isReplayed: isReplayed)
         logger.notice(
-            "audit: \(identity.name) (\(identity.role.name)) at \(address): \(method.rawValue) \(path): \(status)")
+            "audit: \(identity.name) (\(identity.role.name)) at \(address): \(method.rawValue) \(path): \(status) \(outcome.rawValue)"
+        )
         trail?.add(
             .init(
                 timeMs: SystemClock.wallMs, identity: identity, method: method.rawValue, path: String(path),
-                status: status, address: address, requestID: id))
+                status: status, outcome: outcome, address: address, requestID: id))
     }
 }

@@ -174,21 +174,25 @@ final class Pipeline: Sendable {
     ) async throws -> Response {
         var allowance = BodyAllowance(for: route.operation, limits: configuration.limits, largeBodies: largeBodies)
         defer { allowance.release() }
-        let body =
-            route.body == .json
-            ? try await BodyReader.json(
-                request, on: channel, within: &allowance,
-                takingNonFinite: route.operation?.takesNonFinite ?? false) : ([], .null)
-        let call = Call(
-            head: request.head, stream: request.body, parameters: parameters, query: query,
-            body: body.bytes, json: body.value, identity: identity, record: record, channel: channel)
-        guard route.isAdministrative else { return try await carryOut(route, call) }
         do {
+            let body =
+                route.body == .json
+                ? try await BodyReader.json(
+                    request, on: channel, within: &allowance,
+                    takingNonFinite: route.operation?.takesNonFinite ?? false) : ([], .null)
+            let call = Call(
+                head: request.head, stream: request.body, parameters: parameters, query: query,
+                body: body.bytes, json: body.value, identity: identity, record: record, channel: channel)
             let response = try await carryOut(route, call)
-            record.audit(identity, response.status.code, at: channel, in: audit)
+            if route.isAdministrative {
+                let isReplayed = response.headers.contains(.idempotencyReplayed)
+                record.audit(identity, response.status.code, isReplayed: isReplayed, at: channel, in: audit)
+            }
             return response
         } catch {
-            record.audit(identity, Self.problem(of: error).status.code, at: channel, in: audit)
+            if route.isAdministrative {
+                record.audit(identity, Self.problem(of: error).status.code, at: channel, in: audit)
+            }
             throw error
         }
     }
