@@ -77,7 +77,10 @@ struct SlowRequests: Sendable {
     struct Request: Encodable, Sendable {
         let time: String
         let tookMs: Double
+        /// The process that measured it.
         let node: String
+        /// The nodes that this process asked, as far as that was recorded.
+        let asked: [String]
         let request: String
         let detail: String
         let trace: String
@@ -90,7 +93,8 @@ struct SlowRequests: Sendable {
 
     /// One for each trace: what its replicas took is a part of it.
     init(_ spans: [Span], _ names: TopicNames, limit: Int) {
-        let longest = Dictionary(grouping: spans, by: \.trace).values.compactMap { spans in
+        let traces = Dictionary(grouping: spans, by: \.trace)
+        let longest = traces.values.compactMap { spans in
             spans.max { ($0.durationUs, $1.startUs, $0.id) < ($1.durationUs, $0.startUs, $1.id) }
         }
         let sorted = longest.sorted { ($1.durationUs, $0.startUs, $0.id) < ($0.durationUs, $1.startUs, $1.id) }
@@ -98,8 +102,17 @@ struct SlowRequests: Sendable {
         requests = sorted.prefix(max(0, limit)).map { span in
             Request(
                 time: Timestamp.rfc3339(milliseconds: span.startUs / 1_000), tookMs: PingResult.ms(span.durationUs),
-                node: span.place, request: span.name, detail: names.resolved(span.detail), trace: "\(span.trace)")
+                node: span.place, asked: Self.asked(by: span.place, in: traces[span.trace] ?? []), request: span.name,
+                detail: names.resolved(span.detail), trace: "\(span.trace)")
         }
+    }
+
+    /// A span of a request to nodes is named `writeRequest → n1, n2`.
+    private static func asked(by place: String, in spans: [Span]) -> [String] {
+        let targets = spans.filter { $0.place == place }.flatMap { span in
+            span.name.split(separator: " → ", maxSplits: 1).dropFirst().flatMap { $0.split(separator: ", ") }
+        }
+        return Set(targets.map(String.init)).sorted()
     }
 
     /// A line for each, in so many columns of a terminal as far as that is possible.
@@ -113,7 +126,9 @@ struct SlowRequests: Sendable {
             table.add([
                 // Nodes keep them for hours, not for days.
                 String(request.time.dropFirst(11).prefix(8)), Text.time(ms: request.tookMs), request.request,
-                request.trace, request.node, String(request.detail.prefix(80)),
+                request.trace,
+                request.node + (request.asked.isEmpty ? "" : " → " + request.asked.joined(separator: ", ")),
+                String(request.detail.prefix(80)),
             ])
         }
         return table.lines(within: columns) + (more > 0 ? ["", "\(more) more: --limit \(requests.count + more)"] : [])

@@ -67,13 +67,15 @@ struct Waterfall: Sendable {
     func lines(columns: Int) -> [String] {
         let endMs = rows.map { $0.startMs + $0.tookMs }.max() ?? 0
         let beginMs = min(0, rows.map(\.startMs).min() ?? 0)
-        let names = rows.map { String(repeating: "  ", count: $0.depth) + $0.name }
+        let names = rows.map { String(repeating: "  ", count: $0.depth) + TerminalText.line($0.name) }
+        let places = rows.map { TerminalText.line($0.place) }
+        let details = rows.map { TerminalText.line($0.detail) }
         let nameWidth = min(44, columns / 3, names.map(\.count).max() ?? 0)
-        let placeWidth = min(20, columns / 8, rows.map(\.place.count).max() ?? 0)
-        let detailWidth = min(columns / 4, rows.map(\.detail.count).max() ?? 0)
+        let placeWidth = min(20, columns / 8, places.map(\.count).max() ?? 0)
+        let detailWidth = min(columns / 4, details.map(\.count).max() ?? 0)
         let barWidth = max(8, min(60, columns - nameWidth - placeWidth - detailWidth - 17))
         var lines = ["\(rows.first?.time ?? ""), \(Text.time(ms: endMs - beginMs)) in all", ""]
-        for (row, name) in zip(rows, names) {
+        for (index, row) in rows.enumerated() {
             let scale = Double(barWidth) / max(endMs - beginMs, 0.001)
             let start = min(barWidth - 1, Int((row.startMs - beginMs) * scale))
             let length = max(1, min(barWidth - start, Int((row.tookMs * scale).rounded())))
@@ -81,10 +83,10 @@ struct Waterfall: Sendable {
                 String(repeating: " ", count: start) + String(repeating: "█", count: length)
                 + String(repeating: " ", count: barWidth - start - length)
             var line =
-                Text.padded(Self.cut(name, nameWidth), nameWidth) + "  "
-                + Text.padded(Self.cut(row.place, placeWidth), placeWidth)
+                Text.padded(Self.cut(names[index], nameWidth), nameWidth) + "  "
+                + Text.padded(Self.cut(places[index], placeWidth), placeWidth)
                 + "  " + Text.padded(Text.time(ms: row.tookMs), 9, right: true) + "  " + bar
-            if !row.detail.isEmpty { line += "  " + row.detail }
+            if !row.detail.isEmpty { line += "  " + details[index] }
             while line.last == " " { line.removeLast() }
             lines.append(Self.cut(line, columns))
         }
