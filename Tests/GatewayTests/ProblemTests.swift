@@ -8,6 +8,11 @@ import Wire
 @testable import Gateway
 
 struct ProblemTests {
+    @Test func aProblemIsLoggedAsASentence() {
+        let error: any Error = Problem.overloaded("too many requests")
+        #expect("\(error)" == "The service is overloaded: too many requests")
+    }
+
     @Test(arguments: [
         (ClientError.noQuorum("x"), 503, "no_quorum", true), (.outcomeUnknown("x"), 504, "outcome_unknown", false),
         (.unreachable("x"), 503, "unreachable", true), (.overloaded("x"), 503, "overloaded", true),

@@ -4,7 +4,7 @@ package import JSON
 import NIOCore
 
 /// An error as clients see it: `application/problem+json` (RFC 9457) with `code`, a stable machine word.
-package struct Problem: Error, Sendable {
+package struct Problem: Error, Sendable, CustomStringConvertible {
     /// The status of the answer.
     package var status: HTTPResponse.Status
     /// A word that never changes its meaning.
@@ -36,6 +36,9 @@ package struct Problem: Error, Sendable {
         self.headers = headers
         self.members = members
     }
+
+    /// One line for logs.
+    package var description: String { "\(title): \(detail)" }
 
     /// The document's bytes; `instance` names this occurrence.
     package func body(instance: String) -> [UInt8] {

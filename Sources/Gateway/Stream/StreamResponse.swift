@@ -21,7 +21,8 @@ extension StreamFeed {
                     membership.client.end()
                 }
             } catch {
-                call.logger.debug("a stream's client has gone", metadata: ["stream": "\(name)", "error": "\(error)"])
+                let reason = error is CancellationError ? "cancelled" : "\(error)"
+                call.logger.debug("a stream's client has gone", metadata: ["stream": "\(name)", "error": "\(reason)"])
                 throw error
             }
             try await writer.finish(nil)

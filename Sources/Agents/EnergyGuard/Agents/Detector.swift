@@ -98,7 +98,7 @@ package final class Detector: Service, Sendable {
 
     /// Detects until it is shut down gracefully or cancelled.
     package func run() async throws {
-        defer { logger.info("detector ended", metadata: ["counters": "\(counters)"]) }
+        defer { logger.logEnd(of: "detector", counters: counters) }
         try await untilEnded { try await self.detect() }
     }
 
@@ -458,7 +458,11 @@ package final class Detector: Service, Sendable {
                 readings.append(((reading, Int64(clamping: record.record.timestampMs), isHistory), record.position))
             } catch {
                 logger.debug(
-                    "not a reading", metadata: ["position": "\(record.position)", "error": "\(error)"])
+                    "not a reading",
+                    metadata: [
+                        "partition": "\(record.position.partition)", "offset": "\(record.position.offset)",
+                        "error": "\(error)",
+                    ])
             }
         }
         return readings

@@ -80,7 +80,7 @@ package final class Ingestor: Service, Sendable {
         let consumer = GroupConsumer(
             client: store.client, topic: EnergyTopics.readings, group: configuration.group,
             commitMs: store.settings.commitMs, isStaticMember: true, logger: logger)
-        defer { logger.info("ingestor ended", metadata: ["counters": "\(counters)"]) }
+        defer { logger.logEnd(of: "ingestor", counters: counters) }
         try await untilEnded {
             try await untilReachable(self.store.settings, self.logger) { () throws(ClientError) in
                 try await self.store.makeTopics()

@@ -75,7 +75,7 @@ package final class SensorSimulator: Service, Sendable {
     /// Publishes until it is shut down gracefully or cancelled, or until the end of the file. Throws
     /// ``MeterReplayError`` when the replay cannot begin.
     package func run() async throws {
-        defer { logger.info("sensor simulator ended", metadata: ["counters": "\(counters)"]) }
+        defer { logger.logEnd(of: "sensor simulator", counters: counters) }
         try await untilEnded { try await self.simulate() }
     }
 

@@ -23,8 +23,7 @@ package enum SensorSource: Sendable {
         do {
             data = try Data(contentsOf: URL(fileURLWithPath: path))
         } catch {
-            let reason = (error as? CocoaError)?.code == .fileReadNoSuchFile ? "there is no such file" : "\(error)"
-            throw MeterFileUnreadable(path: path, reason: reason)
+            throw MeterFileUnreadable(path: path, reason: ReadFailure(error).description)
         }
         if data.starts(with: [0x1F, 0x8B]) {
             throw MeterFileUnreadable(path: path, reason: "it is compressed: unpack it with gunzip first")

@@ -44,9 +44,13 @@ package struct ThresholdsDocument: Equatable, Sendable, Encodable {
     }
 
     /// Reads and validates limits in a file, in the form of `GET /admin/thresholds`.
-    /// - Throws: the system's error for a file that cannot be read, or ``EnergyInputError``.
+    /// - Throws: `ReadFailure` for a file that cannot be read, or ``EnergyInputError``.
     package static func read(path: String) throws -> Thresholds {
-        try parse(EnergyJSON.value(Array(try Data(contentsOf: URL(fileURLWithPath: path)))))
+        let data: Data
+        do { data = try Data(contentsOf: URL(fileURLWithPath: path)) } catch {
+            throw ReadFailure(error)
+        }
+        return try parse(EnergyJSON.value(Array(data)))
     }
 }
 
