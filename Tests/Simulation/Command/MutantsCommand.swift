@@ -21,7 +21,7 @@ struct MutantsCommand: AsyncParsableCommand {
     @Option(help: "Scenarios at a time.") var jobs = Processors.count
     @Option(help: "A file that takes a failing seed of each rule, for --recorded; lines of rules not looked at stay.")
     var record: String?
-    @Option(help: "A file written by --record: break each rule only in its scenario there, which must notice it.")
+    @Option(help: "A file written by --record: each seed must fail its check with the mutation, and pass without it.")
     var recorded: String?
 
     func run() async throws {
@@ -65,28 +65,34 @@ struct MutantsCommand: AsyncParsableCommand {
     }
 
     #if MUTANTS
-        /// Breaks each rule in the one scenario that is known to notice it.
+        /// Runs each mutant's recorded seed with and without the mutation.
         private func check(_ recorded: RecordedMutants, from path: String) async throws {
             let mutations = try mutations()
-            let unnoticed = await withTaskGroup(of: Mutation?.self, returning: [String].self) { group in
+            let missed = await withTaskGroup(of: (String, String?).self, returning: [String: String].self) { group in
                 for mutation in mutations {
                     group.addTask {
-                        guard let seed = recorded.seeds[mutation.rawValue]?.seed else { return mutation }
-                        let result = Mutation.$broken.withValue(mutation) {
-                            Simulator.run(Scenario(seed: seed, Workload(of: mutation)))
+                        let reason = recorded.reasonNotCaught(mutation.rawValue) { seed, isMutated in
+                            Self.failedChecks(seed: seed, Workload(of: mutation), breaking: isMutated ? mutation : nil)
                         }
-                        return result.failures.isEmpty ? mutation : nil
+                        return (mutation.rawValue, reason)
                     }
                 }
-                return await group.reduce(into: []) { if let mutation = $1 { $0.append(mutation.rawValue) } }
+                return await group.reduce(into: [:]) { $0[$1.0] = $1.1 }
             }
-            guard unnoticed.isEmpty else {
+            guard missed.isEmpty else {
+                for (name, reason) in missed.sorted(by: { $0.key < $1.key }) { print("\(name): \(reason)") }
                 print(
-                    "\(unnoticed.count) of \(mutations.count) rules were broken and their scenarios in \(path) did not notice: look for others with --only \(unnoticed.sorted().joined(separator: ",")) --record \(path)"
+                    "\(missed.count) of \(mutations.count) mutants were not caught: find other seeds with --only \(missed.keys.sorted().joined(separator: ",")) --record \(path)"
                 )
                 throw ExitCode.failure
             }
-            print("\(mutations.count) rules were broken, each was noticed")
+            print(
+                "\(mutations.count) mutants were caught by their recorded checks; every seed passes without its mutation"
+            )
+        }
+
+        private static func failedChecks(seed: UInt64, _ workload: Workload, breaking mutation: Mutation?) -> [String] {
+            Mutation.$broken.withValue(mutation) { Simulator.run(Scenario(seed: seed, workload)).failures.map(\.check) }
         }
 
         private func mutations() throws -> [Mutation] {
@@ -109,7 +115,13 @@ struct MutantsCommand: AsyncParsableCommand {
             var noticed: (UInt64, UInt64, Failure)?
             await Mutation.$broken.withValue(mutation) {
                 _ = await batch.run { seed, result in
-                    noticed = result.failures.first.map { (seed - first + 1, seed, $0) }
+                    if let failure = result.failures.first {
+                        if Self.failedChecks(seed: seed, Workload(of: mutation), breaking: nil).isEmpty {
+                            noticed = (seed - first + 1, seed, failure)
+                        } else {
+                            Report.say("seed \(seed) also fails without \(mutation.rawValue), so it is no catch")
+                        }
+                    }
                     return noticed == nil && ContinuousClock.now - started < .seconds(seconds)
                 }
             }

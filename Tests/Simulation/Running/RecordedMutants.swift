@@ -28,6 +28,25 @@ package struct RecordedMutants {
         }
     }
 
+    /// Returns why a mutant does not count as caught, or nil if it does.
+    ///
+    /// A catch needs the recorded check to fail with the mutation and every check to pass without it. Otherwise an unrelated
+    /// failure of the seed would pass for a catch. `failedChecks` runs a seed and returns the names of the checks that failed.
+    package func reasonNotCaught(
+        _ mutant: String, failedChecks: (_ seed: UInt64, _ isMutated: Bool) -> [String]
+    ) -> String? {
+        guard let (seed, check) = seeds[mutant] else { return "no seed is recorded" }
+        let unmutated = failedChecks(seed, false)
+        guard unmutated.isEmpty else { return "seed \(seed) fails without the mutation: \(Self.list(unmutated))" }
+        let mutated = failedChecks(seed, true)
+        guard !mutated.isEmpty else { return "seed \(seed) passes with the mutation" }
+        return mutated.contains(check) ? nil : "seed \(seed) fails \(Self.list(mutated)) instead of '\(check)'"
+    }
+
+    private static func list(_ checks: [String]) -> String {
+        Set(checks).sorted().map { "'\($0)'" }.joined(separator: ", ")
+    }
+
     /// Writes them in the order of their names. Throws what writing throws.
     package func write(to path: String) throws {
         let lines = seeds.sorted { $0.key < $1.key }.map { "\($0.key),\($0.value.seed),\($0.value.check)" }
