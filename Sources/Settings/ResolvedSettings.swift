@@ -121,8 +121,9 @@ package struct ResolvedSettings: Sendable {
         _ environment: [String: String], known internalVariables: [String], catalogue: [SettingDefinition]
     ) throws(ConfigurationError) {
         let known = catalogue.filter { $0.channels.contains(.environment) }.map(\.variable)
+        let aliases = catalogue.flatMap(\.aliases).map(\.name)
         for name in environment.keys.sorted() where name.hasPrefix("STORMO_") {
-            guard !known.contains(name), !internalVariables.contains(name) else { continue }
+            guard !known.contains(name), !aliases.contains(name), !internalVariables.contains(name) else { continue }
             throw .unknownVariable(name, nearest: Suggestion.nearest(to: name, among: known, separator: "_"))
         }
     }

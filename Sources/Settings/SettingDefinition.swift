@@ -15,7 +15,7 @@ package struct SettingSection: Sendable, Hashable {
     package static let common = SettingSection("", title: "Every command")
 }
 
-/// A further environment name of a setting, taken over from the systems that Stormo replaces.
+/// A further environment name of a setting, taken over from an earlier version or from a system that Stormo replaces.
 package struct EnvironmentAlias: Sendable, Hashable {
     /// The name, as it is.
     package let name: String
@@ -91,9 +91,15 @@ package struct SettingDefinition: Sendable {
     package var flag: String { "--\(name)" }
 
     /// `STORMO_NODE_VIRTUAL_NODES`.
-    package var variable: String {
-        let words = (section == .common ? [] : [section.name]) + [name]
-        return "STORMO_" + words.joined(separator: "_").uppercased().map { $0 == "-" ? "_" : String($0) }.joined()
+    package var variable: String { Self.variable(ofKey: key) }
+
+    /// Whether a key in a file names this setting: its own key, or the key that belongs to one of its `STORMO_` aliases.
+    package func isNamed(byKey given: String) -> Bool {
+        given == key || aliases.contains { $0.name == Self.variable(ofKey: given) }
+    }
+
+    private static func variable(ofKey key: String) -> String {
+        "STORMO_" + String(key.uppercased().map { $0 == "-" || $0 == "." ? "_" : $0 })
     }
 
     /// `node.virtual-nodes`.

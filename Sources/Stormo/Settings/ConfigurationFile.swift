@@ -72,7 +72,7 @@ struct ConfigurationFile: Sendable {
                     }
                     continue
                 }
-                guard let definition = known.first(where: { $0.key == key }) else {
+                guard let definition = known.first(where: { $0.isNamed(byKey: key) }) else {
                     let keys = known.filter { $0.channels.contains(.file) }.map(\.key)
                     throw .unknownKey(
                         key, place: place, nearest: Suggestion.nearest(to: key, among: keys, separator: "."))
@@ -80,7 +80,7 @@ struct ConfigurationFile: Sendable {
                 guard definition.channels.contains(.file) else {
                     throw .file(path: place, problem: "\"\(key)\" cannot stand in a file; set \(definition.variable)")
                 }
-                entries[key] = FileValue(text: try text(of: value, key: key, place: place), place: place)
+                entries[definition.key] = FileValue(text: try text(of: value, key: key, place: place), place: place)
             }
         }
 

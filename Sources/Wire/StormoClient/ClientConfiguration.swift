@@ -40,4 +40,20 @@ public struct ClientConfiguration: Sendable {
         self.role = role
         self.name = name
     }
+
+    /// Settings for a cluster that has a secret and no TLS.
+    public init(seeds: [String], clusterName: String, secret: [UInt8], role: Role, name: String) {
+        self.init(
+            seeds: seeds, clusterName: clusterName, credentials: Credentials(secret: secret), role: role, name: name)
+    }
+
+    /// The cluster secret of ``credentials``. Setting it keeps the TLS settings, and does not affect copies of this value.
+    public var secret: [UInt8] {
+        get { credentials.current.secrets.first ?? [] }
+        set {
+            var contents = credentials.current
+            contents.secrets = [newValue]
+            credentials = Credentials(contents)
+        }
+    }
 }

@@ -24,7 +24,9 @@ enum EnergyGuardSettings {
     // MARK: gateway
 
     static let broadcastToken = Setting.text(
-        .energy, "broadcast-token", aliases: [EnvironmentAlias("INTERNAL_BROADCAST_TOKEN")], channels: .secret,
+        .energy, "broadcast-token",
+        aliases: [EnvironmentAlias("STORMO_GATEWAY_BROADCAST_TOKEN"), EnvironmentAlias("INTERNAL_BROADCAST_TOKEN")],
+        channels: .secret,
         "Token that POST /internal/broadcast must carry as _token. Without it the gateway refuses that call.")
 
     // MARK: sensor-sim
