@@ -5,8 +5,7 @@ import WireTransport
 /// `stormo bench http`: measures a gateway.
 struct HTTPBenchCommand: AsyncParsableCommand {
     enum Scope: SettingScope {
-        static let definitions =
-            BenchCommand.Scope.definitions + [BenchSettings.gateway.definition, BenchSettings.token.definition]
+        static let definitions = BenchCommand.Scope.definitions
     }
 
     /// What is done with a key.
