@@ -134,6 +134,9 @@ enum Files {
 
     /// The names of what is in a directory.
     static func names(in path: String) throws(FileError) -> [String] {
+        // The system's error names the cause in a few words; Foundation's is a dump.
+        guard let directory = opendir(path) else { throw .system(path) }
+        closedir(directory)
         do { return try FileManager.default.contentsOfDirectory(atPath: path) } catch {
             throw FileError(path: path, reason: "\(error)")
         }

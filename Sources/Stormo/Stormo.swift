@@ -89,7 +89,7 @@ struct StormoCommand: AsyncParsableCommand {
             Console.error((usage ?? fullMessage(for: error)) + CommandArguments.hint(for: error))
             return CommandExit.usage
         default:
-            Console.error("stormo: \(CommandExit.line(of: error))")
+            Console.error("stormo: \(CommandExit.line(of: error))\(CommandExit.advice(for: error))")
             return CommandExit.code(of: error)
         }
     }
@@ -149,6 +149,13 @@ enum CommandExit {
         if let failure = error as? ImportFailed, failure.isPartial { return partial }
         if case .refused(let code, _)? = error as? ClientError, code.isPermanent { return configuration }
         return error is ConfigurationError || error is CertificateProblem ? configuration : failure
+    }
+
+    /// What follows the line of an error that ends a command; empty for most errors.
+    static func advice(for error: any Error) -> String {
+        guard case .noQuorum? = error as? ClientError else { return "" }
+        return
+            "; 'stormo status' names the nodes that are down. If a majority is lost for good, see 'stormo backup salvage --help'"
     }
 
     /// An error as one line.

@@ -56,10 +56,10 @@ import Wire
         let (name, path) = try folder.begin(atMs: atMs)
         let writer = PartWriter(path: path, previous: previous)
         var manifest = BackupManifest(cluster: "c", version: "1", startedMs: atMs)
-        manifest.keys = [try await writer.write(content, kind: "keys", items: 1)]
+        manifest.keys = [try writer.write(content, kind: "keys", items: 1)]
         #expect(try folder.entries().whole.allSatisfy { $0.name != name })
         try folder.finish(name, manifest)
-        let written = await writer.written
+        let written = writer.written
         return (try folder.entry(named: name), written)
     }
 

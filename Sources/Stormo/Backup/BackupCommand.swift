@@ -19,8 +19,10 @@ struct BackupCommand: AsyncParsableCommand {
               stormo backup save /srv/backups
               stormo backup verify /srv/backups
               stormo backup restore /srv/backups --seeds new1:7400
+
+            A cluster that has lost a majority of its nodes cannot be saved: see 'stormo backup salvage'.
             """,
-        subcommands: [Save.self, List.self, Verify.self, Restore.self])
+        subcommands: [Save.self, List.self, Verify.self, Restore.self, Salvage.self])
 
     struct Save: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
@@ -58,7 +60,7 @@ struct BackupCommand: AsyncParsableCommand {
                 throw error
             }
             let entry = try folder.entry(named: name)
-            let saved = SavedBackup(entry, written: await writer.written, elapsedMs: progress.elapsedMs)
+            let saved = SavedBackup(entry, written: writer.written, elapsedMs: progress.elapsedMs)
             format.print(
                 saved,
                 lines: [
@@ -159,7 +161,7 @@ struct BackupCommand: AsyncParsableCommand {
 }
 
 /// A backup as people and scripts see it.
-private struct SavedBackup: Encodable, Sendable {
+struct SavedBackup: Encodable, Sendable {
     let name: String
     let cluster: String
     let version: String
@@ -170,6 +172,9 @@ private struct SavedBackup: Encodable, Sendable {
     /// Bytes that were not in the backup before; left out where that is not known.
     let writtenBytes: UInt64?
     let elapsedMs: UInt64?
+    /// Of a salvage only: the directories that were read, and the data that may be missing.
+    var nodes: [SalvageReport.Node]?
+    var warnings: [String]?
 
     init(_ entry: BackupFolder.Entry, written: UInt64? = nil, elapsedMs: UInt64? = nil) {
         let manifest = entry.manifest

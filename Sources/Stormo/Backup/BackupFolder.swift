@@ -62,7 +62,7 @@ struct BackupFolder: Sendable {
     /// Makes sure that no other process makes a backup here, for as long as this one lives, and removes what was left behind by
     /// those that were killed.
     func claim() throws(FileError) {
-        try Files.makeDirectory(path)
+        try Files.makeDurableDirectory(path)
         guard try Files.lock("\(path)/\(Self.lockFile)") else {
             throw FileError(
                 path: path, reason: "another backup is being made here: wait for its end, or take another directory")
@@ -81,75 +81,23 @@ struct BackupFolder: Sendable {
             name = Self.name(atMs: atMs)
         }
         let unfinished = "\(path)/\(name)\(Self.unfinished)"
-        try Files.makeDirectory(unfinished)
+        try Files.makeDurableDirectory(path)
+        try Files.makePrivateDirectory(unfinished)
         return (name, unfinished)
     }
 
-    /// Gives a whole backup its name.
+    /// Gives a whole backup its name; it is durable when this returns.
     func finish(_ name: String, _ manifest: BackupManifest) throws(FileError) {
         let unfinished = "\(path)/\(name)\(Self.unfinished)"
         try Files.replace("\(unfinished)/\(Self.manifestFile)", with: manifest.encoded, mode: 0o600)
-        Files.rename(unfinished, to: "\(path)/\(name)")
+        // The parts' names must be durable before the folder's name is: otherwise a crash leaves a backup without files.
+        try Files.synchronize(unfinished)
+        try Files.move(unfinished, to: "\(path)/\(name)")
         try Files.synchronize(path)
     }
 
     /// Removes what a backup has written that was not finished.
     func abandon(_ name: String) { Files.removeTree("\(path)/\(name)\(Self.unfinished)") }
-}
-
-/// Writes the files of a backup, and takes those that are in the one before instead where they are the same.
-actor PartWriter {
-    private let path: String
-    /// Files of the backup before, by what is in them.
-    private let previous: [String: String]
-    private var number = 0
-    /// Bytes in the backup, and how many of them are new.
-    private(set) var bytes: UInt64 = 0
-    private(set) var written: UInt64 = 0
-
-    init(path: String, previous: BackupFolder.Entry?) {
-        self.path = path
-        self.previous = Dictionary(
-            (previous?.manifest.parts ?? []).map { (Self.identity($0), "\(previous?.path ?? "")/\($0.file)") }
-        ) { first, _ in first }
-    }
-
-    private static func identity(_ part: BackupManifest.Part) -> String { "\(part.bytes) \(part.checksum)" }
-
-    /// Writes a file, whose name begins with `kind`.
-    func write(_ content: [UInt8], kind: String, items: UInt64) throws(FileError) -> BackupManifest.Part {
-        let part = BackupManifest.Part(
-            file: nextFile(kind), bytes: content.count, checksum: Hex.fixed(XXH64.hash(content)), items: items)
-        bytes += UInt64(content.count)
-        guard !link(part) else { return part }
-        written += UInt64(content.count)
-        try Files.replace("\(path)/\(part.file)", with: content, mode: 0o600)
-        return part
-    }
-
-    /// Takes over a part of the backup before, without asking the cluster. Nil when that is not possible, as when the file is damaged:
-    /// a disk's mistake must not live on in all backups to come.
-    func keep(_ part: BackupManifest.Part, kind: String) -> BackupManifest.Part? {
-        var kept = part
-        kept.file = nextFile(kind)
-        guard link(kept) else { return nil }
-        bytes += UInt64(part.bytes)
-        return kept
-    }
-
-    private func nextFile(_ kind: String) -> String {
-        number += 1
-        let digits = "\(number)"
-        return "\(kind)-\(String(repeating: "0", count: max(0, 6 - digits.count)))\(digits)"
-    }
-
-    private func link(_ part: BackupManifest.Part) -> Bool {
-        guard let old = previous[Self.identity(part)] else { return false }
-        guard let content = try? Files.read(old, bytesMax: part.bytes), content.count == part.bytes,
-            Hex.fixed(XXH64.hash(content)) == part.checksum
-        else { return false }
-        return Files.link(old, to: "\(path)/\(part.file)")
-    }
 }
 
 extension BackupFolder.Entry {
@@ -168,5 +116,19 @@ extension BackupFolder.Entry {
             throw .damaged(file: file, found: "its checksum is \(checksum), and was \(part.checksum)")
         }
         return bytes
+    }
+
+    /// Reads a file of a log.
+    func batches(_ part: BackupManifest.Part) throws(BackupError) -> [RecordBatch] {
+        let bytes = try read(part)
+        let result: Result<[RecordBatch], WireError> = bytes.withUnsafeBytes { bytes in
+            do throws(WireError) {
+                var reader = ByteReader(bytes)
+                var batches: [RecordBatch] = []
+                while reader.remaining > 0 { batches.append(try RecordBatch(from: &reader)) }
+                return .success(batches)
+            } catch { return .failure(error) }
+        }
+        do { return try result.get() } catch { throw .damaged(file: part.file, found: "\(error)") }
     }
 }

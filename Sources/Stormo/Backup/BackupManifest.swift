@@ -104,6 +104,16 @@ struct BackupManifest: Codable, Sendable, Hashable {
     }
 }
 
+extension BackupManifest.Topic {
+    init(name: String, id: TopicID, _ configuration: TopicConfiguration, partitions: [BackupManifest.Partition]) {
+        self.init(
+            name: name, id: "\(id)", replicationFactor: configuration.replicationFactor,
+            minInSync: configuration.minInSync, retentionMs: configuration.retentionMs,
+            retentionBytes: configuration.retentionBytes, isCompacted: configuration.cleanup == .compact,
+            partitions: partitions)
+    }
+}
+
 /// Why a backup cannot be made or used.
 enum BackupError: Error, Hashable, Sendable, CustomStringConvertible {
     /// There is none there.

@@ -11,8 +11,6 @@ import WireTransport
 struct BackupRun: Sendable {
     /// Partitions that are read at the same time.
     private static let partitionsMax = 4
-    /// Bytes of one file of a log, about. The last file of a log is read again by the next backup when it is smaller.
-    private static let logPartBytes = 16 << 20
 
     let client: StormoClient
     let writer: PartWriter
@@ -54,28 +52,18 @@ struct BackupRun: Sendable {
     }
 
     private func keys() async throws -> [BackupManifest.Part] {
-        var parts: [BackupManifest.Part] = []
-        var part = KeyPart()
+        var parts = KeyParts(writer: writer, progress: progress)
         // Of the system's own keys only the users: the others belong to this cluster alone.
-        if let accounts = try await client.get(Accounts.key) {
-            _ = part.add(.init(key: Accounts.key.bytes, value: accounts.value, expiryMs: nil))
-        }
+        if let accounts = try await client.get(Accounts.key) { try parts.add(Accounts.key, accounts) }
         var after: [UInt8]? = []
         while let from = after {
             let page = try await client.scan(prefix: [], after: from, limit: WireLimits.scanItemsMax)
             for item in page.items {
-                guard let value = VersionedValue(item.cell) else { continue }
-                progress.add(keys: 1, bytes: item.key.bytes.count + value.value.count)
-                guard part.add(.init(key: item.key.bytes, value: value.value, expiryMs: value.expiryMs)) else {
-                    continue
-                }
-                parts.append(try await writer.write(part.encoded, kind: "keys", items: part.count))
-                part = KeyPart()
+                if let value = VersionedValue(item.cell) { try parts.add(item.key, value) }
             }
             after = page.resumeAfter
         }
-        if part.count > 0 { parts.append(try await writer.write(part.encoded, kind: "keys", items: part.count)) }
-        return parts
+        return try parts.finish()
     }
 
     // MARK: Topics
@@ -100,69 +88,42 @@ struct BackupRun: Sendable {
             for try await (done, partition) in group { found[done] = partition }
             return found.sorted { $0.key < $1.key }.map(\.value)
         }
-        let configuration = topic.configuration
-        return BackupManifest.Topic(
-            name: topic.name, id: id, replicationFactor: configuration.replicationFactor,
-            minInSync: configuration.minInSync, retentionMs: configuration.retentionMs,
-            retentionBytes: configuration.retentionBytes, isCompacted: isCompacted,
-            partitions: partitions)
+        return BackupManifest.Topic(name: topic.name, id: topic.id, topic.configuration, partitions: partitions)
     }
 
     private func read(
         _ topic: TopicInfo, _ index: UInt32, _ known: BackupManifest.Partition?
     ) async throws -> BackupManifest.Partition {
         let extent = try await client.find(topic.name, partition: index, .latest)
-        var partition = BackupManifest.Partition(
-            firstOffset: extent.firstOffset, highWatermark: extent.highWatermark, parts: [])
-        if let known {
-            partition.parts = try await keep(known, topic, index, extent)
-            if let first = partition.parts.first { partition.firstOffset = min(first.from, partition.firstOffset) }
-        }
-        var next = partition.parts.last?.end ?? partition.firstOffset
-        var bytes = ByteWriter(capacity: 1 << 20)
-        var from = next
-        var records: UInt64 = 0
-        var last: RecordBatch?
-        while next < partition.highWatermark {
-            let batches = try await client.batches(topic, partition: index, from: next)
-            for batch in batches where batch.baseOffset >= next && batch.baseOffset < partition.highWatermark {
-                guard batch.baseOffset == next || last == nil else {
+        var kept: [BackupManifest.LogPart] = []
+        if let known { kept = try await keep(known, topic, index, extent) }
+        var log = LogParts(firstOffset: extent.firstOffset, kept: kept, writer: writer, progress: progress)
+        while log.end < extent.highWatermark {
+            let batches = try await client.batches(topic, partition: index, from: log.end)
+            for batch in batches where batch.baseOffset >= log.end && batch.baseOffset < extent.highWatermark {
+                guard batch.baseOffset == log.end || log.isEmpty else {
                     throw BackupError.log(
                         "retention has taken records of partition \(index) of topic '\(topic.name)' while they were read: try again"
                     )
                 }
-                if last == nil {
-                    from = batch.baseOffset
-                    if partition.parts.isEmpty { partition.firstOffset = from }
-                }
-                batch.encode(into: &bytes)
-                progress.add(records: UInt64(batch.count), bytes: batch.encodedCount)
-                records += UInt64(batch.count)
-                (next, last) = (batch.endOffset, batch)
+                try log.append(batch)
             }
-            guard let end = last, bytes.count >= Self.logPartBytes || next >= partition.highWatermark else { continue }
-            let part = try await writer.write(bytes.bytes, kind: "log", items: records)
-            partition.parts.append(
-                .init(part: part, from: from, end: next, lastEpoch: UInt64(end.epoch), lastChecksum: end.checksum))
-            bytes.removeAll()
-            (records, last) = (0, nil)
         }
-        partition.highWatermark = max(next, partition.highWatermark)
-        return partition
+        return try log.finish()
     }
 
     /// The parts of the backup before that still hold: whole files, when the log is the same where the last of them ends.
     private func keep(
         _ known: BackupManifest.Partition, _ topic: TopicInfo, _ index: UInt32, _ extent: OffsetAnswer
     ) async throws -> [BackupManifest.LogPart] {
-        let whole = known.parts.filter { $0.part.bytes >= Self.logPartBytes && $0.end > extent.firstOffset }
+        let whole = known.parts.filter { $0.part.bytes >= LogParts.partBytes && $0.end > extent.firstOffset }
         guard let last = whole.last, last.end <= extent.highWatermark,
             let batch = try await client.batches(topic, partition: index, from: last.end - 1).first,
             batch.endOffset == last.end, UInt64(batch.epoch) == last.lastEpoch, batch.checksum == last.lastChecksum
         else { return [] }
         var kept: [BackupManifest.LogPart] = []
         for old in whole {
-            guard let part = await writer.keep(old.part, kind: "log") else { return [] }
+            guard let part = writer.keep(old.part, kind: "log") else { return [] }
             var new = old
             new.part = part
             kept.append(new)

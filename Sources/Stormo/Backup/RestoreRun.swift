@@ -127,7 +127,7 @@ struct RestoreRun: Sendable {
         var writer = client.batchWriter(of: id, topic: topic, from: end)
         try await writer.skip(to: partition.firstOffset)
         for part in partition.parts where part.end > end {
-            for batch in try batches(part.part) where batch.endOffset > writer.end {
+            for batch in try entry.batches(part.part) where batch.endOffset > writer.end {
                 try await writer.append(batch)
                 progress.add(records: UInt64(batch.count), bytes: batch.encodedCount)
             }
@@ -136,18 +136,5 @@ struct RestoreRun: Sendable {
             throw BackupError.log(
                 "partition \(id.index) of topic '\(topic)' ends at \(writer.end) instead of \(partition.highWatermark)")
         }
-    }
-
-    private func batches(_ part: BackupManifest.Part) throws(BackupError) -> [RecordBatch] {
-        let bytes = try entry.read(part)
-        let result: Result<[RecordBatch], WireError> = bytes.withUnsafeBytes { bytes in
-            do throws(WireError) {
-                var reader = ByteReader(bytes)
-                var batches: [RecordBatch] = []
-                while reader.remaining > 0 { batches.append(try RecordBatch(from: &reader)) }
-                return .success(batches)
-            } catch { return .failure(error) }
-        }
-        do { return try result.get() } catch { throw .damaged(file: part.file, found: "\(error)") }
     }
 }

@@ -15,6 +15,9 @@ extension TopicCommand {
                 acknowledged records after the end of its log are lost for good, on all replicas. Use it only for a \
                 partition whose in-sync replicas have all lost their logs.
 
+                An election needs a majority of the nodes. If that is lost for good, 'stormo backup salvage' makes a \
+                backup from the data directories that are left.
+
                 Waits until the node is primary; interrupting the command does not take it back.
                 """)
 

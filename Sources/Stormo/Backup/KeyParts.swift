@@ -1,0 +1,32 @@
+import StormoClient
+import Wire
+
+/// Writes keys into as many files of a backup as they need.
+struct KeyParts {
+    private let writer: PartWriter
+    private let progress: BackupProgress
+    private var written: [BackupManifest.Part] = []
+    private var current = KeyPart()
+
+    init(writer: PartWriter, progress: BackupProgress) {
+        self.writer = writer
+        self.progress = progress
+    }
+
+    mutating func add(_ key: Key, _ value: VersionedValue) throws(FileError) {
+        progress.add(keys: 1, bytes: key.bytes.count + value.value.count)
+        if current.add(.init(key: key.bytes, value: value.value, expiryMs: value.expiryMs)) { try flush() }
+    }
+
+    /// Writes the last file and returns all of them.
+    mutating func finish() throws(FileError) -> [BackupManifest.Part] {
+        try flush()
+        return written
+    }
+
+    private mutating func flush() throws(FileError) {
+        guard current.count > 0 else { return }
+        written.append(try writer.write(current.encoded, kind: "keys", items: current.count))
+        current = KeyPart()
+    }
+}

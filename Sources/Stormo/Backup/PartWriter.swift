@@ -1,0 +1,54 @@
+import Synchronization
+import Wire
+
+/// Writes the files of a backup, and takes those that are in the one before instead where they are the same.
+final class PartWriter: Sendable {
+    private let path: String
+    /// Files of the backup before, by what is in them.
+    private let previous: [String: String]
+    private let lastNumber = Atomic(0)
+    private let newBytes = Atomic<UInt64>(0)
+
+    /// Bytes that were not in the backup before.
+    var written: UInt64 { newBytes.load(ordering: .relaxed) }
+
+    init(path: String, previous: BackupFolder.Entry?) {
+        self.path = path
+        self.previous = Dictionary(
+            (previous?.manifest.parts ?? []).map { (Self.identity($0), "\(previous?.path ?? "")/\($0.file)") }
+        ) { first, _ in first }
+    }
+
+    private static func identity(_ part: BackupManifest.Part) -> String { "\(part.bytes) \(part.checksum)" }
+
+    /// Writes a file, whose name begins with `kind`.
+    func write(_ content: [UInt8], kind: String, items: UInt64) throws(FileError) -> BackupManifest.Part {
+        let part = BackupManifest.Part(
+            file: nextFile(kind), bytes: content.count, checksum: Hex.fixed(XXH64.hash(content)), items: items)
+        guard !link(part) else { return part }
+        newBytes.add(UInt64(content.count), ordering: .relaxed)
+        try Files.replace("\(path)/\(part.file)", with: content, mode: 0o600)
+        return part
+    }
+
+    /// Takes over a part of the backup before, without asking the cluster. Nil when that is not possible, as when the file is damaged:
+    /// a disk's mistake must not live on in all backups to come.
+    func keep(_ part: BackupManifest.Part, kind: String) -> BackupManifest.Part? {
+        var kept = part
+        kept.file = nextFile(kind)
+        return link(kept) ? kept : nil
+    }
+
+    private func nextFile(_ kind: String) -> String {
+        let digits = "\(lastNumber.add(1, ordering: .relaxed).newValue)"
+        return "\(kind)-\(String(repeating: "0", count: max(0, 6 - digits.count)))\(digits)"
+    }
+
+    private func link(_ part: BackupManifest.Part) -> Bool {
+        guard let old = previous[Self.identity(part)] else { return false }
+        guard let content = try? Files.read(old, bytesMax: part.bytes), content.count == part.bytes,
+            Hex.fixed(XXH64.hash(content)) == part.checksum
+        else { return false }
+        return Files.link(old, to: "\(path)/\(part.file)")
+    }
+}

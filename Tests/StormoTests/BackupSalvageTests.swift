@@ -1,0 +1,205 @@
+import Foundation
+import NodeCore
+import NodeStorage
+import Testing
+import Wire
+
+@testable import Stormo
+
+/// Backups made from data directories whose replicas differ.
+@Suite(.timeLimit(.minutes(2))) struct BackupSalvageTests {
+    private struct Salvaged {
+        let entry: BackupFolder.Entry
+        let warnings: [String]
+
+        func keys() throws -> [String: String] {
+            let items = try entry.manifest.keys.flatMap { try KeyPart.items(entry.read($0)) }
+            return Dictionary(
+                uniqueKeysWithValues: items.map { ("\(Key($0.key))", String(decoding: $0.value, as: UTF8.self)) })
+        }
+
+        /// The values of the first topic's first partition, by offset.
+        func records() throws -> [Offset: String] {
+            var values: [Offset: String] = [:]
+            for part in entry.manifest.topics[0].partitions[0].parts {
+                for batch in try entry.batches(part.part) {
+                    for (index, record) in try batch.records().enumerated() {
+                        values[batch.baseOffset + Offset(index)] = String(decoding: record.value, as: UTF8.self)
+                    }
+                }
+            }
+            return values
+        }
+    }
+
+    private let nodes = StoredNodes()
+    private let partition = PartitionID(topic: TopicID(7), index: 0)
+
+    private func salvage(_ numbers: Int..., of cluster: StoredNodes? = nil) throws -> Salvaged {
+        try salvage(numbers.map((cluster ?? nodes).directory))
+    }
+
+    private func salvage(_ directories: [String], to destination: String? = nil) throws -> Salvaged {
+        let folder = BackupFolder(path: destination ?? "\(nodes.path)/\(UUID())")
+        let (entry, report) = try SalvageRun.salvage(directories, into: folder, progress: BackupProgress()) { _ in }
+        return Salvaged(entry: entry, warnings: report.warnings)
+    }
+
+    private func cell(_ key: Key, _ value: [UInt8]?, at time: UInt64 = 1, expiryMs: UInt64? = nil) -> JournalEntry {
+        let ballot = Ballot(time: HybridTime(milliseconds: time), node: NodeID(1))
+        let cell = Cell(version: ballot, base: nil, content: value.map { .value($0) } ?? .tombstone, expiryMs: expiryMs)
+        return .register(key, RegisterState(promised: ballot, accepted: AcceptedCell(ballot: ballot, cell: cell)))
+    }
+
+    private func put(_ key: String, _ value: String?, at time: UInt64 = 1, expiryMs: UInt64? = nil) -> JournalEntry {
+        cell(Key(key), value.map { Array($0.utf8) }, at: time, expiryMs: expiryMs)
+    }
+
+    private var topic: JournalEntry {
+        let register = TopicRegister(name: "orders", id: partition.topic, configuration: .init(partitions: 1))
+        return cell(TopicRegister.key("orders"), register.encoded)
+    }
+
+    private func configuration(inSync: [UInt64]) -> JournalEntry {
+        let configuration = PartitionConfiguration(
+            topic: "orders", epoch: 2, primary: NodeID(inSync[0]), replicas: [1, 2, 3].map { NodeID($0) },
+            inSync: inSync.map { LogMember(node: NodeID($0), logID: 9) }, minInSync: 1)
+        return cell(PartitionConfiguration.key(partition), configuration.encoded)
+    }
+
+    /// A log with one batch for each value, under the epoch beside it.
+    private func log(_ values: [(String, LogEpoch)], from first: Offset = 0) throws -> [JournalEntry] {
+        let batches = try values.enumerated().map { index, value in
+            var batch = try RecordBatch(records: [Record(key: nil, value: Array(value.0.utf8), timestampMs: 1)])
+            (batch.baseOffset, batch.epoch) = (first + Offset(index), value.1)
+            return batch
+        }
+        let facts = LogFacts(logID: 9, epoch: 2, highWatermark: first, firstOffset: first)
+        return [.log(partition, facts)] + (batches.isEmpty ? [] : [.append(partition, batches)])
+    }
+
+    @Test func `the newest copy of each key wins, and the directories stay as they are`() async throws {
+        let many = (0..<2_500).map { put("many/\($0)", "v") }
+        try await nodes.write(
+            1, many + [put("a", "new", at: 2), put("b", "old"), put("deleted", "old"), cell(.accounts, [65])],
+            isFlushed: true)
+        try await nodes.write(
+            2,
+            [put("a", "old"), put("b", "new", at: 2), put("deleted", nil, at: 2), put("expired", "x", expiryMs: 5)]
+                + [put("c", "only"), cell(.system("lock/l"), [1])])
+        let before = try [nodes.files(1), nodes.files(2)]
+        let salvaged = try salvage(1, 2)
+        let keys = try salvaged.keys()
+        #expect(
+            keys.filter { !$0.key.hasPrefix("many/") } == ["a": "new", "b": "new", "c": "only", "\(Key.accounts)": "A"])
+        #expect(keys.count == 2_504)
+        #expect(salvaged.warnings == [])
+        #expect(try [nodes.files(1), nodes.files(2)] == before)
+        #expect(try Files.names(in: salvaged.entry.path).sorted() == ["keys-000001", "manifest"])
+        #expect(try salvage(1).warnings.first?.hasPrefix("100.0 % of all keys") == true)
+    }
+
+    @Test func `a node that had lost its data does not count as a replica`() async throws {
+        try await nodes.write(1, [put("a", "1")])
+        try await nodes.write(2, [.fact(.stateLoss, Array("damaged".utf8))])
+        let warnings = try salvage(1, 2).warnings
+        #expect(warnings.first == "n2 had not finished recovering its data (damaged)")
+        #expect(warnings.last?.contains("fewer than 2 of their 3 replicas") == true)
+    }
+
+    @Test func `a copy on a node that no longer owns it counts only when no owner survives`() async throws {
+        let five = StoredNodes(count: 5)
+        func owners(_ key: String) -> [NodeID] { five.ring.replicas(of: Key(key).token) }
+        let key = try #require(
+            (0..<200).map { "k\($0)" }.first { owners($0).contains(NodeID(2)) && !owners($0).contains(NodeID(1)) })
+        try await five.write(1, [put(key, "left over")])
+        try await five.write(2, [])
+        try await nodes.write(1, [])
+        #expect(try salvage(1, 2, of: five).keys() == [:])
+        let alone = try salvage(1, of: five)
+        #expect(try alone.keys() == [key: "left over"])
+        #expect(alone.warnings.first?.contains("have no intact replica here") == true)
+    }
+
+    @Test func `the log of the highest epoch wins over a longer one`() async throws {
+        let registers = [topic, configuration(inSync: [2, 3])]
+        try await nodes.write(1, registers + log([("a", 1), ("unacknowledged", 1), ("too", 1)]))
+        try await nodes.write(2, registers + log([("a", 1), ("b", 2)]))
+        let both = try salvage(1, 2)
+        #expect(try both.records() == [0: "a", 1: "b"])
+        #expect(both.warnings == [])
+        #expect(try salvage(1).warnings.last?.contains("all partitions: no replica here was in sync") == true)
+        #expect(try salvage(2).warnings.last?.contains("if the other replicas went on") == true)
+    }
+
+    @Test func `a log that retention has emptied keeps its offset`() async throws {
+        try await nodes.write(1, [topic] + log([("expired", 1)]))
+        try await nodes.write(2, [topic] + log([], from: 40))
+        let saved = try salvage(1, 2).entry.manifest.topics[0].partitions
+        #expect(saved == [BackupManifest.Partition(firstOffset: 40, highWatermark: 40, parts: [])])
+    }
+
+    @Test func `a group that had read lost records is set back and reported`() async throws {
+        let position = GroupRegister(owner: "", token: 1, leaseEndMs: 0, offset: 5, topic: "orders")
+        let key = GroupRegister.key(group: "billing", partition: partition)
+        try await nodes.write(1, [topic, cell(key, position.encoded)] + log([("a", 1), ("b", 1)]))
+        let salvaged = try salvage(1)
+        #expect(
+            salvaged.entry.manifest.positions == [.init(group: "billing", topic: "orders", partition: 0, offset: 2)])
+        #expect(salvaged.warnings.last?.contains("offsets 2 to 4 are lost; group 'billing'") == true)
+    }
+
+    @Test func `a log without its topic's register is saved, unless the topic was deleted`() async throws {
+        try await nodes.write(1, [configuration(inSync: [1])] + log([("a", 1)]))
+        try await nodes.write(2, log([("a", 1)]))
+        try await nodes.write(3, [cell(TopicRegister.key("orders"), nil)])
+        let named = try salvage(1)
+        #expect(
+            named.entry.manifest.topics.map(\.name) == ["orders"] && named.entry.manifest.topics[0].retentionMs == 0)
+        #expect(try named.records() == [0: "a"])
+        #expect(named.warnings.contains { $0.hasPrefix("the settings of topic 'orders' are lost") })
+        #expect(try salvage(2).entry.manifest.topics.map(\.name) == ["salvaged-\(partition.topic)"])
+        #expect(try salvage(1, 3).entry.manifest.topics == [])
+    }
+
+    @Test func `a damaged batch comes from another replica, or is reported and skipped`() async throws {
+        try await nodes.write(1, [topic] + log([("a", 1), ("the victim", 1), ("c", 1)]), isFlushed: true)
+        try await nodes.write(2, [topic] + log([("a", 1), ("the victim", 1)]))
+        #expect(try nodes.damage("the victim", of: 1, inFilesEndingIn: ".log"))
+        #expect(try salvage(1, 2).records() == [0: "a", 1: "the victim", 2: "c"])
+        let alone = try salvage(1)
+        #expect(try alone.records() == [0: "a", 2: "c"])
+        #expect(
+            alone.warnings.contains { $0.hasSuffix("1 records are unreadable and left out, the first at offset 1") })
+    }
+
+    @Test func `a damaged database page is reported, and its keys come from another replica`() async throws {
+        let keys = (1_000..<1_400).map { put("k\($0)", "value of \($0) " + String(repeating: "x", count: 200)) }
+        try await nodes.write(1, keys, isFlushed: true)
+        try await nodes.write(2, keys)
+        #expect(try nodes.damage("value of 1300", of: 1, inFilesEndingIn: "state.sqlite"))
+        #expect(try salvage(1, 2).keys().count == 400)
+        let alone = try salvage(1)
+        #expect(try alone.keys()["k1200"] != nil && alone.keys()["k1300"] == nil)
+        #expect(alone.warnings.last?.contains("keys of n1 are unreadable") == true)
+    }
+
+    @Test func `running nodes, other clusters and a destination inside a directory are refused`() async throws {
+        let other = StoredNodes(cluster: 2)
+        try await nodes.write(1, [])
+        try await other.write(2, [])
+        let (first, foreign) = (nodes.directory(1), other.directory(2))
+        #expect(throws: SalvageError.differentClusters(first, foreign)) { try salvage([first, foreign]) }
+        #expect(throws: SalvageError.notDataDirectory(nodes.path)) { try salvage([nodes.path]) }
+        #expect(throws: SalvageError.destinationInside(destination: "\(first)/a/b", directory: first)) {
+            try salvage([first], to: "\(first)/a/b")
+        }
+        #expect(throws: FileError(path: "\(first)x", reason: "No such file or directory")) {
+            try salvage(["\(first)x"])
+        }
+        let running = try nodes.open(1)
+        #expect(throws: SalvageError.running(first)) { try salvage([first]) }
+        try running.close()
+        #expect(try Files.names(in: nodes.path) == ["n1"])
+    }
+}
