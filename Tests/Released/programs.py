@@ -1,0 +1,138 @@
+"""Starts and asks stormo processes on the loopback address."""
+
+import json
+import os
+import socket
+import subprocess
+import sys
+import time
+import urllib.error
+import urllib.request
+from contextlib import contextmanager
+
+WAIT_SECONDS = 90
+
+
+def eventually(what, condition):
+    """Returns the first true result of `condition`. Network errors and failed assertions count as "not yet"."""
+    deadline = time.monotonic() + WAIT_SECONDS
+    while True:
+        try:
+            result, problem = condition(), "the condition is false"
+        except (OSError, AssertionError) as error:
+            result, problem = None, error
+        if result:
+            return result
+        if time.monotonic() > deadline:
+            raise TimeoutError(f"waited {WAIT_SECONDS} s until {what}: {problem}")
+        time.sleep(0.1)
+
+
+@contextmanager
+def reserved_port():
+    """Yields a port that is bound but does not listen, so that it refuses connections."""
+    with socket.socket() as holder:
+        holder.bind(("127.0.0.1", 0))
+        yield holder.getsockname()[1]
+
+
+def free_port():
+    with reserved_port() as port:
+        return port
+
+
+class Programs:
+    """The processes of one stormo binary. All are killed on exit, and their logs are printed after a failure."""
+
+    def __init__(self, binary, folder):
+        self.binary, self.folder = os.path.abspath(binary), folder
+        self.environment = {name: value for name, value in os.environ.items() if not name.startswith("STORMO_")}
+        self.environment["HOME"] = str(folder)
+        self.running = {}
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, kind, error, trace):
+        self.kill(*self.running)
+        if error:
+            for log in sorted(self.folder.glob("*.log")):
+                print(f"--- {log.name}", *log.read_text(errors="replace").splitlines()[-8:], sep="\n", file=sys.stderr)
+
+    def start(self, name, *arguments, **variables):
+        # With STORMO_LIFELINE a process ends when its standard input closes, so none outlives this script.
+        environment = {**self.environment, **variables, "STORMO_LIFELINE": "stdin"}
+        with open(self.folder / f"{name}.log", "a") as log:
+            self.running[name] = subprocess.Popen(
+                [self.binary, *arguments],
+                stdin=subprocess.PIPE,
+                stdout=log,
+                stderr=log,
+                env=environment,
+                cwd=self.folder,
+            )
+
+    def stop(self, *names):
+        for name in names:
+            self.running[name].terminate()
+        self.reap(names)
+
+    def kill(self, *names):
+        for name in names:
+            self.running[name].kill()
+        self.reap(names)
+
+    def reap(self, names):
+        for name in names:
+            self.running.pop(name).communicate(timeout=WAIT_SECONDS)
+
+    def attempt(self, *arguments, text="", **variables):
+        return subprocess.run(
+            [self.binary, *arguments],
+            input=text,
+            capture_output=True,
+            encoding="utf-8",
+            errors="replace",
+            env={**self.environment, **variables},
+            cwd=self.folder,
+            timeout=WAIT_SECONDS,
+            check=False,
+        )
+
+    def output(self, *arguments, text=""):
+        result = self.attempt(*arguments, text=text)
+        assert result.returncode == 0, f"stormo {' '.join(arguments)}: {result.stdout}{result.stderr}"
+        return result.stdout
+
+    def start_gateway(self, seeds, token, **variables):
+        port = free_port()
+        arguments = ["--listen", f"127.0.0.1:{port}", "--seeds", seeds, "--drain", "0s"]
+        self.start("gateway", "gateway", *arguments, ADMIN_TOKEN=token, **variables)
+        return Gateway(port, token)
+
+
+class Gateway:
+    def __init__(self, port, token):
+        self.port, self.token = port, token
+        self.opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+
+    def attempt(self, method, path, body=None, token=None):
+        """Returns the status and the JSON of the response."""
+        headers = {"Authorization": f"Bearer {token or self.token}", "Content-Type": "application/json"}
+        data = None if body is None else json.dumps(body).encode()
+        request = urllib.request.Request(f"http://127.0.0.1:{self.port}{path}", data, headers, method=method)
+        try:
+            response = self.opener.open(request, timeout=WAIT_SECONDS)
+        except urllib.error.HTTPError as error:
+            response = error
+        with response:
+            return response.status, json.loads(response.read() or "null")
+
+    def call(self, method, path, body=None):
+        status, document = self.attempt(method, path, body)
+        assert status < 300, f"{method} {path}: {status} {document}"
+        return document
+
+    def get(self, path):
+        """Repeats the request while the cluster is still electing primaries."""
+        return eventually(f"GET {path} succeeds", lambda: [self.call("GET", path)])[0]

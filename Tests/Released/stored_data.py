@@ -1,0 +1,207 @@
+"""Checks that a build reads everything that a release stored.
+
+    stored_data.py open|restore|salvage PROGRAM FOLDER
+
+`open` starts the killed cluster of the fixture in FOLDER, `restore` restores its backup into one new node, and `salvage` does
+the same with a backup salvaged from two of its three data directories. The wall clock must stand shortly after FOLDER/written-at,
+or expiry and retention remove data; ReleasedTests sets it.
+"""
+
+import json
+import sys
+import tarfile
+import tempfile
+import time
+from datetime import UTC, datetime
+from pathlib import Path
+
+from programs import Programs, eventually, free_port
+
+# The stored ring names these addresses. They lie between the ports of the other tests and the ephemeral ones.
+NODES = {"n1": "127.0.0.1:31501", "n2": "127.0.0.1:31502", "n3": "127.0.0.1:31503"}
+SEEDS = ",".join(NODES.values())
+ADMIN_TOKEN = "the-token-of-the-fixture"
+APPLICATION_PATHS = (
+    "/deliveries",
+    "/drones",
+    "/drones/vehicle-1/mission",
+    "/zones",
+    "/floors",
+    "/floors/1/readings",
+    "/floors/2/readings",
+    "/floors/1/baseline",
+    "/admin/thresholds",
+    "/notifications",
+    "/silences",
+)
+
+
+def start_nodes(programs, *extra):
+    for name, address in NODES.items():
+        programs.start(
+            name,
+            "node",
+            "--name",
+            name,
+            "--listen",
+            address,
+            "--seeds",
+            SEEDS,
+            "--bootstrap-expect",
+            "3",
+            "--data",
+            name,
+            *extra,
+        )
+
+
+def reading(floor, seconds, register_kwh, power_kw):
+    return {
+        "piano": floor,
+        "sensore1_kwh": register_kwh,
+        "sensore2_kw": power_kw,
+        "sensore3_corrente": 16.8,
+        "sensore3_tensione": 231.5,
+        "timestamp": datetime.fromtimestamp(seconds, UTC).isoformat(timespec="seconds"),
+    }
+
+
+def read_keys(gateway):
+    page = gateway.get("/kv?limit=1000")
+    assert not page["next_cursor"], "the keys do not fit on one page"
+    return {item["key"]: item for item in page["items"]}
+
+
+def read_topic(gateway, name):
+    topic = gateway.get(f"/topics/{name}")
+    partitions = []
+    for partition in range(topic["configuration"]["partitions"]):
+        records, offset = [], 0
+        while True:
+            page = gateway.get(f"/topics/{name}/records?partition={partition}&offset={offset}&limit=1000")
+            records += page["records"]
+            if page["next_offset"] == offset:
+                break
+            offset = page["next_offset"]
+        partitions.append({"records": records, "end": offset})
+    return {"configuration": topic["configuration"], "partitions": partitions}
+
+
+def read_group(gateway, name):
+    partitions = gateway.get(f"/groups/{name}")["partitions"]
+    return {
+        f"{p['topic']}/{p['partition']}": p["committed_offset"] for p in partitions if p["committed_offset"] is not None
+    }
+
+
+def read_accounts(programs, gateway, seeds, accounts):
+    def session(token):
+        return gateway.attempt("GET", "/session", token=token)[1].get("role")
+
+    def sign_in(name, password):
+        return session(gateway.call("POST", "/login", {"username": name, "password": password})["token"])
+
+    return {
+        "users": json.loads(programs.output("user", "list", "-o", "json", "--seeds", seeds)),
+        "tokens": json.loads(programs.output("token", "list", "-o", "json", "--seeds", seeds)),
+        "roles by password": {name: sign_in(name, password) for name, password in accounts["passwords"].items()},
+        "roles by token": {name: session(token) for name, token in accounts["tokens"].items()},
+    }
+
+
+def snapshot(programs, gateway, seeds, accounts):
+    """Reads all keys, records, group positions and accounts, and the applications' views of them."""
+    groups = {group["name"]: read_group(gateway, group["name"]) for group in gateway.get("/groups")["items"]}
+    return {
+        "keys": read_keys(gateway),
+        "topics": {topic["name"]: read_topic(gateway, topic["name"]) for topic in gateway.get("/topics")["items"]},
+        "groups": {name: positions for name, positions in groups.items() if positions},
+        "accounts": read_accounts(programs, gateway, seeds, accounts),
+        "applications": {path: gateway.get(path) for path in APPLICATION_PATHS},
+    }
+
+
+def differences(expected, found, path=""):
+    """Yields where `found` differs. It may have fields that the release did not have."""
+    if isinstance(expected, dict) and isinstance(found, dict):
+        for name, value in expected.items():
+            yield from differences(value, found.get(name, "(absent)"), f"{path}/{name}")
+    elif isinstance(expected, list) and isinstance(found, list) and len(expected) == len(found):
+        for index, pair in enumerate(zip(expected, found, strict=True)):
+            yield from differences(*pair, f"{path}/{index}")
+    elif expected != found:
+        yield f"{path}: expected {str(expected)[:200]}, found {str(found)[:200]}"
+
+
+def accept_rewritten_keys(expected, found):
+    """A restore writes each key again: it gets a new version, and its expiry moves by the duration of the write."""
+    for name in expected["keys"].keys() & found["keys"].keys():
+        before, after = expected["keys"][name], found["keys"][name]
+        del before["version"]
+        if "expires_at" in before and "expires_at" in after:
+            moved = datetime.fromisoformat(after["expires_at"]) - datetime.fromisoformat(before["expires_at"])
+            if abs(moved.total_seconds()) < 60:
+                del before["expires_at"]
+
+
+def restore(programs, backups):
+    seeds = f"127.0.0.1:{free_port()}"
+    programs.start(
+        "new", "node", "--name", "new", "--listen", seeds, "--seeds", seeds, "--bootstrap-expect", "1", "--data", "new"
+    )
+    programs.output("backup", "restore", backups, "--seeds", seeds, "--timeout", "60s")
+    return seeds
+
+
+def require_work_goes_on(programs, gateway, seeds, expected):
+    """Publishes after the stored records, and lets both applications continue from their stored state."""
+    [place] = gateway.call("POST", "/topics/orders/records", {"records": [{"key": "marker", "value": 1}]})["offsets"]
+    assert place["offset"] == expected["topics"]["orders"]["partitions"][place["partition"]]["end"], place
+
+    programs.start("ingestor", "agent", "ingestor", "--name", "ingestor", "--seeds", seeds)
+    gateway.call("POST", "/readings", reading(1, time.time(), 1002.1, 6))
+    stored = expected["applications"]["/floors/1/readings"]["count"]
+    eventually("the new reading is stored", lambda: gateway.get("/floors/1/readings")["count"] == stored + 1)
+
+    delivery = expected["applications"]["/drones/vehicle-1/mission"]["delivery_id"]
+    for event in ("picked_up", "delivered"):
+        gateway.call("POST", "/drones/vehicle-1/mission", {"delivery_id": delivery, "event": event})
+    assert gateway.get(f"/deliveries/{delivery}")["status"] == "delivered"
+
+
+def main(way, binary, fixture):
+    age = time.time() - int((fixture / "written-at").read_text())
+    assert 0 <= age < 1800, f"the wall clock stands {age:.0f} s after the fixture was written"
+    with tempfile.TemporaryDirectory() as name, Programs(binary, Path(name)) as programs:
+        with tarfile.open(fixture / "data.tar.xz") as archive:
+            archive.extractall(name)
+        stored = json.loads(Path(name, "expected.json").read_text())
+        if way == "open":
+            start_nodes(programs)
+            seeds = SEEDS
+        elif way == "salvage":
+            print(programs.output("backup", "salvage", "n1", "n3", "--to", "salvaged"))
+            seeds = restore(programs, "salvaged")
+        else:
+            seeds = restore(programs, "backups")
+        gateway = programs.start_gateway(seeds, ADMIN_TOKEN)
+        gateway.get("/ready")
+        expected, found = stored["snapshot"], snapshot(programs, gateway, seeds, stored["accounts"])
+        if way != "open":
+            accept_rewritten_keys(expected, found)
+        problems = list(differences(expected, found))
+        problems += [f"/keys/{key}: unexpected" for key in found["keys"].keys() - expected["keys"].keys()]
+        problems += ["/topics/deleted: unexpected"] if "deleted" in found["topics"] else []
+        assert not problems, "\n".join([f"{len(problems)} differences:", *problems[:40]])
+        # A backup has no locks.
+        status, _ = gateway.attempt("POST", "/lock/acquire", {"name": "report", "owner": "other"})
+        assert status == (409 if way == "open" else 200), f"acquiring the stored lock answers {status}"
+        require_work_goes_on(programs, gateway, seeds, expected)
+        records = sum(len(p["records"]) for topic in expected["topics"].values() for p in topic["partitions"])
+        print(f"{len(expected['keys'])} keys, {records} records and {len(expected['groups'])} groups are as stored")
+
+
+if __name__ == "__main__":
+    if len(sys.argv) != 4 or sys.argv[1] not in ("open", "restore", "salvage"):
+        sys.exit(__doc__)
+    main(sys.argv[1], sys.argv[2], Path(sys.argv[3]))
