@@ -26,6 +26,7 @@ final class StoredNodes {
     func open(_ node: Int) throws -> StorageEngine {
         var configuration = StorageConfiguration(directory: directory(node))
         configuration.journalSegmentBytes = configuration.journalFirstSegmentBytes
+        configuration.reserveBytesMax = 0
         return try StorageEngine.open(configuration: configuration) { _ in }
     }
 

@@ -17,8 +17,9 @@ struct Survivor {
 
     init(_ stopped: StoppedDirectory, copy: String) throws(SalvageError) {
         var configuration = StorageConfiguration(directory: copy)
-        // Each key is read once and nothing is appended, so neither a cache nor large new segments are of use.
+        // Each key is read once and nothing is appended, so a cache, a reserve and large new segments are of no use.
         configuration.cacheItemsMax = 0
+        configuration.reserveBytesMax = 0
         configuration.journalSegmentBytes = configuration.journalFirstSegmentBytes
         do throws(StorageOpenError) { store = try StorageEngine.open(configuration: configuration) { _ in } } catch {
             throw SalvageError(error, in: stopped.path, copy: copy)
