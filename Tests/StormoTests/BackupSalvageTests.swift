@@ -102,7 +102,9 @@ import Wire
     @Test func `a node that had lost its data does not count as a replica`() async throws {
         try await nodes.write(1, [put("a", "1")])
         try await nodes.write(2, [.fact(.stateLoss, Array("damaged".utf8))])
+        try Files.makeDirectory("\(nodes.directory(2))/damaged-1")
         let warnings = try salvage(1, 2).warnings
+        #expect(warnings.contains { $0.contains("n2/damaged-1 holds damaged data that was not read") })
         #expect(warnings.first == "n2 had not finished recovering its data (damaged)")
         #expect(warnings.last?.contains("fewer than 2 of their 3 replicas") == true)
     }

@@ -113,6 +113,11 @@ struct SalvageRun {
             } else if survivor.ring.epoch < ring.epoch {
                 report.warn("\(survivor.identity.name) missed a change of the ring, so it may bring back deleted keys")
             }
+            for quarantine in (try? Quarantine.all(in: survivor.directory)) ?? []
+            where !survivors.contains(where: { Files.isInside($0.directory, directory: quarantine.path) }) {
+                report.warn(
+                    "\(quarantine.path) holds damaged data that was not read; if it has a file IDENTITY, name it too")
+            }
         }
         for warning in keys.coverage.warnings { report.warn(warning) }
     }
