@@ -77,6 +77,24 @@ extension ProcessTests {
             }
         }
 
+        @Test func `imported types survive, and only a terminal receives escapes`() async throws {
+            try await TestCluster.with(nodes: 1) { cluster, client in
+                let item = #"{"key":"k","value":"true","version":"1"}"#
+                for (option, stored) in [("", "true"), ("--values json", #""true""#)] {
+                    let output = try await cluster.shell("echo '\(item)' | stormo kv import \(option)")
+                    #expect(output.contains("imported 1 keys") && output.last == "0", "\(output)")
+                    #expect(try await client.get(Key("k"))?.value == Array(stored.utf8))
+                }
+                try await client.put(Key("k"), Array("\u{1B}[2J".utf8))
+                #expect(try await cluster.shell("stormo kv get k") == ["\u{1B}[2J", "0"])
+                let get = "\(StormoProcess.binary) kv get"
+                let shown = try await cluster.shell(
+                    #"script -qc '\#(get) k; \#(get) "$(\#(get) k)"' /dev/null < /dev/null | tr -d '\r'"#
+                )
+                #expect(shown == [#"\x1B[2J"#, #"stormo: there is no key "\x1B[2J""#, "0"], "\(shown)")
+            }
+        }
+
         @Test func `what is exported can be imported, however much it is`() async throws {
             try await TestCluster.with(nodes: 1) { cluster, client in
                 // More than a page, and among them what is no text and what looks like two keys.

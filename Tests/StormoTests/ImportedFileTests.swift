@@ -112,11 +112,18 @@ import Wire
         #expect(input.drainNotes().first?.contains("carriage return") == true)
     }
 
-    @Test func `UTF-16 is refused with the command that converts it`() {
+    @Test func `a comma before the closing brace is accepted`() async {
+        #expect(await imported([#"{"key":"k","value":",}", }"#, #"{"key":"l","value":",}"}"#]).values == [",}", ",}"])
+    }
+
+    @Test(arguments: [([0xFF, 0xFE, 0x6B, 0, 0x3A, 0, 0x76, 0], "iconv"), (Array("k:v\rl:w\r".utf8), "with tr")])
+    func `UTF-16 and old Mac line ends are refused with the command that converts them`(
+        _ line: [UInt8], _ words: String
+    ) {
         let error = #expect(throws: ValidationError.self) {
             var input = RecordInput(.values(key: nil, separator: [0x3A], headers: []))
-            _ = try input.record([0xFF, 0xFE, 0x6B, 0, 0x3A, 0, 0x76, 0], nowMs: 0)
+            _ = try input.record(line, nowMs: 0)
         }
-        #expect(error?.message.contains("iconv") == true)
+        #expect(error?.message.contains(words) == true)
     }
 }

@@ -30,7 +30,7 @@ struct KeyDocument: Sendable {
             MalformedDocument(
                 description: "is no document of 'kv scan -o jsonl', such as {\"key\":\"k\",\"value\":\"v\"}: \(reason)")
         }
-        bytes = TextLine.content(line)
+        bytes = Self.withoutTrailingComma(TextLine.content(line))
         let value: JSONValue
         do { value = try JSONValue(parsing: bytes) } catch { throw malformed("it is not JSON on one line (\(error))") }
         guard case .object(let object) = value else {
@@ -41,6 +41,14 @@ struct KeyDocument: Sendable {
                 description: "is a page of GET /kv: import it with jq -c '.items[]' | stormo kv import --values json")
         }
         self.object = object
+    }
+
+    /// Scripts that print fields in a loop leave a comma before the closing brace, and it cannot mean anything else.
+    private static func withoutTrailingComma(_ line: [UInt8]) -> [UInt8] {
+        guard let brace = line.lastIndex(where: { $0 > 0x20 }), line[brace] == UInt8(ascii: "}"),
+            let comma = line[..<brace].lastIndex(where: { $0 > 0x20 }), line[comma] == UInt8(ascii: ",")
+        else { return line }
+        return Array(line[..<comma] + line[brace...])
     }
 
     /// The only format that can have written this line; nil when both can.

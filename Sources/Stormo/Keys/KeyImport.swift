@@ -105,7 +105,7 @@ struct KeyImport {
     }
 
     private mutating func read(_ text: [UInt8], nowMs: UInt64) throws(MalformedDocument) -> ImportedKey? {
-        if lines == 1 { try TextLine.checkFirst(text) }
+        if lines == 1 { try TextLine.checkFirst(text, marker: [UInt8(ascii: "{")]) }
         let document = try KeyDocument(text)
         let format = detector.format ?? .text
         if let line = detector.evidenceLine, format == .json, document.evidentFormat == .text {

@@ -57,7 +57,7 @@ struct RecordInput: Sendable {
                 record = Record(key: key, value: text, headers: headers, timestampMs: nowMs)
                 break
             }
-            let text = try content(of: text)
+            let text = try content(of: text, marker: separator)
             guard let place = text.firstRange(of: separator) else {
                 let shown = String(decoding: separator, as: UTF8.self)
                 throw ValidationError("record \(count) has no '\(shown)' between its key and its value")
@@ -66,7 +66,7 @@ struct RecordInput: Sendable {
                 key: Array(text[..<place.lowerBound]), value: Array(text[place.upperBound...]), headers: headers,
                 timestampMs: nowMs)
         case .documents:
-            let text = try content(of: text)
+            let text = try content(of: text, marker: [UInt8(ascii: "{")])
             do { record = try PrintedRecord(line: text).record(nowMs: nowMs) } catch {
                 throw ValidationError("record \(count) \(error)")
             }
@@ -81,8 +81,8 @@ struct RecordInput: Sendable {
         return record
     }
 
-    private func content(of text: [UInt8]) throws -> [UInt8] {
-        do throws(MalformedDocument) { if count == 1 { try TextLine.checkFirst(text) } } catch {
+    private func content(of text: [UInt8], marker: [UInt8]) throws -> [UInt8] {
+        do throws(MalformedDocument) { if count == 1 { try TextLine.checkFirst(text, marker: marker) } } catch {
             throw ValidationError("record 1 \(error)")
         }
         return TextLine.content(text)
