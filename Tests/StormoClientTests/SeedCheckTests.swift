@@ -19,7 +19,8 @@ import Wire
     }
 
     @Test func seedsOfTwoClustersAreRefusedUntilTheStrayNodeIsEmpty() async throws {
-        let (right, stray) = (try await FakeCluster.start(2), try await FakeCluster.start(1, id: 2))
+        let right = try await FakeCluster.start(2)
+        let stray = try await FakeCluster.start(1, id: 2)
         let strayNode = stray.nodes[0]
         try await withRunningClient(seeds: [strayNode.address] + right.nodes.map(\.address)) { client, log in
             await eventually("all seeds have answered") { client.statistic("client_connects_total") == 3 }
@@ -52,7 +53,8 @@ import Wire
 
     @Test(arguments: [true, false])
     func aRunningClientStaysWithItsCluster(isConnectedBeforeBootstrap: Bool) async throws {
-        let (right, stray) = (try await FakeCluster.start(1), try await FakeCluster.start(2, id: 2))
+        let right = try await FakeCluster.start(1)
+        let stray = try await FakeCluster.start(2, id: 2)
         let strayNode = stray.nodes[1]
         stray.store.state.withLock { $0.ring = nil }
         if !isConnectedBeforeBootstrap { await strayNode.stop() }
