@@ -68,28 +68,33 @@ extension AntiEntropy {
         return hints.countedTo == nil
     }
 
+    /// Each damaged hint costs another scan of its page, which must not hold up the node.
+    private static let damagedHintsPerReadMax = 32
+
     /// Hints in the order of their places; nil when they cannot be read.
     mutating func hintPage(_ prefix: [UInt8], after: [UInt8], limit: Int, _ context: inout NodeContext)
         -> (hints: [Hint], last: [UInt8], hasMore: Bool)?
     {
         guard context.nowMs >= hints.readableMs else { return nil }
-        do throws(StoreError) {
-            let page = try context.store.scan(
-                prefix: prefix, after: after, limit: limit, bytesMax: limits.hintPageBytes, isDescending: false)
-            return (page.items.compactMap { Hint($0) }, page.items.last?.key.bytes ?? after, page.hasMore)
-        } catch {
-            if case .corrupt(_, let place?) = error, place.isLocal {
+        for _ in 0..<Self.damagedHintsPerReadMax {
+            do throws(StoreError) {
+                let page = try context.store.scan(
+                    prefix: prefix, after: after, limit: limit, bytesMax: limits.hintPageBytes, isDescending: false)
+                return (page.items.compactMap { Hint($0) }, page.items.last?.key.bytes ?? after, page.hasMore)
+            } catch {
+                guard case .corrupt(_, let place?) = error, place.isLocal else {
+                    hints.readableMs = context.nowMs + limits.hintUnreadablePauseMs
+                    context.counters.storeErrors += 1
+                    context.note(.error, "\(context.identity.name) cannot read the hints that it keeps: \(error)")
+                    return nil
+                }
                 // What it stood for is left to anti-entropy; the others are read again at once.
                 _ = context.store.apply(.forget(place))
                 counters.hintsDropped += 1
                 context.note(.warning, "\(context.identity.name) drops a damaged hint: \(error)")
-                return nil
             }
-            hints.readableMs = context.nowMs + limits.hintUnreadablePauseMs
-            context.counters.storeErrors += 1
-            context.note(.error, "\(context.identity.name) cannot read the hints that it keeps: \(error)")
-            return nil
         }
+        return nil
     }
 
     // MARK: Age
