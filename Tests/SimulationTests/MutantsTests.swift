@@ -12,7 +12,7 @@ import Testing
 
     @Test func `a catch needs the recorded check to fail and the unmutated seed to pass`() {
         var recorded = RecordedMutants()
-        recorded.seeds["rule"] = (7, "commits")
+        recorded.seeds["rule"] = (7, 0, "commits")
         func reason(mutated: [String], unmutated: [String] = [], of mutant: String = "rule") -> String? {
             recorded.reasonNotCaught(mutant) { seed, isMutated in
                 #expect(seed == 7)

@@ -13,6 +13,8 @@ struct Batch {
     let jobs: Int
     let checksInvariants: Bool
     let workload: Workload
+    /// Scenarios for which this is false are skipped.
+    var isWanted: (Scenario) -> Bool = { _ in true }
 
     /// Runs them and hands each result over, in no order; stops early when `take` says false.
     func run(_ take: (UInt64, RunResult) -> Bool) async -> Statistics {
@@ -20,12 +22,13 @@ struct Batch {
         await withTaskGroup(of: (UInt64, RunResult).self) { group in
             var next: UInt64 = 0
             func begin() {
-                guard next < count else { return }
-                let seed = first + next
-                next += 1
-                let (checksInvariants, workload) = (checksInvariants, workload)
-                group.addTask {
-                    (seed, Simulator.run(Scenario(seed: seed, workload), checksInvariants: checksInvariants))
+                while next < count {
+                    let scenario = Scenario(seed: first + next, workload)
+                    next += 1
+                    guard isWanted(scenario) else { continue }
+                    return group.addTask { [checksInvariants] in
+                        (scenario.seed, Simulator.run(scenario, checksInvariants: checksInvariants))
+                    }
                 }
             }
             for _ in 0..<max(1, jobs) { begin() }

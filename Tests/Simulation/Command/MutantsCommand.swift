@@ -24,6 +24,9 @@ struct MutantsCommand: AsyncParsableCommand {
     @Option(help: "A file written by --record: each seed must fail its check with the mutation, and pass without it.")
     var recorded: String?
 
+    @Option(help: "With --record: try each rule's recorded seed first, under up to this many network jitters.")
+    var jitters: UInt64 = 0
+
     func run() async throws {
         #if MUTANTS
             if let recorded { return try await check(RecordedMutants(contentsOf: recorded), from: recorded) }
@@ -32,6 +35,14 @@ struct MutantsCommand: AsyncParsableCommand {
             var recorded = try record.map { try RecordedMutants(contentsOf: $0) } ?? RecordedMutants()
             for mutation in try mutations() {
                 let started = ContinuousClock.now
+                if let record, let seed = recorded.seeds[mutation.rawValue]?.seed,
+                    let (jitter, check) = retime(seed, breaking: mutation)
+                {
+                    recorded.seeds[mutation.rawValue] = (seed, jitter, check)
+                    try recorded.write(to: record)
+                    Report.say("\(mutation.rawValue)  seed \(seed), jitter \(jitter)  \(check)")
+                    continue
+                }
                 var found: [(seeds: UInt64, seed: UInt64, failure: Failure)?] = []
                 for start in 0..<max(starts, 1) {
                     found.append(await look(for: mutation, from: first + UInt64(start) * 1_000_000))
@@ -39,7 +50,7 @@ struct MutantsCommand: AsyncParsableCommand {
                 let caught = found.compactMap { $0 }
                 if caught.isEmpty { missed += 1 }
                 if let quickest = caught.min(by: { $0.seeds < $1.seeds }) {
-                    recorded.seeds[mutation.rawValue] = (quickest.seed, quickest.failure.check)
+                    recorded.seeds[mutation.rawValue] = (quickest.seed, 0, quickest.failure.check)
                     if let record { try recorded.write(to: record) }
                 }
                 let counts = caught.map(\.seeds).sorted()
@@ -71,8 +82,9 @@ struct MutantsCommand: AsyncParsableCommand {
             let missed = await withTaskGroup(of: (String, String?).self, returning: [String: String].self) { group in
                 for mutation in mutations {
                     group.addTask {
+                        let jitter = recorded.seeds[mutation.rawValue]?.jitter ?? 0
                         let reason = recorded.reasonNotCaught(mutation.rawValue) { seed, isMutated in
-                            Self.failedChecks(seed: seed, Workload(of: mutation), breaking: isMutated ? mutation : nil)
+                            Self.failedChecks(seed: seed, jitter: jitter, of: mutation, isMutated: isMutated)
                         }
                         return (mutation.rawValue, reason)
                     }
@@ -82,7 +94,7 @@ struct MutantsCommand: AsyncParsableCommand {
             guard missed.isEmpty else {
                 for (name, reason) in missed.sorted(by: { $0.key < $1.key }) { print("\(name): \(reason)") }
                 print(
-                    "\(missed.count) of \(mutations.count) mutants were not caught: find other seeds with --only \(missed.keys.sorted().joined(separator: ",")) --record \(path)"
+                    "\(missed.count) of \(mutations.count) mutants were not caught: find other seeds with --only \(missed.keys.sorted().joined(separator: ",")) --jitters 300 --record \(path)"
                 )
                 throw ExitCode.failure
             }
@@ -91,8 +103,29 @@ struct MutantsCommand: AsyncParsableCommand {
             )
         }
 
-        private static func failedChecks(seed: UInt64, _ workload: Workload, breaking mutation: Mutation?) -> [String] {
-            Mutation.$broken.withValue(mutation) { Simulator.run(Scenario(seed: seed, workload)).failures.map(\.check) }
+        private static func failedChecks(seed: UInt64, jitter: UInt64, of mutation: Mutation, isMutated: Bool)
+            -> [String]
+        {
+            var reduction = Reduction()
+            reduction.jitter = jitter
+            let scenario = Scenario(seed: seed, Workload(of: mutation)).reduced(by: reduction)
+            return Mutation.$broken.withValue(isMutated ? mutation : nil) {
+                Simulator.run(scenario).failures.map(\.check)
+            }
+        }
+
+        /// Looks for a jitter under which a seed catches a mutant. Any new message shifts the timing of every scenario, but a
+        /// seed's faults still suit its mutant far better than those of a random one.
+        private func retime(_ seed: UInt64, breaking mutation: Mutation) -> (jitter: UInt64, check: String)? {
+            for jitter in 0..<jitters {
+                guard let check = Self.failedChecks(seed: seed, jitter: jitter, of: mutation, isMutated: true).first
+                else { continue }
+                if Self.failedChecks(seed: seed, jitter: jitter, of: mutation, isMutated: false).isEmpty {
+                    return (jitter, check)
+                }
+                Report.say("seed \(seed) with jitter \(jitter) also fails without \(mutation.rawValue)")
+            }
+            return nil
         }
 
         private func mutations() throws -> [Mutation] {
@@ -111,12 +144,12 @@ struct MutantsCommand: AsyncParsableCommand {
             let started = ContinuousClock.now
             let batch = Batch(
                 first: first, count: .max / 2, jobs: jobs, checksInvariants: !historiesOnly,
-                workload: Workload(of: mutation))
+                workload: Workload(of: mutation), isWanted: { $0.suits(mutation) })
             var noticed: (UInt64, UInt64, Failure)?
             await Mutation.$broken.withValue(mutation) {
                 _ = await batch.run { seed, result in
                     if let failure = result.failures.first {
-                        if Self.failedChecks(seed: seed, Workload(of: mutation), breaking: nil).isEmpty {
+                        if Self.failedChecks(seed: seed, jitter: 0, of: mutation, isMutated: false).isEmpty {
                             noticed = (seed - first + 1, seed, failure)
                         } else {
                             Report.say("seed \(seed) also fails without \(mutation.rawValue), so it is no catch")

@@ -1,7 +1,7 @@
 import NodeCore
 import Wire
 
-/// A version stands for one cell of one key, wherever it is accepted.
+/// A version stands for one cell of one key, wherever it is accepted, and never under a ballot below itself.
 struct VersionsAreImmutable: Invariant {
     let name = "versions"
 
@@ -11,6 +11,9 @@ struct VersionsAreImmutable: Invariant {
         guard case .applied(let node, .register(let key, let state)) = event, let cell = state.accepted?.cell,
             !key.isLocal
         else { return nil }
+        if let ballot = state.accepted?.ballot, ballot < cell.version {
+            return "n\(node + 1) accepts version \(Trace.ballot(cell.version)) of \(key) under \(Trace.ballot(ballot))"
+        }
         guard let known = cells[cell.version] else {
             cells[cell.version] = (key, cell)
             return nil

@@ -2,10 +2,10 @@ import Foundation
 
 /// For each broken rule a scenario that notices it, as a file that `stormo-sim mutants --record` writes and the tests read.
 package struct RecordedMutants {
-    /// Seed and check by the name of the rule.
-    package var seeds: [String: (seed: UInt64, check: String)] = [:]
+    /// Seed, network jitter (see `Reduction`) and check by the name of the rule.
+    package var seeds: [String: (seed: UInt64, jitter: UInt64, check: String)] = [:]
 
-    private static let header = "rule,seed,check"
+    private static let header = "rule,seed,jitter,check"
 
     /// Nothing yet.
     package init() {}
@@ -16,7 +16,7 @@ package struct RecordedMutants {
         let lines = try String(contentsOfFile: path, encoding: .utf8).split(separator: "\n")
         for line in lines.dropFirst() {
             let parts = line.split(separator: ",", omittingEmptySubsequences: false)
-            guard parts.count == 3, let seed = UInt64(parts[1]) else {
+            guard parts.count == 4, let seed = UInt64(parts[1]), let jitter = UInt64(parts[2]) else {
                 throw CocoaError(
                     .fileReadCorruptFile,
                     userInfo: [
@@ -24,7 +24,7 @@ package struct RecordedMutants {
                             "\(path) has a line '\(line)', expected '\(Self.header)': write it with stormo-sim mutants --record"
                     ])
             }
-            seeds[String(parts[0])] = (seed, String(parts[2]))
+            seeds[String(parts[0])] = (seed, jitter, String(parts[3]))
         }
     }
 
@@ -35,7 +35,7 @@ package struct RecordedMutants {
     package func reasonNotCaught(
         _ mutant: String, failedChecks: (_ seed: UInt64, _ isMutated: Bool) -> [String]
     ) -> String? {
-        guard let (seed, check) = seeds[mutant] else { return "no seed is recorded" }
+        guard let (seed, _, check) = seeds[mutant] else { return "no seed is recorded" }
         let unmutated = failedChecks(seed, false)
         guard unmutated.isEmpty else { return "seed \(seed) fails without the mutation: \(Self.list(unmutated))" }
         let mutated = failedChecks(seed, true)
@@ -49,7 +49,9 @@ package struct RecordedMutants {
 
     /// Writes them in the order of their names. Throws what writing throws.
     package func write(to path: String) throws {
-        let lines = seeds.sorted { $0.key < $1.key }.map { "\($0.key),\($0.value.seed),\($0.value.check)" }
+        let lines = seeds.sorted { $0.key < $1.key }.map {
+            "\($0.key),\($0.value.seed),\($0.value.jitter),\($0.value.check)"
+        }
         try ([Self.header] + lines + [""]).joined(separator: "\n").write(
             toFile: path, atomically: true, encoding: .utf8)
     }
