@@ -54,6 +54,9 @@ struct TracedOperation: Sendable {
     private let startNs = SystemClock.monotonicNs
     private let reporter: SpanReporter
     private let place: String
+    // Nearly all operations ask one node, and allocate no array.
+    private var firstAsked: String?
+    private var othersAsked: [String] = []
 
     /// A part of the present task's trace, or of the one given; nil without any.
     init?(_ reporter: SpanReporter, place: String, in context: TraceContext? = Tracing.current) {
@@ -65,6 +68,17 @@ struct TracedOperation: Sendable {
             trace: context.trace, span: TraceNumbers.next(), isSampled: context.isSampled && reporter.admits())
     }
 
+    /// Records that the request was sent to a node. A node that stands still records nothing, so this span must name it.
+    mutating func addAsked(_ node: String) {
+        if firstAsked == nil {
+            firstAsked = node
+        } else if firstAsked != node, !othersAsked.contains(node) {
+            othersAsked.append(node)
+        }
+    }
+
+    private var asked: String { firstAsked.map { " → " + ([$0] + othersAsked).joined(separator: ", ") } ?? "" }
+
     /// It has ended.
     func end(_ message: Message, _ result: Result<Message, ClientError>) {
         let durationUs = (SystemClock.monotonicNs - startNs) / 1_000
@@ -72,7 +86,7 @@ struct TracedOperation: Sendable {
         reporter.add(
             Span(
                 trace: context.trace, id: context.span, parent: parent, startUs: SystemClock.wallUs - durationUs,
-                durationUs: durationUs, place: place, name: "\(message.type)", detail: detail()),
+                durationUs: durationUs, place: place, name: "\(message.type)\(asked)", detail: detail()),
             durationUs: durationUs, isSampled: context.isSampled)
     }
 }

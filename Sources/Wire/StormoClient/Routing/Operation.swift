@@ -39,7 +39,7 @@ final class Operation: @unchecked Sendable {
     /// How long one node may be silent before another is asked too, in milliseconds.
     let attemptMs: Int64
     /// The trace that it belongs to; nil for most.
-    let traced: TracedOperation?
+    var traced: TracedOperation?
     /// When the present attempt has been silent for too long.
     var attemptDeadline = NIODeadline.distantFuture
     /// Attempts that have not been answered.

@@ -185,6 +185,7 @@ final class RouterEngine: @unchecked Sendable {
                 .overloaded("\(link.requests.count) requests are in flight to '\(link.name)', the most there may be"))
         }
         operation.inFlight += 1
+        operation.traced?.addAsked(link.name)
         operation.noteTried(node)
         operation.attemptDeadline = now + .milliseconds(operation.attemptMs)
         if operation.isOnce, configuration.findsLostWrites { operation.sentAt = clock.now() }
