@@ -116,7 +116,8 @@ package struct GatewayServer: Service {
         } onServerRunning: { channel in
             onListening(channel.localAddress?.port ?? configuration.port)
         }
-        var group = ServiceGroupConfiguration(services: [.init(service: server)], logger: services.logger)
+        var group = ServiceGroupConfiguration(
+            services: [.init(service: server)], logger: services.logger.forServiceGroup)
         group.maximumGracefulShutdownDuration = .milliseconds(Int64(configuration.shutdownMs))
         return ServiceGroup(configuration: group)
     }

@@ -51,6 +51,9 @@ extension ProcessTests {
             let token = try String(contentsOfFile: "\(data)/admin-token", encoding: .utf8)
                 .trimmingCharacters(in: .whitespacesAndNewlines)
             let caller = HTTPCaller(port: port, headers: ["Authorization": "Bearer \(token)"])
+            try await eventually("an agent has created the topic", [up]) {
+                try await caller.call("GET", "/topics/delivery_status").status == 200
+            }
             let stream = try await EventStream(caller, "/topics/delivery_status/stream?from=earliest")
             let trace = "0af7651916cd43dd8448eb211c80319c"
             let order = try await caller.call(

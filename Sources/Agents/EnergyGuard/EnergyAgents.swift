@@ -1,5 +1,6 @@
 import ApplicationKit
 import EnergyGuardAgents
+import Gateway
 import ServiceLifecycle
 import Settings
 
@@ -28,7 +29,7 @@ enum DetectorAgent: Agent {
         guard let sender = try WebhookSender(context.settings, client: context.client, logger: context.logger) else {
             return detector
         }
-        return ServiceGroup(services: [detector, sender], logger: context.logger)
+        return ServiceGroup(services: [detector, sender], logger: context.logger.forServiceGroup)
     }
 }
 

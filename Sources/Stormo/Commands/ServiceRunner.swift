@@ -1,3 +1,4 @@
+import Gateway
 import Logging
 import ServiceLifecycle
 import Settings
@@ -35,7 +36,7 @@ enum ServiceRunner {
                     successTerminationBehavior: index == last ? .gracefullyShutdownGroup : .cancelGroup,
                     failureTerminationBehavior: .cancelGroup)
             },
-            logger: logger)
+            logger: logger.forServiceGroup)
         configuration.maximumGracefulShutdownDuration = .milliseconds(Int64(clamping: graceMs))
         let group = ServiceGroup(configuration: configuration)
         let stopping = Task {
