@@ -421,17 +421,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     func admit(_ hello: Hello) -> ErrorMessage? {
         let peer = hello.identity
         guard peer.role == .node else { return isDraining ? goingDown : isWaitingForClock ? justStarted : nil }
-        let present = swim.members.filter { $0.identity.role == .node && $0.isPresent }
-        let twin = present.first { member in
-            let known = member.identity
-            return known.id == peer.id ? known.address != peer.address : known.name == peer.name
-        }
-        guard let twin else { return nil }
-        let detail =
-            twin.identity.id == peer.id
-            ? "a node of this id (\(peer.id)) runs already, at \(twin.identity.address): the data directory was copied or is used twice; stop one of the two, or start this one with another --name and --data"
-            : "a node named '\(peer.name)' runs already, at \(twin.identity.address); stop it, or start this one with another --name and --data"
-        return ErrorMessage(code: .duplicateNode, detail: detail)
+        return DuplicateNode.refusal(of: peer, among: swim.members)
     }
 
     func connectionOpened(_ connection: Connection) {
@@ -550,6 +540,8 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
             observer.note(.warning, "connection from \(remoteAddress) ended before its handshake: \(reason)\(others)")
         }
     }
+
+    func lookupFailed(_ line: String) { observer.note(.warning, line) }
 
     /// Why this node is refused by everyone it has reached since its start; nil when somebody took it, or none was
     /// reached.
