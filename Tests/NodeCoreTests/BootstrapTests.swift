@@ -9,10 +9,11 @@ import Wire
         PeerIdentity(role: .node, id: NodeID(id), name: "n\(id)", incarnation: 1, address: "n\(id):1")
     }
 
-    private func node(_ id: UInt64, expect: Int, sees: [UInt64]) -> (Node, MemoryStore) {
+    private func node(_ id: UInt64, expect: Int, sees: [UInt64], searchMs: UInt64 = 0) -> (Node, MemoryStore) {
         let store = MemoryStore()
         var limits = CoreLimits()
         limits.bootstrapExpect = expect
+        limits.ring.bootstrapSearchMs = searchMs
         var node = Node(
             identity: identity(id), clusterName: "test", limits: limits, store: store, time: time(0), randomSeed: 1)
         for other in sees { node.handle(.member(MemberInfo(identity: identity(other), state: .alive)), at: time(0)) }
@@ -77,6 +78,51 @@ import Wire
         late.handle(request(answer), at: time(22))
         #expect(late.ring != nil)
         #expect(late.ring == initialMember.ring)
+    }
+
+    /// Ticks and syncs a node through a span of time, and returns what it has sent.
+    private func run(_ node: inout Node, _ store: MemoryStore, during span: Range<UInt64>) -> [(NodeID, Message)] {
+        for ms in stride(from: span.lowerBound, to: span.upperBound, by: 50) {
+            node.handle(.tick, at: time(ms))
+            node.handle(.durable(store.sync()), at: time(ms))
+        }
+        return sent(&node)
+    }
+
+    @Test func aLoneNodeBootstrapsOnlyAfterItsSearch() {
+        var (lone, store) = node(1, expect: 1, sees: [1], searchMs: 1_000)
+        _ = run(&lone, store, during: 0..<1_000)
+        #expect(lone.ring == nil)
+        _ = run(&lone, store, during: 1_000..<1_500)
+        #expect(lone.ring != nil)
+    }
+
+    @Test func anEmptiedNodeWaitsForTheAnswerOfAMemberHoweverLateItIs() throws {
+        var (member, memberStore) = node(5, expect: 1, sees: [5])
+        _ = run(&member, memberStore, during: 0..<500)
+        var (emptied, store) = node(1, expect: 1, sees: [1, 5], searchMs: 1_000)
+        let question = try #require(run(&emptied, store, during: 0..<10_000).last?.1)
+        #expect(emptied.ring == nil)
+        member.handle(request(question), at: time(10_000))
+        emptied.handle(request(try #require(sent(&member).first?.1), from: 5), at: time(10_001))
+        #expect(emptied.ring?.members.map(\.id) == [NodeID(5)])
+    }
+
+    @Test(arguments: [true, false])
+    func twoOfThreeSeedsBootstrapOnlyWhenTheThirdHasNoRing(thirdIsEmpty: Bool) {
+        // A third seed with a ring never sends a request; here its answers are delayed for ever.
+        let running: [UInt64] = thirdIsEmpty ? [1, 2, 3] : [1, 2]
+        var nodes = running.map { node($0, expect: 2, sees: [1, 2, 3], searchMs: 1_000) }
+        for ms in stride(from: UInt64(0), to: 5_000, by: 50) {
+            for index in nodes.indices {
+                let store = nodes[index].1
+                for (to, message) in run(&nodes[index].0, store, during: ms..<ms + 1) {
+                    guard let target = running.firstIndex(of: to.rawValue) else { continue }
+                    nodes[target].0.handle(request(message, from: running[index]), at: time(ms))
+                }
+            }
+        }
+        #expect(nodes.allSatisfy { ($0.0.ring != nil) == thirdIsEmpty })
     }
 
     @Test func whoIsNoSeedFoundsNothing() throws {

@@ -4,8 +4,8 @@ import WireTransport
 
 /// What a node without a ring writes into its log every few seconds: whom it waits for.
 struct BootstrapWait {
-    /// How long a node is silent about it at first: nodes that start together need a moment.
-    static let silence = TimeAmount.seconds(2)
+    /// How long a node is silent about it at first: longer than its search for an existing ring.
+    static let silence = TimeAmount.seconds(3)
     /// The pause between two lines.
     static let pause = TimeAmount.seconds(5)
 

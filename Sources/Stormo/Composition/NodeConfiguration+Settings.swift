@@ -36,6 +36,10 @@ extension NodeConfiguration {
         if try settings.value(NodeSettings.acceptRollback) { origin = .rollbackAccepted }
 
         core.bootstrapExpect = isSeed ? expected : max(expected, seeds.count / 2 + 1)
+        if core.bootstrapExpect == 1 || core.bootstrapExpect < seeds.count {
+            // Members redial a lost peer every 500 ms. Across a network, an attempt whose packets were dropped adds a second.
+            core.ring.bootstrapSearchMs = listen.isLoopback ? 1_000 : 2_500
+        }
         core.replicationFactor = try settings.value(NodeSettings.replicationFactor)
         core.virtualNodes = UInt16(clamping: try settings.value(NodeSettings.virtualNodes))
         core.operationTimeoutMs = try settings.value(NodeSettings.operationTimeout)

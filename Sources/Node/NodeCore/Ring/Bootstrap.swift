@@ -3,6 +3,9 @@ import Wire
 /// How the first ring comes to be: once the initial members see each other, each votes durably, and for one set of initial members
 /// only. Any two sets of more than half of the seed list share a node, so no two rings can both have every vote. That holds
 /// among seeds alone: a node that is none only joins.
+///
+/// Votes are lost with their disks. Where the initial members are fewer than the seeds, or one node alone, emptied nodes could
+/// vote again beside a ring that is in force. Such nodes first search for that ring: see `hasSearchedForRing`.
 struct Bootstrap {
     /// Who has voted for the ring that this node proposes.
     var votes: [NodeID] = []
@@ -16,6 +19,10 @@ struct Bootstrap {
     var hasNotedOutsider = false
     /// Whether this node has been in a ring that it cannot read any more: it must not found another one.
     var isBarred = false
+    /// When the search for an existing ring ends at the earliest; nil before the first tick.
+    var searchEndMs: UInt64?
+    /// Members that have sent a bootstrap request, which only a node without a ring does.
+    var nodesWithoutRing: [NodeID] = []
 }
 
 extension RingManager {
@@ -24,7 +31,9 @@ extension RingManager {
         guard context.ring == nil, context.nowMs >= bootstrap.nextMs else { return }
         bootstrap.nextMs = context.nowMs + limits.bootstrapIntervalMs
         let nodes = context.peers.members.filter { $0.identity.role == .node && $0.state == .alive }.map(\.identity)
-        guard !bootstrap.isBarred,
+        if bootstrap.searchEndMs == nil { bootstrap.searchEndMs = context.nowMs + limits.bootstrapSearchMs }
+        bootstrap.nodesWithoutRing.removeAll { context.peers.state(of: $0) == nil }
+        guard !bootstrap.isBarred, hasSearchedForRing(context),
             let candidate = candidate(among: nodes.filter { context.peers.isSeed($0.id) }, context)
         else {
             return askForRing(nodes, &context)
@@ -46,6 +55,17 @@ extension RingManager {
             context.send(.bootstrapRequest(BootstrapRequest(ring: candidate)), to: member.id)
         }
         formIfUnanimous(&context)
+    }
+
+    /// Whether this node may vote: the members of an existing ring have had the time to reconnect, and every living node has shown
+    /// that it has no ring. A node that has one answers `askForRing` with it instead.
+    private func hasSearchedForRing(_ context: NodeContext) -> Bool {
+        guard limits.bootstrapSearchMs > 0 else { return true }
+        guard let endMs = bootstrap.searchEndMs, context.nowMs >= endMs else { return false }
+        return context.peers.members.allSatisfy { member in
+            member.identity.role != .node || member.state != .alive || member.identity.id == context.identity.id
+                || bootstrap.nodesWithoutRing.contains(member.identity.id)
+        }
     }
 
     /// A node that is no initial member, or came back when too few of them are here, may still hear of a ring that is in force:
@@ -96,7 +116,8 @@ extension RingManager {
         if let ring = context.ring {
             return context.send(.bootstrapVote(BootstrapVote(agreed: false, ring: ring)), to: node)
         }
-        guard context.peers.isSeed(context.identity.id),
+        if !bootstrap.nodesWithoutRing.contains(node) { bootstrap.nodesWithoutRing.append(node) }
+        guard context.peers.isSeed(context.identity.id), hasSearchedForRing(context),
             request.ring.members.contains(where: { $0.id == context.identity.id }),
             request.ring.members.first?.id == node
         else {
