@@ -64,7 +64,7 @@ package struct Accounts: Sendable, Hashable {
 // MARK: Changes
 
 extension Accounts {
-    /// Adds somebody. Takes a tenth of a second, to hash the password.
+    /// Adds somebody. Takes about 0.3 s, to hash the password.
     package mutating func add(
         _ name: String, role: AccessRole, password: String, nowMs: UInt64
     ) throws(AccountError) {

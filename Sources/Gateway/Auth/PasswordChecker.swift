@@ -2,7 +2,7 @@ import Dispatch
 import HTTPTypes
 import Synchronization
 
-/// Checks passwords one after the other on a thread of its own: scrypt takes a tenth of a second of one core, which
+/// Checks passwords one after the other on a thread of its own: scrypt takes about 0.3 s of one core, which
 /// must not hold up the threads that answer requests.
 final class PasswordChecker: Sendable {
     private let waitingMax: Int

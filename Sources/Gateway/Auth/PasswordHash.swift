@@ -3,7 +3,7 @@ import FoundationEssentials
 import WireTransport
 
 /// A password as it may be kept: its scrypt key (RFC 7914) with salt and cost, as text in the PHC form
-/// `$scrypt$ln=15,r=8,p=1$salt$key` (base 64 without padding).
+/// `$scrypt$ln=15,r=8,p=3$salt$key` (base 64 without padding).
 package struct PasswordHash: Sendable, Hashable {
     private let logRounds: Int
     private let blockSize: Int
@@ -11,8 +11,10 @@ package struct PasswordHash: Sendable, Hashable {
     private let salt: [UInt8]
     private let key: [UInt8]
 
-    /// 2^15 blocks of 1 KiB: 32 MiB and about a tenth of a second, which makes guessing slow and signing in bearable.
+    /// 2^15 blocks of 1 KiB: 32 MiB and about a tenth of a second for each pass.
     private static let logRounds = 15
+    /// Three passes at 32 MiB cost an attacker about as much as one at 128 MiB.
+    private static let parallelism = 3
     /// Beyond 64 MiB a few sign-ins at once could exhaust a small host.
     private static let logRoundsRange = 10...16
     /// OpenSSL refuses to take more; twice what the highest cost needs.
@@ -22,14 +24,14 @@ package struct PasswordHash: Sendable, Hashable {
     /// The longest password, in bytes.
     package static let passwordBytesMax = 1_024
 
-    /// Hashes a password under a fresh salt. Takes a tenth of a second. Nil for an empty one or one that is too long.
+    /// Hashes a password under a fresh salt. Takes about 0.3 s. Nil for an empty one or one that is too long.
     package init?(password: String) {
         var generator = SystemRandomNumberGenerator()
         let salt = (0..<16).map { _ in UInt8.random(in: .min ... .max, using: &generator) }
-        guard let key = Self.derive(password, salt, Self.logRounds, 8, 1) else { return nil }
+        guard let key = Self.derive(password, salt, Self.logRounds, 8, Self.parallelism) else { return nil }
         logRounds = Self.logRounds
         blockSize = 8
-        parallelism = 1
+        parallelism = Self.parallelism
         self.salt = salt
         self.key = key
     }
@@ -57,9 +59,13 @@ package struct PasswordHash: Sendable, Hashable {
         self.key = key
     }
 
-    /// Whether the hash was made of this password. Takes as long as hashing it.
+    /// Whether the hash was made of this password. Takes as long as hashing it today, also for a hash of fewer passes:
+    /// a quicker refusal would reveal that the user exists.
     package func matches(_ password: String) -> Bool {
         guard let found = Self.derive(password, salt, logRounds, blockSize, parallelism) else { return false }
+        if parallelism < Self.parallelism {
+            _ = Self.derive(password, salt, logRounds, blockSize, Self.parallelism - parallelism)
+        }
         return ConstantTime.areEqual(found, key)
     }
 
