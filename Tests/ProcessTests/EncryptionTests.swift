@@ -87,6 +87,55 @@ extension ProcessTests {
                 #expect(plain == ["Only HTTPS is spoken here: use https:// instead of http://", "0"])
                 let stranger = try await cluster.shell("curl -s https://localhost:\(place.port)/ready")
                 #expect(stranger == ["60"])
+                try await expectTLS12OrLater(at: place.port, cluster)
+            }
+        }
+
+        /// OpenSSL offers the old versions only at security level 0.
+        private func expectTLS12OrLater(at port: Int, _ cluster: TestCluster) async throws {
+            for (version, isAccepted) in [("1", false), ("1_1", false), ("1_2", true), ("1_3", true)] {
+                let output = try await cluster.shell(
+                    "openssl s_client -connect 127.0.0.1:\(port) -tls\(version) -cipher DEFAULT@SECLEVEL=0 < /dev/null")
+                #expect((output.last == "0") == isAccepted, "TLS \(version): \(output)")
+                #expect(
+                    output.contains { $0.contains("alert protocol version") } != isAccepted, "TLS \(version): \(output)"
+                )
+            }
+        }
+
+        @Test(.enabled(if: Files.exists("/usr/sbin/haproxy"), "no HAProxy: install Debian's package haproxy"))
+        func `the shipped HAProxy configuration signs users in over HTTPS only`() async throws {
+            let directory = try TestDirectory()
+            _ = try await cert("init", in: directory)
+            _ = try await cert("node gateway 127.0.0.1 localhost --directory /tls", in: directory)
+            let tls = "\(directory.path)/tls"
+            try await TestCluster.with(nodes: 1) { cluster, _ in
+                var place = try NodePlace.loopback(1)[0]
+                place.arguments = ["--certificate", "\(tls)/stormo.crt", "--key", "\(tls)/stormo.key"]
+                let gateway = try cluster.startGateway(place)
+                _ = try await cluster.shell("cat \(tls)/stormo.crt \(tls)/stormo.key > \(tls)/stormo.pem")
+                let port = try FreePorts.take(1)[0]
+                let shipped = try CertificateFile.text("\(InstalledHosts.sources)/deploy/haproxy/haproxy.cfg")
+                try #require(shipped.matches(of: /\n *bind\s/).count == 1)
+                let configuration = shipped.replacing(/bind :\d+/, with: "bind 127.0.0.1:\(port)")
+                    .replacing(/(server \S+) \S+:8080/) { "\($0.1) 127.0.0.1:\(place.port)" }
+                    .replacing("/etc/haproxy", with: tls)
+                let proxy = try StormoProcess(
+                    "haproxy",
+                    command: ["/usr/sbin/haproxy", "-db", "-f", try directory.file("haproxy.cfg", configuration)],
+                    log: directory.newPath("haproxy.log"))
+                let signIn = """
+                    curl -si --cacert \(tls)/ca.crt -H 'Content-Type: application/json' \
+                    -d '{"username":"admin","password":"correct horse battery"}'
+                    """
+                var response: [String] = []
+                try await eventually("the user is signed in: \(response)", [proxy, gateway]) {
+                    response = try await cluster.shell("\(signIn) https://localhost:\(port)/login | tr -d '\\r'; echo")
+                    return response.contains { $0.contains("stormo_session=") && $0.contains("; Secure") }
+                }
+                let plain = try await cluster.shell("\(signIn) http://localhost:\(port)/login")
+                #expect(plain.count == 1 && plain != ["0"], "\(plain)")
+                try await expectTLS12OrLater(at: port, cluster)
             }
         }
     }

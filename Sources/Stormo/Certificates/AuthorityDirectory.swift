@@ -77,10 +77,7 @@ struct AuthorityDirectory: Sendable {
     }
 
     private func key(_ path: String) throws -> Certificate.PrivateKey {
-        let text = try CertificateFile.text(path)
-        do { return try Certificate.PrivateKey(pemEncoded: text) } catch {
-            throw CertificateProblem.unreadable(file: path, reason: "it is no PEM key (\(error))")
-        }
+        try PEMFile(try CertificateFile.text(path), path: path).privateKey()
     }
 
     private func write(key issued: CertificateAuthority.Issued, to path: String) throws {

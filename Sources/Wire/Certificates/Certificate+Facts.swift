@@ -6,14 +6,7 @@ package import X509
 extension Certificate {
     /// What `ca.crt` and `stormo.crt` hold: one or more certificates as PEM text. `file` names them in errors.
     package static func read(_ text: String, file: String) throws(CertificateProblem) -> [Certificate] {
-        let certificates: [Certificate]
-        do {
-            certificates = try PEMDocument.parseMultiple(pemString: text).map { try Certificate(pemDocument: $0) }
-        } catch {
-            throw .unreadable(file: file, reason: "it is no PEM certificate (\(error))")
-        }
-        guard !certificates.isEmpty else { throw .unreadable(file: file, reason: "it holds no certificate") }
-        return certificates
+        try PEMFile(text, path: file).certificates()
     }
 
     /// The text that ``read(_:file:)`` reads.

@@ -16,6 +16,12 @@ package struct TLSIdentity: Sendable {
     /// For listeners whose clients need no certificate: browsers and what collects metrics.
     package let serving: NIOSSLContext
 
+    /// The signatures of TLS 1.3 for every kind of key that `PEMFile` reads. BoringSSL's default leaves out P-521 and Ed25519.
+    private static let signatureAlgorithms: [SignatureAlgorithm] = [
+        .ecdsaSecp256R1Sha256, .ecdsaSecp384R1Sha384, .ecdsaSecp521R1Sha512, .ed25519, .rsaPssRsaeSha256,
+        .rsaPssRsaeSha384, .rsaPssRsaeSha512,
+    ]
+
     /// A file's PEM text.
     package struct File: Sendable {
         package let path: String
@@ -31,12 +37,13 @@ package struct TLSIdentity: Sendable {
     package init(certificate file: File, key keyFile: File, authorities authorityFile: File?) throws(CertificateProblem)
     {
         let chain = try Certificate.read(file.text, file: file.path)
-        let key: Certificate.PrivateKey
-        do { key = try Certificate.PrivateKey(pemEncoded: keyFile.text) } catch {
-            throw .unreadable(file: keyFile.path, reason: "it is no PEM key (\(error))")
-        }
-        guard key.publicKey == chain[0].publicKey else {
-            throw .otherKey(certificate: file.path, key: keyFile.path)
+        let key = try PEMFile(keyFile.text, path: keyFile.path).privateKey()
+        switch chain.firstIndex(where: { $0.publicKey == key.publicKey }) {
+        case 0: break
+        case nil: throw .otherKey(certificate: file.path, key: keyFile.path)
+        default:
+            throw .unreadable(
+                file: file.path, reason: "the certificate of \(keyFile.path) must come first, before its issuers")
         }
         var authorities: [Certificate] = []
         if let authorityFile { authorities = try Certificate.read(authorityFile.text, file: authorityFile.path) }
@@ -47,10 +54,11 @@ package struct TLSIdentity: Sendable {
                 NIOSSLCertificateSource.certificate(try NIOSSLCertificate(bytes: Array($0.derBytes), format: .der))
             }
             let ownKey = NIOSSLPrivateKeySource.privateKey(
-                try NIOSSLPrivateKey(bytes: Array(keyFile.text.utf8), format: .pem))
+                try NIOSSLPrivateKey(bytes: Array(try key.serializeAsPEM().pemString.utf8), format: .pem))
             let roots = try authorities.map { try NIOSSLCertificate(bytes: Array($0.derBytes), format: .der) }
             var client = TLSConfiguration.makeClientConfiguration()
             client.minimumTLSVersion = .tlsv13
+            client.verifySignatureAlgorithms = Self.signatureAlgorithms
             client.certificateChain = own
             client.privateKey = ownKey
             client.trustRoots = .certificates(roots)
@@ -58,8 +66,10 @@ package struct TLSIdentity: Sendable {
             client.certificateVerification = .noHostnameVerification
             connecting = try NIOSSLContext(configuration: client)
             var server = TLSConfiguration.makeServerConfiguration(certificateChain: own, privateKey: ownKey)
+            server.minimumTLSVersion = .tlsv12
             serving = try NIOSSLContext(configuration: server)
             server.minimumTLSVersion = .tlsv13
+            server.verifySignatureAlgorithms = Self.signatureAlgorithms
             server.trustRoots = .certificates(roots)
             // A peer without one is refused as well, in words that it can read.
             server.certificateVerification = .optionalVerification
