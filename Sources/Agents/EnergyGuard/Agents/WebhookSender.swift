@@ -22,7 +22,7 @@ package struct WebhookConfiguration: Sendable {
     package var attemptsMax = 17_000
     /// The longest `Retry-After` that is honoured, seconds. Later alerts wait as long.
     package var retryAfterSecondsMax: UInt64 = 120
-    fileprivate var security = TLSConfiguration.makeClientConfiguration()
+    fileprivate var authorities: [NIOSSLCertificate] = []
 
     /// Sends to these addresses.
     package init(urls: [WebhookURL], secret: String?) {
@@ -32,7 +32,7 @@ package struct WebhookConfiguration: Sendable {
 
     /// Trusts the certificate authorities in a PEM file, too. Throws when it cannot be read.
     package mutating func trust(authoritiesIn path: String) throws {
-        security.additionalTrustRoots = [.certificates(try NIOSSLCertificate.fromPEMFile(path))]
+        authorities = try NIOSSLCertificate.fromPEMFile(path)
     }
 }
 
@@ -55,11 +55,17 @@ package struct WebhookSender: Service {
 
     /// Sends until it is shut down gracefully or cancelled.
     package func run() async throws {
+        let trust = WebhookTrust(privateAuthorities: configuration.authorities)
+        if configuration.urls.contains(where: \.isSecure), configuration.authorities.isEmpty,
+            !trust.hasSystemAuthorities
+        {
+            logger.error("alerts for https webhooks have to wait: \(WebhookTrust.missingAuthorities)")
+        }
         try await untilEnded {
             try await untilReachable(store.settings, logger) { () throws(ClientError) in try await store.makeTopics() }
             try await withThrowingTaskGroup(of: Void.self) { group in
                 for url in configuration.urls {
-                    let call = try WebhookCall(url: url, configuration)
+                    let call = WebhookCall(url: url, timeoutMs: configuration.timeoutMs, trust: trust)
                     group.addTask {
                         let consumer = GroupConsumer(
                             client: store.client, topic: EnergyTopics.alerts, group: Self.group(of: url),
@@ -115,10 +121,8 @@ package struct WebhookSender: Service {
         let answer: HTTPResponseHead
         do { answer = try await call.post(body, headers: headers) } catch {
             if error is WebhookRefusal || error is CancellationError { throw error }
-            let isOfTLS = if case .handshakeFailed? = error as? NIOSSLError { true } else { error is NIOSSLExtraError }
-            let advice =
-                "TLS failed; its certificate must name \(url.host), and a private authority belongs in --webhook-ca: "
-            throw WebhookRefusal(url: url, reason: (isOfTLS ? advice : "") + "\(error)")
+            throw WebhookRefusal(
+                url: url, reason: call.trust.explain(error, host: url.host) ?? SocketFailure.text(of: error))
         }
         let status = Int(answer.status.code)
         if (200..<300).contains(status) { return }
@@ -148,15 +152,8 @@ struct WebhookRefusal: Error, CustomStringConvertible {
 /// Calls one webhook, each time over a new connection: alerts are rare.
 private struct WebhookCall {
     let url: WebhookURL
-    private let timeoutMs: Int64
-    /// Made once: it reads all of the system's certificates.
-    private let security: NIOSSLContext?
-
-    init(url: WebhookURL, _ configuration: WebhookConfiguration) throws {
-        self.url = url
-        timeoutMs = configuration.timeoutMs
-        security = url.isSecure ? try NIOSSLContext(configuration: configuration.security) : nil
-    }
+    let timeoutMs: Int64
+    let trust: WebhookTrust
 
     typealias Connection = NIOAsyncChannel<HTTPClientResponsePart, HTTPClientRequestPart>
 
@@ -175,6 +172,7 @@ private struct WebhookCall {
     }
 
     private func exchange(_ body: [UInt8], _ headers: HTTPHeaders) async throws -> HTTPResponseHead {
+        let security = url.isSecure ? try trust.context() : nil
         let connection: Connection = try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
             .connectTimeout(.milliseconds(timeoutMs))
             .connect(host: url.host, port: url.port) { channel in
