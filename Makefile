@@ -91,6 +91,9 @@ static-libraries: packages
 	  ld -r --whole-archive $$archive -o $(STATIC)/jemalloc.o && echo 'INPUT("$(STATIC)/jemalloc.o")' > $(STATIC)/libjemalloc.a && \
 	  printf 'Name: jemalloc\nDescription: jemalloc\nVersion: 0\nLibs: -L%s -ljemalloc\nCflags:\n' $(STATIC) > $(STATIC)/jemalloc.pc
 
+# The package carries the licences of ICU and LibYAML, which Foundation and Yams include without them.
+PACKAGES += libicu-dev libyaml-0-2
+
 deb: release
 	deploy/deb/build.sh $(RELEASE) "$$($(RELEASE) --version)" .build
 

@@ -11,7 +11,9 @@ extension ProcessTests {
             FileManager.default.isExecutableFile(atPath: "/usr/bin/dpkg-deb") && getenv("STORMO_BINARY") != nil
 
         private func run(_ command: [String], in directory: TestDirectory) async throws -> String {
-            let process = try StormoProcess("tool", command: command, log: directory.newPath("tool.log"))
+            let process = try StormoProcess(
+                "tool", command: command, environment: InstalledHosts.buildEnvironment,
+                log: directory.newPath("tool.log"))
             #expect(try await process.waitForExit(within: 120) == .code(0), "\(command): \(process.logTail())")
             return process.log
         }
@@ -35,6 +37,16 @@ extension ProcessTests {
                 "usr/share/bash-completion/completions/stormo",
             ] {
                 #expect(FileManager.default.fileExists(atPath: "\(root)/\(path)"), "\(path)")
+            }
+            let control = try await run(["/usr/bin/dpkg-deb", "--field", "\(built)/\(file)"], in: directory)
+            #expect(control.contains("ca-certificates, tzdata") && !control.contains("Homepage"), "\(control)")
+            let terms = try String(contentsOfFile: "\(root)/usr/share/doc/stormo/copyright", encoding: .utf8)
+            for text in [
+                "Runtime Library Exception", "Unicode, Inc.", "The SwiftNIO Project", "The BoringSSL Authors",
+                "Fedor Indutny", "WIDE Project", "Rich Felker", "Kirill Simonov", "JP Simard", "Yann Collet", "Hipp",
+                "Jason Evans", "--- OpenSSL", "--- Leaflet", "--- Chart.js", "--- hummingbird: NOTICE",
+            ] {
+                #expect(terms.contains(text), "\(text)")
             }
             let libraries = try await run(["/usr/bin/ldd", "\(root)/usr/bin/stormo"], in: directory)
             let others = libraries.split(separator: "\n").filter { line in
@@ -64,6 +76,22 @@ extension ProcessTests {
                     try await HTTPCaller(port: port).call("GET", path).status == 200
                 }
             }
+        }
+
+        @Test(.enabled(if: isPossible, "a release build and Debian's tools are needed"))
+        func `no package is built while a licence is missing`() async throws {
+            let directory = try TestDirectory()
+            let built = directory.newPath("packages")
+            let build = try StormoProcess(
+                "build.sh",
+                command: ["/bin/bash", "\(Self.sources)/deploy/deb/build.sh", StormoProcess.binary, "1.2.3", built],
+                environment: InstalledHosts.buildEnvironment.merging(["STORMO_CHECKOUTS": directory.newPath("none")]) {
+                    $1
+                },
+                log: directory.newPath("build.log"))
+            #expect(try await build.waitForExit(within: 120) == .code(1))
+            #expect(build.log.contains("the licence of Yams is missing"), "\(build.log)")
+            #expect(!FileManager.default.fileExists(atPath: built))
         }
 
         @Test(.enabled(if: FileManager.default.isExecutableFile(atPath: "/usr/bin/systemd-analyze")))

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Makes a Debian package of the release build: deploy/deb/build.sh BINARY VERSION DIRECTORY
 # The binary needs nothing but the C library; the pages are appended to it.
+# STORMO_CHECKOUTS names the folder of the Swift packages when the binary was not built in .build.
 set -euo pipefail
 binary=$1 version=$2 target=$3
 here=$(cd "$(dirname "$0")" && pwd)
@@ -32,11 +33,10 @@ gzip -9n "$root"/usr/share/man/man1/*
 
 documents=$root/usr/share/doc/stormo
 mkdir -p "$documents/examples"
-# The program has Leaflet, Chart.js and jemalloc in it, with their own terms.
-for library in libjs-leaflet libjs-chart.js libjemalloc-dev; do
-  printf '\n%s\n\n' "--- $library ---"
-  cat "/usr/share/doc/$library/copyright"
-done | cat "$deploy/../LICENSE" - > "$documents/copyright"
+# All terms are in this one file, because slim container images drop the rest of the folder.
+toolchain=$(swiftc -print-target-info | sed -n 's|.*"runtimeResourcePath": "\(.*\)/lib/swift".*|\1|p')
+python3 "$here/licences.py" --project "$deploy/.." --checkouts "${STORMO_CHECKOUTS:-$deploy/../.build/checkouts}" \
+  --toolchain "$toolchain" --debian /usr/share/doc > "$documents/copyright"
 install -m 644 "$deploy/../CHANGELOG.md" "$documents/CHANGELOG.md"
 cp -r "$deploy/prometheus" "$deploy/grafana" "$documents/examples/"
 cp -r "$deploy/hosts" "$deploy/haproxy" "$documents/examples/"
@@ -56,10 +56,9 @@ Version: $version
 Architecture: $architecture
 Maintainer: Stormo developers <stormo@localhost>
 Installed-Size: $size
-Depends: libc6 (>= $glibc), libgcc-s1, libstdc++6, passwd
+Depends: libc6 (>= $glibc), libgcc-s1, libstdc++6, passwd, ca-certificates, tzdata
 Section: database
 Priority: optional
-Homepage: https://github.com/stormo/stormo
 Description: replicated key-value store and message log
  Keys with compare-and-set, locks and watches, and topics with consumer groups,
  on three or more hosts. A write is acknowledged when it is on the disks of a

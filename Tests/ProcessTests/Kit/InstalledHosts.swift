@@ -17,6 +17,9 @@ final class InstalledHosts: Sendable {
         return nil
     }()
 
+    /// `build.sh` finds the toolchain's licence by the `swiftc` on this process's path.
+    static let buildEnvironment = ["PATH": ProcessInfo.processInfo.environment["PATH"] ?? ""]
+
     let network: VirtualNetwork
     private let directory: TestDirectory
     private let keyPath: String
@@ -59,7 +62,8 @@ final class InstalledHosts: Sendable {
     func package(version: String) async throws -> String {
         let path = directory.newPath("packages")
         let made = try await run(
-            ["/bin/bash", "\(Self.sources)/deploy/deb/build.sh", StormoProcess.binary, version, path], within: 120)
+            ["/bin/bash", "\(Self.sources)/deploy/deb/build.sh", StormoProcess.binary, version, path], within: 120,
+            environment: Self.buildEnvironment)
         guard made.code == 0, let file = try Files.names(in: path).first else {
             throw WaitedInVain(description: made.output)
         }
