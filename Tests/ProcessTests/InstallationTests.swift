@@ -111,9 +111,9 @@ extension ProcessTests {
                 _ = try await hosts.shell("systemctl stop 'stormo-*'; rm -rf /var/lib/stormo /etc/stormo", on: 2)
                 try await load.progress(cluster)
                 let reinstalled = try await hosts.install(inventory, package)
-                #expect(reinstalled.output.contains("ring replace"), "\(reinstalled.output)")
-                let replaced = try await stormo("ring replace n2 n2 --wait")
-                #expect(replaced.code == 0, "\(replaced.output)")
+                #expect(
+                    reinstalled.code == 0 && reinstalled.output.contains("n2: replaces the lost node n2"),
+                    "\(reinstalled.output)")
 
                 // A new version and a new setting go from host to host, and a fourth node joins.
                 let failed = load.history.failed

@@ -5,9 +5,13 @@
 #
 # Certificates and secrets are made once and kept in INVENTORY.d, beside the inventory: keep that folder safe, and back it up.
 # Running it again changes only what differs, and restarts only what it has changed. --check changes nothing, says what would
-# change, and exits with 1 when that is anything. The hosts need sshd and Debian's tools; this one needs `stormo` and ssh,
-# whose options can be given as SSH_OPTIONS.
+# change, and exits with 1 when that is anything. A new node joins the ring, or replaces a dead one that has its name or has left
+# the inventory. The hosts need sshd and Debian's tools; this one needs `stormo`, openssl and ssh, whose options can be given as
+# SSH_OPTIONS.
+#
+# shellcheck disable=SC2016  # Scripts for the hosts are in single quotes, so that nothing is expanded here.
 set -euo pipefail
+shopt -s extglob
 
 fail() { echo "install.sh: $*" >&2; exit 64; }
 
@@ -27,12 +31,36 @@ inventory=$1 package=$2
 [ -f "$package" ] || fail "$package is no file; make it with: make deb"
 stormo=${STORMO:-$(command -v stormo || true)}
 [ -x "$stormo" ] || fail "the command stormo is missing here: install the package on this machine too, or set STORMO"
+package=$(realpath -- "$package")
 dpkg-deb --field "$package" Package > /dev/null 2>&1 || fail "$package is no Debian package"
 
 # The inventory ---------------------------------------------------------------------------------------------------------
 
+isIPv6() { # TEXT
+  local rest=${1/%:+([0-9]).+([0-9]).+([0-9]).+([0-9])/:0:0} groups='[0-9A-Fa-f]{1,4}(:[0-9A-Fa-f]{1,4})*'
+  local colons=${rest//[^:]/}
+  [[ $rest =~ ^$groups$ && ${#colons} = 7 ]] || [[ $rest =~ ^($groups)?::($groups)?$ && ${#colons} -le 7 ]]
+}
+
+isHost() { # TEXT: a name or an IP address
+  if [[ $1 == *:* ]]; then isIPv6 "$1"
+  elif [[ $1 =~ ^[0-9.]+$ ]]; then [[ $1. =~ ^((25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])\.){4}$ ]]
+  else [[ $1 =~ ^[A-Za-z0-9_][A-Za-z0-9._-]*$ ]]; fi
+}
+
+unbracketed() { if [[ $1 =~ ^\[(.*:.*)\]$ ]]; then printf %s "${BASH_REMATCH[1]}"; else printf %s "$1"; fi; }
+
+setLogin() { # NAME [USER@]HOST[:PORT], where an IPv6 address needs brackets before a port
+  local user='' host=$2 port=22
+  if [[ $host =~ ^([A-Za-z0-9_][A-Za-z0-9._@-]*@)(.*)$ ]]; then user=${BASH_REMATCH[1]} host=${BASH_REMATCH[2]}; fi
+  if [[ $host =~ ^(\[.*\]|[^:]*):([0-9]{1,5})$ ]]; then host=${BASH_REMATCH[1]} port=${BASH_REMATCH[2]}; fi
+  host=$(unbracketed "$host")
+  isHost "$host" || fail "$here: expected ssh=[USER@]HOST[:PORT], found '$2'"
+  login[$1]=$user$host sshPort[$1]=$port
+}
+
 cluster='' names=() settings=()
-declare -A address runs zone login
+declare -A address endpoint runs zone login sshPort
 agents=" $("$stormo" agent --help | sed -n '/^SUBCOMMANDS/,/^$/s/^  \([a-z][a-z-]*\) .*/\1/p' | tr '\n' ' ')"
 number=0
 while read -r -a words || [ ${#words[@]} -gt 0 ]; do
@@ -55,25 +83,28 @@ while read -r -a words || [ ${#words[@]} -gt 0 ]; do
         STORMO_NODE_LISTEN|STORMO_NODE_ADVERTISE|STORMO_NODE_ZONE|STORMO_NODE_DATA|STORMO_NODE_BOOTSTRAP_EXPECT)
           fail "$here: ${words[1]%%=*} is set by this script, for each host as it needs it: take the line out" ;;
       esac
-      settings+=("${words[*]:1}") ;;
+      setting=${words[*]:1}
+      # Quotes around the whole value are not part of it.
+      if [[ $setting =~ ^([A-Z_]+=)(\"(.*)\"|\'(.*)\')$ ]]; then setting=${BASH_REMATCH[1]}${BASH_REMATCH[3]}${BASH_REMATCH[4]}; fi
+      settings+=("$setting") ;;
     host)
       [ ${#words[@]} -ge 4 ] || fail "$here: expected: host NAME ADDRESS WHAT-RUNS-THERE…"
       name=${words[1]}
       [[ $name =~ ^[A-Za-z0-9][A-Za-z0-9.-]*$ ]] || fail "$here: '$name' is no name for a host"
       [ "$name" != admin ] || fail "$here: no host can be called admin: that is whose certificate commands use"
       [ -z "${address[$name]:-}" ] || fail "$here: $name is there twice"
+      host=$(unbracketed "${words[2]}")
+      isHost "$host" || fail "$here: '${words[2]}' is no IP address and no host name"
       for other in "${names[@]}"; do
-        [ "${address[$other]}" != "${words[2]}" ] || fail "$here: $name has the address of $other"
+        [ "${address[$other],,}" != "${host,,}" ] || fail "$here: $name has the address of $other"
       done
-      if [[ ${words[2]} =~ ^[0-9.]+$ ]] && ! [[ ${words[2]} =~ ^((25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])(\.|$)){4}$ ]]; then
-        fail "$here: '${words[2]}' is no IP address"
-      fi
-      [[ ${words[2]} != *[:\[\]]* ]] || fail "$here: '${words[2]}' is an IPv6 address: give a name that leads there, or an IPv4 address"
-      names+=("$name") address[$name]=${words[2]} zone[$name]=default login[$name]=${words[2]} runs[$name]=''
+      names+=("$name") address[$name]=$host zone[$name]=default runs[$name]=''
+      if [[ $host == *:* ]]; then endpoint[$name]="[$host]:7400"; else endpoint[$name]=$host:7400; fi
+      setLogin "$name" "$host"
       for word in "${words[@]:3}"; do
         case $word in
           zone=?*) zone[$name]=${word#*=} ;;
-          ssh=?*) login[$name]=${word#*=} ;;
+          ssh=?*) setLogin "$name" "${word#*=}" ;;
           node|gateway) runs[$name]+="$word " ;;
           '#'*) break ;;
           *)
@@ -88,10 +119,11 @@ done < "$inventory"
 cluster=${cluster:-stormo} nodes=()
 for name in "${names[@]}"; do [[ " ${runs[$name]}" != *" node "* ]] || nodes+=("$name"); done
 [ ${#nodes[@]} -gt 0 ] || fail "$inventory has no host with a node"
-gatewayPort=8080
+gatewayHost=127.0.0.1 gatewayPort=8080
 for setting in "${settings[@]}"; do
   case $setting in
-    STORMO_GATEWAY_LISTEN=*) gatewayPort=${setting##*:} ;;
+    STORMO_GATEWAY_LISTEN=@(0.0.0.0|\[::\]):*) gatewayPort=${setting##*:} ;;
+    STORMO_GATEWAY_LISTEN=*) host=${setting#*=} gatewayPort=${setting##*:} gatewayHost=${host%:*} ;;
     STORMO_METRICS=*:0) ;;
     STORMO_METRICS=*)
       for name in "${names[@]}"; do
@@ -100,7 +132,7 @@ for setting in "${settings[@]}"; do
       done ;;
   esac
 done
-[ -z "$only" ] || [ -n "${address[$only]:-}" ] || fail "$inventory has no host called $only"
+[ -z "$only" ] || [[ $only != *' '* && " ${names[*]} " == *" $only "* ]] || fail "$inventory has no host called $only"
 
 # What only this cluster knows ------------------------------------------------------------------------------------------
 
@@ -120,7 +152,7 @@ if [ -n "$check" ]; then
 fi
 mkdir -p "$keep"
 [ -f "$keep/secret" ] || openssl rand -hex 32 > "$keep/secret"
-[ -f "$keep/ca/ca.key" ] || "$stormo" cert init --authority-dir "$keep/ca" --name "$cluster" > /dev/null
+[ -f "$keep/ca/ca.key" ] || "$stormo" cert init --authority-dir "$keep/ca" --name="$cluster" > /dev/null
 certificate() { # NAME HOSTS…: makes it when there is none for these addresses, and renews it in its last month
   local directory=$keep/hosts/$1
   local wanted=${*:2}
@@ -135,80 +167,245 @@ certificate() { # NAME HOSTS…: makes it when there is none for these addresses
 }
 certificate admin
 for name in "${names[@]}"; do
-  host=${login[$name]#*@}
-  host=${host%:*}
+  host=${login[$name]##*@}
   if [ "$host" = "${address[$name]}" ]; then certificate "$name" "$host" localhost 127.0.0.1
   else certificate "$name" "${address[$name]}" "$host" localhost 127.0.0.1; fi
 done
-known=$(for name in "${nodes[@]}"; do echo "${address[$name]}:7400"; done | paste -sd,)
-ask=(--cluster "$cluster" --seeds "$known" --secret-file "$keep/secret" --tls "$keep/hosts/admin")
 
-# Whether there is a cluster, and what was noted when it was founded.
-code=0
-"$stormo" status "${ask[@]}" --timeout 3s > "$temporary/status" 2>&1 || code=$?
-if [ $code = 78 ]; then
-  cat "$temporary/status" >&2
-  fail "the cluster refuses what is kept in $inventory.d; when its secret was changed since, write the new one into $inventory.d/secret"
-fi
-isNew=1
-if grep -q 'nodes alive, ring [0-9]' "$temporary/status" || [ -f "$keep/founded" ]; then isNew=''; fi
-# Nodes that come later only join: two halves of the seeds must never both found a cluster.
-if [ -n "$isNew" ] || [ ! -f "$keep/seeds" ]; then
-  seeds=$known
-  [ -n "$check" ] || tr , '\n' <<< "$seeds" > "$keep/seeds"
-else
-  seeds=$(paste -sd, "$keep/seeds")
-fi
+# The cluster -----------------------------------------------------------------------------------------------------------
+
+seeds=$(for name in "${nodes[@]}"; do echo "${endpoint[$name]}"; done | paste -sd,)
+credentials=(--cluster="$cluster" --secret-file "$keep/secret" --tls "$keep/hosts/admin")
+ask=("${credentials[@]}" --seeds "$seeds")
+
+# The ring as it was last seen, a line for each member: NAME STATE ADDRESS ZONE ID. Empty until a node has answered.
+ring=$temporary/ring
+: > "$ring"
+# Exists once the cluster was bootstrapped, and holds the ring of the last run.
+founded=$keep/founded
+
+ringIn() { # STATUS-FILE
+  awk '$2 ~ /^(alive|suspect|dead|left|unknown)$/ && $NF ~ /^[0-9a-f]+$/ && length($NF) == 16 { print $1, $2, $3, $4, $NF }' "$1"
+}
+
+# A node belongs to one cluster for life, so two rings with a common member are of the same cluster.
+isSameCluster() { awk 'NR == FNR { ids[$5]; next } $5 in ids { found = 1 } END { exit !found }' "$1" "$2"; }
+
+isNode() { [[ " ${nodes[*]} " == *" $1 "* ]]; }
+isSelected() { [ -z "$only" ] || [ "$only" = "$1" ]; }
+livingMember() { awk -v name="$1" '$1 "" == name && $2 == "alive"' "$ring"; }
+isAlive() { [ -n "$(livingMember "$1")" ]; }
+isInPlace() { [ "$(livingMember "$1" | cut -d' ' -f3)" = "${endpoint[$1]}" ]; }
+
+# Asks every node by itself, because a request to all seeds shows only the cluster of the quickest. Fails on two clusters.
+survey() {
+  local name witness='' refusing='' view
+  local -A asking
+  for name in "${nodes[@]}"; do
+    "$stormo" status "${credentials[@]}" --seeds "${endpoint[$name]}" --timeout 3s > "$temporary/status.$name" 2>&1 &
+    asking[$name]=$!
+  done
+  for name in "${nodes[@]}"; do
+    local code=0
+    wait "${asking[$name]}" || code=$?
+    [ $code != 78 ] || refusing=$name
+    view=$temporary/ring.$name
+    ringIn "$temporary/status.$name" > "$view"
+    [ -s "$view" ] || continue
+    if [ -z "$witness" ]; then witness=$name; cp "$view" "$ring"; fi
+    isSameCluster "$ring" "$view" ||
+      fail "$witness and $name are in two different clusters, with the rings ($(cut -d' ' -f1 "$ring" | paste -sd' ')) and" \
+        "($(cut -d' ' -f1 "$view" | paste -sd' ')). On the hosts of the unwanted one, save what you need ('stormo backup save')," \
+        "run \"systemctl stop 'stormo-*'\" and move /var/lib/stormo aside; then run this again"
+  done
+  # A single refusal may be that of a certificate which this run renews.
+  if [ -z "$witness" ] && [ -n "$refusing" ]; then
+    cat "$temporary/status.$refusing" >&2
+    fail "the cluster refuses what is kept in $inventory.d; when its secret was changed since, write the new one into $inventory.d/secret"
+  fi
+  [ -z "$witness" ] || [ ! -s "$founded" ] || isSameCluster "$founded" "$ring" ||
+    fail "$witness is in another cluster than the one that was installed from $inventory: it has probably lost its data." \
+      "Put the data back, or remove $inventory.d/founded to go on with this cluster"
+}
+
+# Reads the status again, and its exit code into $health. Fails when no node of this cluster has answered with a ring.
+refresh() {
+  health=0
+  "$stormo" status "${ask[@]}" --timeout 3s > "$temporary/status" 2>&1 || health=$?
+  ringIn "$temporary/status" > "$ring.new"
+  [ -s "$ring.new" ] && { [ ! -s "$ring" ] || isSameCluster "$ring" "$ring.new"; } && mv "$ring.new" "$ring"
+}
+
+# Whether a node runs in the cluster without being in the ring, and no member of its name is taken to run.
+isWaitingToJoin() { # NAME
+  "$stormo" member list "${ask[@]}" --timeout 3s 2> /dev/null |
+    awk -v name="$1" '$1 "" == name && $2 == "node" && $3 ~ /^(alive|suspect)$/ { if ($4 == "no") outside = 1; else inside = 1 }
+      END { exit !outside || inside }'
+}
+
+# The dead member whose place a new node takes, as NAME ID: the one of its name, or else one that has left the inventory.
+predecessor() { # NAME
+  awk -v name="$1" -v nodes=" ${nodes[*]} " '$2 == "alive" { next }
+    $1 "" == name { same = $1 " " $5 } !index(nodes, " " $1 " ") && !gone { gone = $1 " " $5 }
+    END { print same ? same : gone }' "$ring"
+}
+
+joinRing() { # NAME: gives a node that is not in the ring its share
+  ! isInPlace "$1" || return 0
+  local previous id
+  read -r previous id <<< "$(predecessor "$1")"
+  differs=1
+  if [ -n "$id" ]; then
+    echo "$1: replaces the lost node $previous ($id)"
+    "$stormo" ring replace "$id" "$1" "${ask[@]}" --wait || fail "$1 runs, and could not take the place of the lost $previous"
+  else
+    echo "$1: joins the ring"
+    "$stormo" ring add "$1" "${ask[@]}" --wait || fail "$1 runs, and could not be given its share of the keys"
+  fi
+  refresh || true
+}
+
+# The ring fixes a member's zone when it joins: a changed configuration alone would move no replica.
+refuseChangedZones() {
+  local name present
+  for name in "${nodes[@]}"; do
+    present=$(livingMember "$name" | cut -d' ' -f4)
+    [ -z "$present" ] || [ "$present" = "${zone[$name]}" ] ||
+      fail "$name is in the ring with zone=$present, and the inventory says zone=${zone[$name]}. Write zone=$present again, or" \
+        "run 'stormo ring remove $name --wait' and then this again, which adds it in the new zone"
+  done
+}
+
+# Hosts -----------------------------------------------------------------------------------------------------------------
+
+# One word for any POSIX shell.
+shellWord() { printf "'%s'" "${1//\'/\'\\\'\'}"; }
+
+on() { # NAME SCRIPT ARGUMENTS…: runs a constant script there, in bash and as root. All variable text goes into the arguments.
+  local word line='set -- bash -c'
+  for word in "$2" install.sh "${@:3}"; do line+=" $(shellWord "$word")"; done
+  # shellcheck disable=SC2086
+  ssh -o BatchMode=yes -o ConnectTimeout=10 -o ControlMaster=auto -o ControlPersist=60 -o "ControlPath=$temporary/%C" ${SSH_OPTIONS:-} \
+    -p "${sshPort[$1]}" -- "${login[$1]}" "$line"'; [ "$(id -u)" = 0 ] || set -- sudo -n "$@"; exec "$@"'
+}
+
+showLog() { # NAME UNIT
+  on "$1" 'journalctl -q -u "$1" -n 10 --no-pager 2> /dev/null | grep . || tail -n 10 "/var/log/$1.log"' "$2" >&2 || true
+}
+
+yamlText() { printf "'%s'" "${1//\'/\'\'}"; }
 
 configuration() { # NAME
+  local any=0.0.0.0 host=${address[$1]}
+  if [[ $host == *:* ]] || { ! getent ahostsv4 "$host" && getent ahostsv6 "$host"; } > /dev/null; then any='[::]'; fi
+  # A bootstrap needs the vote of every node, and a node that has a ring never votes: while one has its data, the others only join.
   cat << END
 # Written by install.sh, which replaces what is changed here: edit its inventory instead.
-cluster: $cluster
+cluster: $(yamlText "$cluster")
 seeds: '$seeds'
 secret-file: /etc/stormo/secret
 accepted-secret-file: /etc/stormo/secret.accepted
 tls: /etc/stormo/tls
 node:
-  name: $1
-  listen: 0.0.0.0:7400
-  advertise: ${address[$1]}:7400
-  zone: ${zone[$1]}
+  name: '$1'
+  listen: '$any:7400'
+  advertise: '${endpoint[$1]}'
+  zone: $(yamlText "${zone[$1]}")
   data: /var/lib/stormo
-  bootstrap-expect: $(tr , '\n' <<< "$seeds" | wc -l)
+  bootstrap-expect: ${#nodes[@]}
 gateway:
   name: gateway-$1
-  listen: 0.0.0.0:8080
+  listen: '$any:8080'
 END
 }
 
-# Whether a host has come back with an empty disk, so that its node is to be replaced by itself: NAME, or any.
-isReinstalled() { grep -q "'stormo ring replace \(${1:-[^ ]*}\) \1'" "$temporary/status"; }
+# Lines of the configuration that only a starting process needs: running ones learn the nodes from the cluster.
+startupLines='^(seeds|  bootstrap-expect):'
 
-# Hosts -----------------------------------------------------------------------------------------------------------------
-
-on() { # NAME COMMAND: runs a line of shell there as root
-  local target=${login[$1]} port=22
-  if [[ $target =~ ^(.*):([0-9]+)$ ]]; then target=${BASH_REMATCH[1]} port=${BASH_REMATCH[2]}; fi
-  # shellcheck disable=SC2086
-  ssh -o BatchMode=yes -o ConnectTimeout=10 -o ControlMaster=auto -o ControlPersist=60 -o "ControlPath=$temporary/%C" ${SSH_OPTIONS:-} -p "$port" "$target" \
-    "if [ \$(id -u) = 0 ]; then bash -c $(printf %q "$2"); else sudo -n bash -c $(printf %q "$2"); fi"
+# Within double quotes, systemd reads the same four escapes as a shell.
+environment() {
+  local setting
+  echo "# Written by install.sh."
+  for setting in "${settings[@]}"; do printf '%s\n' "$setting" | sed 's/[\\"$`]/\\&/g; s/=\(.*\)/="\1"/'; done
 }
 
 # What is restarted only when this run gets so far is noted on the host, for the next run.
 pending=/etc/stormo/restart-pending
+# Exists once a node has run there.
+identity=/var/lib/stormo/IDENTITY
+version=$(dpkg-deb --field "$package" Version)
+build=$(sha256sum < "$package" | cut -d' ' -f1)
 
-put() { # NAME SOURCE TARGET MODE [restart]: notes the file when it differs there, and replaces it
-  local sum
-  sum=$(sha256sum < "$2" | cut -d' ' -f1)
-  [[ $'\n'$there$'\n' != *$'\n'"$sum  $3"$'\n'* ]] || return 0
+# What each host had before this run, a fact on each line.
+declare -A facts
+has() { [[ $'\n'${facts[$1]:-}$'\n' == *$'\n'"$2"$'\n'* ]]; }
+
+inspect() { # NAME
+  facts[$1]=$(on "$1" 'cd /; exec 2> /dev/null
+    cat /etc/stormo/build; ls "$1" "$2"
+    sha256sum /etc/stormo/{stormo.yaml,secret,secret.accepted} /etc/stormo/tls/* /etc/default/stormo
+    grep -Ev "$3" /etc/stormo/stormo.yaml | sha256sum
+    dpkg-query -W -f "package \${db:Status-Status} \${Version}\n" stormo; true' "$pending" "$identity" "$startupLines") ||
+    fail "$1 (${login[$1]}) cannot be reached by ssh, or gives no rights of root; nothing was changed." \
+      "If it is lost, write the host that replaces it into the inventory instead"
+}
+
+put() { # NAME SOURCE TARGET [PENDING]: notes the file when it differs there, and replaces it
+  ! has "$1" "$(sha256sum < "$2" | cut -d' ' -f1)  $3" || return 0
   changes+=("$3")
-  [ -n "$check" ] || on "$1" "${5:+touch $pending;} install -D -m $4 -o root -g stormo /dev/stdin $3.new && mv $3.new $3" < "$2"
+  [ -z "${4:-}" ] || restart=1
+  [ -n "$check" ] ||
+    on "$1" '[ -z "$2" ] || touch "$2"; install -D -m 640 -o root -g stormo /dev/stdin "$1.new" && mv "$1.new" "$1"' "$3" "${4:-}" < "$2"
 }
 
 drop() { # NAME TARGET: notes a file that is there, and removes it
-  [[ $there$'\n' == *"  $2"$'\n'* ]] || return 0
+  [[ ${facts[$1]}$'\n' == *"  $2"$'\n'* ]] || return 0
   changes+=("$2 goes")
-  [ -n "$check" ] || on "$1" "rm -f $2"
+  [ -n "$check" ] || on "$1" 'rm -f "$1"' "$2"
+}
+
+installPackage() { # NAME
+  local copy=/var/cache/stormo.deb
+  # On a file system that the hosts share it is there already. The copy is checked, since others may write to the original.
+  on "$1" '[ -f "$1" ] && cat < "$1" > "$2" && [ "$(sha256sum < "$2")" = "$3  -" ]' "$package" "$copy" "$build" 2> /dev/null ||
+    on "$1" 'cat > "$1"' "$copy" < "$package" || return 1
+  # Without a restart of what runs: that comes later, when the others can do without it.
+  # The configuration is this script's, whatever the package brings. A new host needs apt's lists for the dependencies.
+  on "$1" 'file=$1 build=$2
+    install -d /etc/stormo; touch "$3" /run/stormo-installation; trap "rm -f /run/stormo-installation \"\$file\"" EXIT
+    export DEBIAN_FRONTEND=noninteractive; dpkg --force-confold --configure -a > /dev/null 2>&1
+    byApt() {
+      apt-get install -y -q --no-install-recommends -o DPkg::Lock::Timeout=120 --allow-downgrades -o Dpkg::Options::=--force-confold "$file"
+    }
+    log=$({ byApt || { apt-get update -q && byApt; } || dpkg --force-confold -i "$file"; } 2>&1) || { echo "$log"; exit 1; }
+    install -d -m 750 -g stormo /etc/stormo; echo "$build" > /etc/stormo/build' "$copy" "$build" "$pending"
+}
+
+# Brings a host's package and files up to date, and sets $restart when its services have to start again.
+updateFiles() { # NAME
+  local changes=() file needsRestart=$pending
+  restart=''
+  if has "$1" "$pending"; then changes+=("a restart that is due") restart=1; fi
+  if ! has "$1" "$build" || ! has "$1" "package installed $version"; then
+    changes+=("package $version") restart=1
+    [ -n "$check" ] || installPackage "$1" || fail "the package cannot be installed on $1; the hosts after it were not touched"
+  fi
+  configuration "$1" > "$temporary/stormo.yaml"
+  environment > "$temporary/environment"
+  if { isAlive "$1" || ! isNode "$1"; } && has "$1" "$(grep -Ev "$startupLines" "$temporary/stormo.yaml" | sha256sum)"; then
+    needsRestart=''
+  fi
+  put "$1" "$temporary/stormo.yaml" /etc/stormo/stormo.yaml "$needsRestart"
+  put "$1" "$temporary/environment" /etc/default/stormo "$pending"
+  # Running services take these over by themselves.
+  put "$1" "$keep/secret" /etc/stormo/secret
+  if [ -f "$keep/secret.accepted" ]; then put "$1" "$keep/secret.accepted" /etc/stormo/secret.accepted
+  else drop "$1" /etc/stormo/secret.accepted; fi
+  for file in ca.crt stormo.key stormo.crt; do put "$1" "$keep/hosts/$1/$file" "/etc/stormo/tls/$file"; done
+  [[ " ${changes[*]}" != *" /etc/stormo/secret"* ]] || renewed=1
+  [ ${#changes[@]} -gt 0 ] || return 0
+  differs=1
+  echo "$1: $(printf '%s, ' "${changes[@]}" | sed 's/, $//')"
 }
 
 units() { # NAME: those of a host, or in a new cluster only its node: the others need a cluster, and gateways need users
@@ -219,134 +416,138 @@ units() { # NAME: those of a host, or in a new cluster only its node: the others
   done
 }
 
-# Who is down goes first: the others can be restarted only with it.
-if [ -z "$isNew" ]; then
-  first=() last=()
-  for name in "${names[@]}"; do
-    if [[ " ${nodes[*]} " == *" $name "* ]] && ! grep -q "^$name  *alive" "$temporary/status"; then first+=("$name"); else last+=("$name"); fi
+startServices() { # NAME: restarts them when $restart is set
+  local started
+  mapfile -t started < <(units "$1")
+  [ ${#started[@]} -gt 0 ] || return 0
+  if [ -z "$restart" ]; then
+    on "$1" 'systemctl enable --now --no-block "$@" > /dev/null 2>&1' "${started[@]}"
+    return
+  fi
+  if isNode "$1" && isAlive "$1" && ! "$stormo" node drain "$1" "${ask[@]}" --wait 2m --accept-pause; then
+    fail "$1 cannot be restarted without harm; its files are new, what runs there is not: see above, and run this again then"
+  fi
+  # The node is stopped first, so that the previous process is not mistaken for the new one.
+  on "$1" 'pending=$1; shift; systemctl daemon-reload; systemctl enable "$@" > /dev/null 2>&1
+    [[ " $* " != *" stormo-node "* ]] || systemctl stop stormo-node
+    systemctl restart --no-block "$@" && rm -f "$pending"' "$pending" "${started[@]}"
+  echo "$1: restarted ${started[*]}"
+}
+
+awaitNode() { # NAME: waits until it runs in the cluster, in the ring or outside
+  local deadline=$((SECONDS + 90))
+  until refresh && { isInPlace "$1" || isWaitingToJoin "$1"; }; do
+    if [ $SECONDS -ge $deadline ]; then
+      showLog "$1" stormo-node
+      survey
+      fail "$1 does not come back, or finds no cluster; the hosts after it are as they were"
+    fi
+    sleep 1
   done
-  names=("${first[@]}" "${last[@]}")
-fi
+}
 
-version=$(dpkg-deb --field "$package" Version)
-build=$(sha256sum < "$package" | cut -d' ' -f1)
-differs='' renewed=''
+# A gateway says only when it starts what it cannot use, and is ready only while it reaches its cluster.
+awaitGateway() { # NAME
+  on "$1" 'request() { printf "GET /ready HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"; }
+    plain() { exec 3<> "/dev/tcp/${1//[][]/}/$2" && request >&3 && timeout 5 cat <&3; }
+    while [ $SECONDS -lt 30 ]; do
+      { request | timeout 5 openssl s_client -quiet -connect "$1:$2"; (plain "$@"); } 2> /dev/null | grep -aq "^HTTP/1.1 200" && exit 0
+      sleep 0.5
+    done; exit 1' "$gatewayHost" "$gatewayPort" && return 0
+  showLog "$1" stormo-gateway
+  fail "the gateway on $1 is not ready on port $gatewayPort: see above"
+}
 
+# The installation ------------------------------------------------------------------------------------------------------
+
+differs='' renewed='' restart='' health=0 isNew='' wasRunning=''
+survey
+refuseChangedZones
+if [ -s "$ring" ]; then wasRunning=1; elif [ ! -f "$founded" ]; then isNew=1; fi
+
+# Nodes that are down or new go first: the others can be restarted only with them.
+first=() last=() hasData=''
 for name in "${names[@]}"; do
-  [ -z "$only" ] || [ "$only" = "$name" ] || continue
-  there=$(on "$name" 'cd /; cat /etc/stormo/build 2> /dev/null; sha256sum /etc/stormo/{stormo.yaml,secret,secret.accepted} \
-    /etc/stormo/tls/* /etc/default/stormo 2> /dev/null; ls /etc/stormo/restart-pending 2> /dev/null; \
-    dpkg-query -W -f "package \${db:Status-Status} \${Version}\\n" stormo 2> /dev/null; systemctl is-active "stormo-*" 2> /dev/null | sort -u; true') ||
-    fail "$name (${login[$name]}) cannot be reached by ssh, or gives no rights of root; nothing was changed there"
-  changes=()
-  restart=''
-  if [[ $there == *$pending* ]]; then changes+=("a restart that is due") restart=1; fi
-  if [[ $there != *"$build"* || $there != *"package installed $version"* ]]; then
-    changes+=("package $version")
-    restart=1
-    if [ -z "$check" ]; then
-      # On a file system that the hosts share it is there already.
-      file=$(realpath "$package")
-      if ! on "$name" "[ -f '$file' ] && sha256sum < '$file' | grep -q '^$build '"; then
-        file=/var/cache/stormo.deb
-        on "$name" "cat > $file" < "$package"
-      fi
-      # Without a restart of what runs: that comes below, when the others can do without it.
-      # The configuration is this script's, whatever the package brings.
-      on "$name" "install -d /etc/stormo; touch $pending /run/stormo-installation; trap 'rm -f /run/stormo-installation /var/cache/stormo.deb' EXIT
-        export DEBIAN_FRONTEND=noninteractive; dpkg --force-confold --configure -a > /tmp/stormo.log 2>&1
-        apt-get install -y -q --no-install-recommends -o DPkg::Lock::Timeout=120 --allow-downgrades -o Dpkg::Options::=--force-confold '$file' > /tmp/stormo.log 2>&1 ||
-        dpkg --force-confold -i '$file' > /tmp/stormo.log 2>&1 || { cat /tmp/stormo.log; exit 1; }
-        install -d -m 750 -g stormo /etc/stormo; echo $build > /etc/stormo/build" ||
-        fail "the package cannot be installed on $name; the hosts after it were not touched"
-    fi
-  fi
-  configuration "$name" > "$temporary/stormo.yaml"
-  printf '%s\n' "# Written by install.sh." "${settings[@]}" > "$temporary/environment"
-  count=${#changes[@]}
-  put "$name" "$temporary/stormo.yaml" /etc/stormo/stormo.yaml 640 restart
-  put "$name" "$temporary/environment" /etc/default/stormo 640 restart
-  [ ${#changes[@]} = "$count" ] || restart=1
-  # Running services take these over by themselves.
-  put "$name" "$keep/secret" /etc/stormo/secret 640
-  if [ -f "$keep/secret.accepted" ]; then put "$name" "$keep/secret.accepted" /etc/stormo/secret.accepted 640
-  else drop "$name" /etc/stormo/secret.accepted; fi
-  for file in ca.crt stormo.key stormo.crt; do put "$name" "$keep/hosts/$name/$file" /etc/stormo/tls/$file 640; done
-  [[ " ${changes[*]}" != *" /etc/stormo/secret"* ]] || renewed=1
-  if [ ${#changes[@]} -gt 0 ]; then
-    differs=1
-    echo "$name: $(printf '%s, ' "${changes[@]}" | sed 's/, $//')"
-  fi
+  isSelected "$name" || continue
+  inspect "$name"
+  if isNode "$name" && has "$name" "$identity"; then hasData=1; fi
+  if isNode "$name" && ! isAlive "$name"; then first+=("$name"); else last+=("$name"); fi
+done
+[ -n "$wasRunning$isNew$hasData" ] ||
+  fail "the cluster $cluster exists, but no node answers and ${only:-every host} is without data; nothing was changed. Bring a node" \
+    "with its data back, or remove $inventory.d/founded to bootstrap an empty cluster"
+
+for name in "${first[@]}"; do
+  differs=1
+  [ -n "$isNew" ] || echo "$name: is not a running member of the ring"
+  updateFiles "$name"
   [ -z "$check" ] || continue
-  started=$(units "$name" | paste -sd' ')
-  if [ -z "$started" ]; then
-    :
-  elif [ -n "$restart" ]; then
-    if [ -z "$isNew" ] && [[ " $started " == *" stormo-node "* ]] && grep -q "^$name  *alive" "$temporary/status"; then
-      if ! "$stormo" node drain "$name" "${ask[@]}" --wait 2m --accept-pause; then
-        "$stormo" status "${ask[@]}" --timeout 3s >&2 || true
-        fail "$name cannot be restarted without harm; its files are new, what runs there is not: see above, and run this again then"
-      fi
-    fi
-    on "$name" "systemctl daemon-reload; systemctl enable $started > /dev/null 2>&1; systemctl restart --no-block $started && rm -f $pending"
-    echo "$name: restarted $started"
-  else
-    on "$name" "systemctl enable --now --no-block $started > /dev/null 2>&1"
-  fi
-  # A new cluster begins when enough of its nodes are there.
-  if [ -z "$isNew" ] && [[ " $started " == *" stormo-node "* ]]; then
-    for _ in $(seq 30); do
-      "$stormo" status "${ask[@]}" --timeout 3s > "$temporary/status" 2>&1 || true
-      ! grep -q "^$name  *alive" "$temporary/status" && ! isReinstalled "$name" || break
-      sleep 1
-    done
-    # The others must not follow it.
-    if grep -q "^$name " "$temporary/status" && ! grep -q "^$name  *alive" "$temporary/status" && ! isReinstalled "$name"; then
-      on "$name" "journalctl -u stormo-node -n 10 --no-pager 2> /dev/null || tail -n 10 /var/log/stormo-node.log" >&2 || true
-      fail "$name does not come back; the hosts behind it are as they were"
-    fi
-    if ! grep -q "^$name " "$temporary/status"; then
-      "$stormo" ring add "$name" "${ask[@]}" --wait || fail "$name runs, and could not be given its share of the keys"
-    fi
-  fi
+  startServices "$name"
+  # A version that does not start stays on one host. Where no node ran, none is of use before the others are there.
+  [ -z "$wasRunning" ] || awaitNode "$name"
+done
+if [ -z "$check" ]; then
+  [ -n "$wasRunning" ] || for name in "${first[@]}"; do awaitNode "$name"; done
+  # A ring with a dead member cannot grow, so namesakes replace theirs first.
+  for name in "${first[@]}"; do [[ $(predecessor "$name") != "$name "* ]] || joinRing "$name"; done
+  for name in "${first[@]}"; do joinRing "$name"; done
+fi
+for name in "${last[@]}"; do
+  updateFiles "$name"
+  [ -z "$check" ] || continue
+  startServices "$name"
+  isNode "$name" || continue
+  awaitNode "$name"
+  joinRing "$name"
 done
 
 # Taken out of the inventory, a host goes on running.
-for name in $(awk '$2 ~ /^(alive|suspect|dead|left)$/ { print $1 }' "$temporary/status"); do
-  [[ " ${nodes[*]} " != *" $name "* ]] || continue
+while read -r name _; do
+  ! isNode "$name" || continue
   echo "$name has a share of the keys and is not in the inventory: add it, or take it out with 'stormo ring remove $name --wait', and stop it then"
   [ -z "$check" ] || differs=1
-done
+done < "$ring"
 if [ -n "$check" ]; then
   [ -n "$differs" ] || echo "everything is as the inventory says"
-  exit ${differs:-0}
+  exit "${differs:-0}"
 fi
 # Running processes take a new secret over within five seconds; the next step of its change may come only then.
 [ -z "$renewed" ] || sleep 6
-for _ in $(seq 30); do
-  code=0
-  "$stormo" status "${ask[@]}" --timeout 3s > "$temporary/status" 2>&1 || code=$?
-  # A wrong configuration does not get right by waiting, and a lost node is replaced by whoever knows that it is lost.
-  [ $code != 0 ] && [ $code != 78 ] && ! isReinstalled || break
+survey
+refuseChangedZones
+[ ! -s "$ring" ] || cp "$ring" "$founded"
+deadline=$((SECONDS + 45))
+until refresh && [ $health = 0 ]; do
+  if [ $SECONDS -ge $deadline ]; then
+    [ $health != 0 ] || fail "the seeds answer for another cluster than before: run this again"
+    cat "$temporary/status"
+    exit 1
+  fi
   sleep 1
 done
-cat "$temporary/status"
-[ $code = 0 ] || exit 1
-touch "$keep/founded"
-if [[ " ${runs[*]}" == *"gateway "* ]] && ! "$stormo" user list "${ask[@]}" -o json | grep -q '"name"'; then
+
+if [[ " ${runs[*]}" == *"gateway "* ]] && ! "$stormo" user list "${ask[@]}" -o json | grep '"name"' > /dev/null; then
   echo
   echo "Gateways begin to serve with the first user. Its password is shown only now:"
   "$stormo" user add admin --role admin --generate "${ask[@]}"
+  echo
 fi
 if [ -n "$isNew" ]; then
-  isNew=''
-  for name in "${names[@]}"; do on "$name" "systemctl enable --now --no-block $(units "$name" | paste -sd' ') > /dev/null 2>&1"; done
+  isNew='' restart=''
+  for name in "${first[@]}" "${last[@]}"; do startServices "$name"; done
 fi
-# What a gateway cannot use it says only when it starts.
-for name in "${names[@]}"; do
-  [[ " ${runs[$name]}" == *" gateway "* ]] && { [ -z "$only" ] || [ "$only" = "$name" ]; } || continue
-  on "$name" "for _ in \$(seq 40); do (exec 3<> /dev/tcp/127.0.0.1/$gatewayPort) 2> /dev/null && exit 0; sleep 0.5; done
-    journalctl -u stormo-gateway -n 5 --no-pager 2> /dev/null || tail -n 5 /var/log/stormo-gateway.log; exit 1" >&2 ||
-    fail "the gateway on $name does not serve on port $gatewayPort: see above"
+for name in "${first[@]}" "${last[@]}"; do [[ " ${runs[$name]}" != *" gateway "* ]] || awaitGateway "$name"; done
+
+# The status says "ok" of the ring that it sees. It is shown only when every node of the inventory has answered as a member of it.
+absent=()
+for name in "${nodes[@]}"; do
+  if ! isInPlace "$name" || [ ! -s "$temporary/ring.$name" ]; then absent+=("$name"); fi
 done
-[ -n "$differs" ] || echo "nothing had to be changed"
+if [ ${#absent[@]} = 0 ]; then
+  cat "$temporary/status"
+  [ -n "$differs" ] || echo "nothing had to be changed"
+elif [ -n "$only" ] && [[ " ${absent[*]} " != *" $only "* ]]; then
+  echo "$only is installed; not seen in the ring: ${absent[*]}"
+else
+  fail "not every node answers as a member of the ring: ${absent[*]}"
+fi

@@ -19,6 +19,8 @@ rm -rf /etc/stormo /var/lib/stormo /usr/bin/stormo /etc/default/stormo
 mkdir -p /run/sshd /run/systemd/system /etc/ssh/keys
 install -m 755 "$here/systemctl" /usr/bin/systemctl
 install -m 600 "$key" /etc/ssh/keys/root
+# A login shell that knows nothing beyond POSIX.
+sed -i '/^root:/s|[^:]*$|/bin/dash|' /etc/passwd
 rm -f /etc/ssh/ssh_host_*
 ssh-keygen -q -t ed25519 -N '' -f /etc/ssh/ssh_host_ed25519_key
 cat > /etc/ssh/sshd_config << END

@@ -100,10 +100,7 @@ final class PacketSwitch: Sendable {
         _ packet: UnsafeRawBufferPointer, from: Int, _ nowNs: UInt64, _ waiting: inout [PacketLine],
         _ known: inout Set<[UInt8]>, _ random: inout SystemRandomNumberGenerator
     ) {
-        // The destination of an IPv4 packet is in its bytes 16 to 19; hosts say more than that, such as IPv6 greetings.
-        guard packet.count >= 20, packet[0] >> 4 == 4, packet[16..<19].elementsEqual(network) else { return }
-        let to = Int(packet[19]) - 1
-        guard devices.indices.contains(to), to != from else { return }
+        guard let to = destination(of: packet), devices.indices.contains(to), to != from else { return }
         let delayMs: UInt64? = state.withLock { state in
             if !state.conditions.onlyNewConnections { known = [] }
             let isStopped =
@@ -127,6 +124,15 @@ final class PacketSwitch: Sendable {
         } else {
             waiting[to].append(Array(packet), dueNs: nowNs + delayMs * 1_000_000)
         }
+    }
+
+    /// The host that a packet is for; nil for multicast and other networks. The IPv4 address is the destination, or the last four
+    /// bytes of a destination in 2001:2::/48.
+    private func destination(of packet: UnsafeRawBufferPointer) -> Int? {
+        let isIPv6 = packet.count >= 40 && packet[0] >> 4 == 6 && packet[24..<28].elementsEqual([0x20, 1, 0, 2])
+        guard isIPv6 || packet.count >= 20 && packet[0] >> 4 == 4 else { return nil }
+        let start = isIPv6 ? 36 : 16
+        return packet[start..<start + 3].elementsEqual(network) ? Int(packet[start + 3]) - 1 : nil
     }
 
     /// Whether a packet is of a connection that has begun since `known` was empty, or is not of TCP.

@@ -61,6 +61,20 @@ final class VirtualNetwork: Sendable {
     /// The address of a host; 0 is this process.
     func address(_ host: Int) -> String { (network + [UInt8(host + 1)]).map(String.init).joined(separator: ".") }
 
+    /// The IPv6 address of a host after `addIPv6Addresses`. 2001:2::/48 is set aside for tests of networks (RFC 5180).
+    func ipv6Address(_ host: Int) -> String {
+        "2001:2::c612:" + String(Int(network[2]) << 8 | (host + 1), radix: 16)
+    }
+
+    /// Gives this process and every host an IPv6 address too.
+    func addIPv6Addresses(in directory: TestDirectory) async throws {
+        for index in 0...hosts.count {
+            let device = Self.deviceName(network[2], index)
+            let command = [Self.ip ?? "", "address", "add", "\(ipv6Address(index))/120", "dev", device, "nodad"]
+            try await runCommand((index == 0 ? [] : hosts[index - 1].launcher) + command, in: directory)
+        }
+    }
+
     /// Nothing passes any more between two groups of hosts; 0 is this process.
     func sever(_ group: [Int], from others: [Int]) {
         for host in group {
