@@ -173,7 +173,12 @@ private struct WebhookCall {
 
     private func exchange(_ body: [UInt8], _ headers: HTTPHeaders) async throws -> HTTPResponseHead {
         let security = url.isSecure ? try trust.context() : nil
-        let connection: Connection = try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
+        let loop = MultiThreadedEventLoopGroup.singleton.next()
+        // SwiftNIO's own resolver is serial: one name that hangs would hold up every other webhook.
+        let addresses = try await HostResolver.system.addresses(
+            of: HostPort(host: url.host, port: url.port), timeoutMs: timeoutMs, on: loop)
+        let connection: Connection = try await ClientBootstrap(group: loop)
+            .resolver(KnownAddresses(addresses, on: loop))
             .connectTimeout(.milliseconds(timeoutMs))
             .connect(host: url.host, port: url.port) { channel in
                 channel.eventLoop.makeCompletedFuture {
