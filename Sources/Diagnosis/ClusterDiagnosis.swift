@@ -198,7 +198,17 @@ package struct ClusterDiagnosis {
                     "\(statistics["recovery_ranges_done"] ?? 0) of \(statistics["recovery_ranges_total"] ?? 0) ranges"
                 return Problem(
                     .recovering, "\(label) recovers lost keys from the other replicas, \(done)",
-                    fix: "keep those running")
+                    fix: statistics["rollbacks_total"] ?? 0 > 0
+                        ? "keep those running; if a majority of the data directories was restored, start all nodes once with --accept-rollback"
+                        : "keep those running")
+            }
+            if let count = statistics["logs_in_conflict"], count > 0 {
+                return Problem(
+                    .logConflict,
+                    "\(label) keeps committed records that the primary lacks, in \(count) of its partitions",
+                    fix:
+                        "its log names them; choose the log that stays: stormo topic elect TOPIC PARTITION --node NODE --unclean"
+                )
             }
             return nil
         }

@@ -31,6 +31,7 @@ package struct Problem: Encodable, Sendable, Hashable {
         case nodePaused = "node_paused"
         case inSyncFlapping = "in_sync_flapping"
         case slowRequests = "slow_requests"
+        case logConflict = "log_conflict"
 
         /// How bad it is.
         package var severity: Severity {

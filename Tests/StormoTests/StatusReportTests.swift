@@ -294,6 +294,14 @@ import Wire
                 ["recovering": 1, "recovery_ranges_total": 12, "recovery_ranges_done": 5], .recovering,
                 "n1 recovers lost keys from the other replicas, 5 of 12 ranges: keep those running"
             ),
+            (
+                ["recovering": 1, "rollbacks_total": 1, "recovery_ranges_total": 12], .recovering,
+                "n1 recovers lost keys from the other replicas, 0 of 12 ranges: keep those running; if a majority of the data directories was restored, start all nodes once with --accept-rollback"
+            ),
+            (
+                ["logs_in_conflict": 2], .logConflict,
+                "n1 keeps committed records that the primary lacks, in 2 of its partitions: its log names them; choose the log that stays: stormo topic elect TOPIC PARTITION --node NODE --unclean"
+            ),
         ] as [([String: UInt64], Problem.Kind, String)])
     func `a node reports its own trouble`(_ statistics: [String: UInt64], _ kind: Problem.Kind, _ text: String) {
         var scene = Scene()

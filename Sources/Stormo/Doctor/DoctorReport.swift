@@ -84,7 +84,7 @@ struct DoctorReport: Encodable, Sendable {
             check(
                 "keys", [.noRing, .noQuorum, .cutOff, .unfinishedRestore], .well("every key can be read and written")),
             check(
-                "nodes", [.nodeDown, .nodeReinstalled, .noAnswer, .recovering],
+                "nodes", [.nodeDown, .nodeReinstalled, .noAnswer, .recovering, .logConflict],
                 cluster.ring == nil ? withoutRing : .well("\(members.count) of \(members.count) work")),
             check(
                 "connections", [.notConnected],
