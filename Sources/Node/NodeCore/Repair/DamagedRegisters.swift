@@ -104,7 +104,7 @@ extension RegisterReplica {
             damaged[key]?.isNotedAsImpossible = true
             return context.note(
                 .error,
-                "\(context.identity.name) cannot repair key \"\(key)\": a majority of its replicas is needed besides \(context.identity.name), and there are only \(others.nodes.count) others; stop the node and restore a backup of its data directory"
+                "\(context.identity.name) cannot repair key \"\(key)\": a majority of its replicas is needed besides \(context.identity.name), and there are only \(others.nodes.count) others; add a node, or restore a backup into a new cluster"
             )
         }
         raisePromiseFloor(&context)

@@ -84,7 +84,7 @@ extension RegisterReplica {
         guard previous.obstacle == nil else { return }
         context.note(
             .error,
-            "\(context.identity.name) cannot recover its lost keys: a majority of \(ring.replicas) replicas is needed besides \(context.identity.name); restore a backup of its data directory, or read what the others have with consistency 'one' and bootstrap a new cluster"
+            "\(context.identity.name) cannot recover its lost keys: a majority of \(ring.replicas) replicas is needed besides \(context.identity.name); stop the nodes, run 'stormo backup salvage' on their data directories, and restore that backup into a new cluster"
         )
     }
 
