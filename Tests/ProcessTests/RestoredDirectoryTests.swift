@@ -1,5 +1,6 @@
 import Foundation
 import StormoClient
+import Synchronization
 import Testing
 import Wire
 
