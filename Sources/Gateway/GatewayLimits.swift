@@ -64,7 +64,7 @@ package struct GatewayLimits: Sendable, Hashable {
     package var casAttemptsMax = 16
     /// How long a gateway goes by the cluster's users as it read them, in ms: so long one who was removed is still served.
     package var accountsMs: UInt64 = 1_000
-    /// Sign-ins being checked at once: each takes 32 MiB and a tenth of a second.
+    /// Sign-ins being checked at once: each takes 32 MiB and about 0.3 s.
     package var signInsWaitingMax = 16
     /// Names and addresses whose sign-in attempts are counted.
     package var signInCountersMax = 10_000

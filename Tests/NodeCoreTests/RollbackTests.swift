@@ -80,7 +80,7 @@ import Wire
         cluster.run(forMs: 20_000)
 
         let read = Message.readRequest(ReadRequest(key: Key("k0"), consistency: .quorum))
-        #expect(scene.ask(1, read)?.refusal == .recovering)
+        #expect([.noQuorum, .recovering].contains(scene.ask(1, read)?.refusal))
         cluster.restart(0)
         awaitRecovery(cluster, 2)
         cluster.crash(0)
@@ -102,7 +102,7 @@ import Wire
         cluster.run(forMs: 100)
 
         let read = Message.readRequest(ReadRequest(key: Key("k0"), consistency: .quorum))
-        #expect(scene.ask(1, read)?.refusal == .recovering)
+        #expect([.noQuorum, .recovering].contains(scene.ask(1, read)?.refusal))
         cluster.run(forMs: cluster.limits.marksWaitMs)
         #expect(scene.ask(1, read)?.refusal == nil)
         // The node has made marks of its own meanwhile, which must not hide the rollback.

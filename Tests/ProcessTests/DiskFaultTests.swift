@@ -85,6 +85,10 @@ extension ProcessTests {
                 let ballasts = try (1...3).map { try Ballast(mounts.outside("\(Self.disk)/n\($0)/ballast")) }
                 for index in 0..<3 { try await cluster[index].killNow() }
                 for index in 0..<3 { try cluster.start(index) }
+                // A start writes into the space of its reserve, which the ballast must not take at that moment.
+                try await eventually("all nodes have started again", cluster.running) {
+                    cluster.running.allSatisfy { $0.log.ranges(of: "has started").count == 2 }
+                }
                 try await eventually("all nodes are read-only", cluster.running) {
                     for ballast in ballasts { try ballast.grow() }
                     return try await all("storage_read_only") { $0 == 1 }
