@@ -395,6 +395,9 @@ extension Node {
     /// The ring in force.
     package var ring: Ring? { context.ring }
 
+    /// Whether the node has just started and does not vote yet, because peers have not reported their marks.
+    package var isAwaitingMarks: Bool { context.isAwaitingMarks }
+
     /// The cluster's clock as this node has it.
     package var clock: HybridClock { context.clock }
 

@@ -183,6 +183,9 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     /// Whether a node that has a ring still waits to hear whether its clock is right.
     private var isWaitingForClock: Bool { hasRing && !clock.maySay(in: core.ring) }
 
+    /// Whether clients are sent elsewhere: requests that came now would wait for a round to time out.
+    private var isStarting: Bool { isWaitingForClock || core.isAwaitingMarks }
+
     /// Time has passed.
     private func tick() {
         if !isWaitingForClock { handle(.tick) }
@@ -420,7 +423,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     /// Refuses a node that would stand in for one that is there already.
     func admit(_ hello: Hello) -> ErrorMessage? {
         let peer = hello.identity
-        guard peer.role == .node else { return isDraining ? goingDown : isWaitingForClock ? justStarted : nil }
+        guard peer.role == .node else { return isDraining ? goingDown : isStarting ? justStarted : nil }
         return DuplicateNode.refusal(of: peer, among: swim.members)
     }
 
@@ -533,7 +536,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         if case .refusedByPeer(let error) = reason, refusals[remoteAddress] != error {
             refusals[remoteAddress] = error
             observer.note(.error, "\(remoteAddress) refused this node: \(error.detail)")
-        } else if !isOutgoing, !isDraining, !isWaitingForClock,
+        } else if !isOutgoing, !isDraining, !isStarting,
             let skipped = failedHandshakes.next(nowMs: SystemClock.monotonicMs)
         {
             let others = skipped == 0 ? "" : "; so did \(skipped) others, without a line of their own"
