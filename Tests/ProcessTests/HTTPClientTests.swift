@@ -45,6 +45,7 @@ extension ProcessTests {
             try await withGateway { address, directory in
                 try await runCommand(
                     [
+                        "/usr/bin/env", "SCHEMATHESIS_HOOKS=\(Self.project)/Tests/HTTPClients/fresh_keys.py",
                         "\(Self.python)/schemathesis", "--config-file",
                         "\(Self.project)/Tests/HTTPClients/schemathesis.toml", "run", "\(address)/openapi.json",
                         "--header", "Authorization: Bearer \(Self.token)", "--phases", "examples,coverage",
