@@ -1,3 +1,4 @@
+import Foundation
 import Glibc
 import StormoClient
 import Synchronization
@@ -148,8 +149,19 @@ extension ProcessTests {
                 let first = try #require(client.cluster?.members.first { $0.identity.name == "n1" }).identity.id
                 let keys = (0..<1_000).map { Key("k\($0)") }
                 let key = try #require(keys.first { ring.replicas(of: $0.token).first == first })
-                try await client.put(key, Array("base".utf8))
+                try await eventually("the client sends the key's writes to n1", cluster.running) {
+                    let before = try await cluster.statistic("writes_total", of: 0, by: client)
+                    try await client.put(key, Array("base".utf8))
+                    return try await cluster.statistic("writes_total", of: 0, by: client) > before
+                }
                 cluster[0].signal(SIGSTOP)
+                // The signal stops the node's threads a moment later, and until then it would handle the next write.
+                let pid = cluster[0].pid
+                try await eventually("n1 has stopped") {
+                    try FileManager.default.contentsOfDirectory(atPath: "/proc/\(pid)/task").allSatisfy {
+                        try String(contentsOfFile: "/proc/\(pid)/task/\($0)/stat", encoding: .utf8).contains(") T ")
+                    }
+                }
                 let sentAt = ContinuousClock.now
                 await #expect(throws: ClientError.self) { try await client.put(key, Array("old".utf8)) }
                 try await eventually("others take the next write", cluster.running) {
