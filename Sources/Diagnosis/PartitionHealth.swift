@@ -95,7 +95,8 @@ package struct PartitionHealth {
                 Problem(
                     .noPrimary,
                     "\(electing.words) \(electing.areMany ? "have" : "has") no active primary yet",
-                    fix: "\(names(electing, "or")) takes over in a moment, ask again",
+                    fix:
+                        "\(names(electing, "or")) takes over in a moment, ask again; if that lasts, their logs were lost or restored: see 'stormo topic elect --help'",
                     isPassing: true))
         }
         if !notWritable.isEmpty {

@@ -114,6 +114,30 @@ import Wire
         #expect(found(scene, 0..<5, at: 1) == Array(0..<5))
     }
 
+    @Test(arguments: 0..<3)
+    func `the only intact replica keeps its records when it returns after the others have gone on`(intact: Int) throws {
+        let scene = try TopicScene()
+        let cluster = scene.cluster
+        let (absent, restored) = ((intact + 1) % 3, (intact + 2) % 3)
+        try publish(scene, 0..<3)
+        let image = cluster.stores[restored].afterCrash()
+        cluster.crash(absent)
+        cluster.announce(absent, .dead)
+        try publish(scene, 3..<9)
+        cluster.run(forMs: cluster.limits.partitions.highWatermarkSaveMs)
+        for node in [intact, restored] { cluster.crash(node) }
+        cluster.restore(restored, from: image)
+        for node in [absent, restored] { cluster.restart(node) }
+        try scene.publish(["after the rollback"])
+        for _ in 0..<2 {
+            cluster.restart(intact)
+            cluster.run(forMs: 20_000)
+            #expect(cluster.stores[intact].allBatches(scene.partition).count == 9)
+            #expect(gauge("logs_in_conflict", cluster, intact) == 1)
+            cluster.crash(intact)
+        }
+    }
+
     @Test func `the operator's flag recovers a node that no peer can expose`() throws {
         let scene = try TopicScene()
         let cluster = scene.cluster
@@ -182,6 +206,7 @@ import Wire
         for node in 0..<3 { cluster.restart(node, origin: .rollbackAccepted) }
         cluster.run(forMs: 3_000)
         #expect(found(scene, 0..<3, at: 1) == [0, 1, 2])
+        #expect((0..<3).map { gauge("registers_damaged", cluster, $0) } == [0, 0, 0])
         #expect(try scene.fetched(from: 0)?.values == texts(0..<6))
     }
 

@@ -432,7 +432,7 @@ import Wire
             [
                 (
                     .noPrimary,
-                    "1 partition of t has no active primary yet: n1, n2 or n3 takes over in a moment, ask again"
+                    "1 partition of t has no active primary yet: n1, n2 or n3 takes over in a moment, ask again; if that lasts, their logs were lost or restored: see 'stormo topic elect --help'"
                 )
             ])
     }

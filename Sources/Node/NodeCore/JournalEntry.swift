@@ -69,7 +69,7 @@ package struct LogFacts: Hashable, Sendable {
     package var logID: LogID
     /// The highest epoch heard of; nothing of a lower one is taken any more.
     package var epoch: LogEpoch
-    /// The high watermark as last heard; a hint for after a restart, never a bound for truncation.
+    /// The high watermark as last heard. A log is never cut at it, and below it only after an unclean election.
     package var highWatermark: Offset
     /// The first offset left; records below are gone by retention.
     package var firstOffset: Offset

@@ -16,6 +16,9 @@ struct Peers {
     /// The nodes that run a version without the feature `rollback`. They close a connection that carries its messages.
     private var older: Set<NodeID> = []
 
+    /// The nodes that were connected at some time since this node's start.
+    private var met: Set<NodeID> = []
+
     init(own: NodeID) {
         self.own = own
         connected = [own]
@@ -23,7 +26,10 @@ struct Peers {
 
     // MARK: What happens to them
 
-    mutating func connect(_ node: NodeID) { if !connected.contains(node) { connected.append(node) } }
+    mutating func connect(_ node: NodeID) {
+        if !connected.contains(node) { connected.append(node) }
+        met.insert(node)
+    }
 
     mutating func disconnect(_ node: NodeID) { connected.removeAll { $0 == node } }
 
@@ -42,7 +48,10 @@ struct Peers {
         if isOlder { older.insert(node) } else { older.remove(node) }
     }
 
-    mutating func forget(_ node: NodeID) { members.removeAll { $0.identity.id == node } }
+    mutating func forget(_ node: NodeID) {
+        members.removeAll { $0.identity.id == node }
+        met.remove(node)
+    }
 
     // MARK: What is asked about them
 
@@ -51,6 +60,9 @@ struct Peers {
 
     /// Whether a message can be sent to a node now.
     func isConnected(_ node: NodeID) -> Bool { connected.contains(node) }
+
+    /// Whether a node was connected at some time since this node's start.
+    func wasConnected(_ node: NodeID) -> Bool { node == own || met.contains(node) }
 
     /// Whether a node runs a version without the feature `rollback`.
     func isOlder(_ node: NodeID) -> Bool { older.contains(node) }

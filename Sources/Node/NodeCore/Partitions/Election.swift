@@ -186,7 +186,8 @@ extension PartitionReplicas {
     ) {
         var configuration = present
         configuration.primary = context.identity.id
-        configuration.epoch = max(present.epoch, partition.log?.facts.epoch ?? 0) + 1
+        configuration.epoch =
+            max(present.epoch, partition.log?.facts.epoch ?? 0) + epochStep(for: partition, present, &context)
         if Mutation.restartKeepsEpoch.isOn, present.primary == context.identity.id, present.epoch > 0 {
             return lead(partition, present, version: version, &context)
         }

@@ -48,6 +48,17 @@ extension PartitionReplicas {
         continueComparison(partition, follower, &context)
     }
 
+    /// By how much an election raises the epoch: by 1, unless it follows a restart and a member of the in-sync set has not been
+    /// heard since. That member may be the only one to know of epochs which a rollback has erased from the others. It would
+    /// take a reused epoch for the same records, and it checks a later one against what it has committed.
+    func epochStep(for partition: Partition, _ configuration: PartitionConfiguration, _ context: inout NodeContext)
+        -> LogEpoch
+    {
+        let hasUnheardMember = configuration.inSync.contains { !context.peers.wasConnected($0.node) }
+        guard !partition.isLogConfirmed, configuration.epoch > 0, hasUnheardMember else { return 1 }
+        return 1_000 + LogEpoch(context.random.next() % 1_000)
+    }
+
     /// Reports the end of this node's log to a candidate.
     func receive(_ query: LogQuery, from node: NodeID, _ context: inout NodeContext) {
         let partition = partitions[query.partition]

@@ -46,6 +46,8 @@ final class Partition {
     var isLogConfirmed = false
     /// `PartitionConfiguration.uncleanEpoch` as last read.
     var uncleanEpoch: LogEpoch = 0
+    /// The high watermark that the periodic save has stored last, and when the next save is due.
+    var savedHighWatermark: (offset: Offset, nextMs: UInt64) = (0, 0)
     /// The topic's name, once a configuration of this partition was read.
     var topic: String?
     /// Whether the topic is compacted by key, as far as known.

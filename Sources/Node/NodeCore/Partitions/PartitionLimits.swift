@@ -46,6 +46,9 @@ extension CoreLimits {
         package var compactionRetryPauseMs: UInt64 = 60_000
         /// How long a record that deletes its key stays in a compacted topic, in milliseconds, so that readers see it.
         package var deletionMarkerAgeMs: UInt64 = 86_400_000
+        /// How often a replica stores a high watermark that has moved, in milliseconds. After a restart it protects the
+        /// records below the stored one from truncation.
+        package var highWatermarkSaveMs: UInt64 = 1_000
         /// Partitions that every tick looks after at least; a node with fewer looks after all of them.
         package var tickPartitionsMin = 1_024
         /// Ticks within which all partitions had their turn: ten of 10 ms are the time of a heartbeat.

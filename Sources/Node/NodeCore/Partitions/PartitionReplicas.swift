@@ -34,6 +34,7 @@ struct PartitionReplicas {
         for recovered in context.store.recoveredLogs() {
             let partition = Partition(id: recovered.partition)
             partition.log = ReplicaLog(recovered)
+            partition.savedHighWatermark.offset = recovered.facts.highWatermark
             partitions[partition.id] = partition
             partitionOrder.append(partition.id)
         }
@@ -156,6 +157,7 @@ struct PartitionReplicas {
         let order = partitionOrder
         for step in 0..<count {
             guard let partition = partitions[order[(nextTickedPartition + step) % order.count]] else { continue }
+            saveHighWatermark(of: partition, context)
             switch partition.role {
             case .primary: tickPrimary(partition, &context)
             case .follower(let follower) where follower.comparison != nil:

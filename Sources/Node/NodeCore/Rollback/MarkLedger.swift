@@ -21,6 +21,7 @@ package struct MarkLedger {
     package static let key = Key([0, 0] + Array("marks".utf8))
     /// A peer that was away for more restarts than this cannot expose an older image.
     private static let runsMax = 32
+    private static let peersMax = 4 * WireLimits.ringMembersMax
     private static let version: UInt8 = 1
 
     /// Whether the node has made a mark that this disk, which is in `era`, has not reached.
@@ -48,8 +49,12 @@ package struct MarkLedger {
         return true
     }
 
-    /// Drops the marks of all other nodes, which bounds the ledger by the size of the cluster.
-    mutating func keepPeers(where isMember: (NodeID) -> Bool) { peers = peers.filter { isMember($0.key) } }
+    /// Drops the marks of nodes outside of the ring once there are too many. They stay as long as possible, because a node
+    /// that has left the ring may still be in an in-sync set, or join again.
+    mutating func limitPeers(to ring: Ring) {
+        guard peers.count > Self.peersMax else { return }
+        peers = peers.filter { ring.member($0.key) != nil }
+    }
 }
 
 extension MarkLedger {

@@ -115,7 +115,7 @@ struct RollbackDetector {
         guard hasProgress || hasUnsavedPeers, pendingMark == nil, context.store.acceptsDeletions,
             let ring = context.ring
         else { return }
-        ledger.keepPeers { [peers = context.peers] in ring.member($0) != nil || peers.isConnected($0) }
+        ledger.limitPeers(to: ring)
         // Saving the marks of peers is no progress: two idle nodes would keep each other writing.
         let step = hasProgress ? ledger.advance(run: run) : nil
         let sequence = context.store.apply(ledger.entry)

@@ -34,6 +34,8 @@ extension RegisterReplica {
         _ = context.store.apply(.fact(.stateLoss, []))
         stateLoss = nil
         rebuild.segments = []
+        // The recovery had begun to replace this node's vote on the next ring.
+        damaged.remove(RingRegister.key(Epoch(context.epoch.rawValue + 1)))
     }
 
     /// The ballot ceiling of the image is as old as the image. Every forgotten promise was given before now, under a clock

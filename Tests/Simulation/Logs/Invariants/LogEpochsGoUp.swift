@@ -11,6 +11,10 @@ struct LogEpochsGoUp: Invariant {
         switch event {
         case .sent(let node, _, .appended(let answer)):
             return look(node, answer.partition, answer.logID, answer.epoch, "answers under")
+        case .applied(let node, .remove(let partition)):
+            // The topic is deleted: a late append may create an empty log under the first id again.
+            answered = answered.filter { $0.key.node != node || $0.key.partition != partition }
+            return nil
         case .applied(let node, .log(let partition, let facts)):
             let copy = LogCopy(node: node, partition: partition, logID: facts.logID)
             guard let known = answered[copy], facts.epoch < known else { return nil }
