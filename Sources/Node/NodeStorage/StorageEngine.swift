@@ -181,7 +181,14 @@ package final class StorageEngine: NodeStore {
         let due = space.due(
             nowMs: nowMs, hasDeletions: active.hasDeletions, isFull: health.isFull, isFlushing: !frozen.isEmpty,
             journalBytes: counters.journalBytes.value)
-        if due.flush, mayFreeze { freeze() }
+        if due.flush, mayFreeze {
+            // Without a spare segment every commit would wait until one is prepared, which takes seconds on a slow disk.
+            if journal.isReadyForSeal || health.isFull {
+                freeze()
+            } else if outgoing.isEmpty {
+                outgoing.append(.expectSeal)
+            }
+        }
         if due.shrink {
             if outgoing.isEmpty { outgoing.append(.shrink) }
             background.shrink()

@@ -95,6 +95,9 @@ package struct Journal: Sendable {
         preparationFails || !mayAddSlot || slots.contains { $0.use == nil } ? 0 : segmentBytes
     }
 
+    /// Whether waiting would not help a commit after a seal: it has a spare segment, or none can be prepared.
+    var isReadyForSeal: Bool { growthMax == 0 }
+
     // Short slots have a bound of their own: one memtable may need many of them before any is freed.
     private var mayAddSlot: Bool {
         slots.count { $0.bytes > Self.shortBytes(segmentBytes: segmentBytes) } < segmentsMax

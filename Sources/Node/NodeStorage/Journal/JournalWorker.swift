@@ -48,6 +48,7 @@ final class JournalWorker: Sendable {
     private let inFlight = Atomic<Int>(0)
     private let sealedWaiting = Atomic<Bool>(false)
     private let starved = Atomic<Bool>(false)
+    private let readyForSeal = Atomic<Bool>(false)
 
     /// `want` is called on the journal's thread when a segment should be prepared.
     init(
@@ -66,6 +67,9 @@ final class JournalWorker: Sendable {
 
     /// Whether a commit waits for a segment.
     var awaitsSegment: Bool { starved.load(ordering: .relaxed) }
+
+    /// `Journal.isReadyForSeal` as of the last job.
+    var isReadyForSeal: Bool { readyForSeal.load(ordering: .relaxed) }
 
     /// Whether jobs can be handed over now.
     var isIdle: Bool { mailbox.withLock { !$0.busy } }
@@ -184,6 +188,7 @@ final class JournalWorker: Sendable {
         for slot in prepared { journal.prepared(slot) }
         if fails { journal.preparationFailed() }
         journal.free(upTo: freed)
+        readyForSeal.store(journal.isReadyForSeal, ordering: .relaxed)
         if let slot = journal.wanted() { want(slot) }
     }
 
