@@ -291,8 +291,10 @@ final class FlushWorker: Sendable {
         counters.flushedBatchBytes.add(
             flush.memtable.logs.values.reduce(0) { $0 + $1.batches.reduce(0) { $0 + UInt64($1.encodedCount) } })
         counters.flushNs.add(StorageCounters.now() - began)
-        journal.freed(upTo: flush.use)
+        // The loop must hear first, and seal a memtable that has waited for this one. Otherwise that memtable could fill the
+        // freed segments too, and its seal would wait for ever behind a block that has no segment.
         report(.flushed(generation: flush.memtable.generation, indexedBytes: indexedBytes))
+        journal.freed(upTo: flush.use)
         return true
     }
 
