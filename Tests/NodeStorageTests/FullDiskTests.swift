@@ -19,7 +19,8 @@ struct FullDiskTests {
         let disk = try #require(SmallDisk(bytes: 4 << 20))
         let test = try open(disk)
         let value = String(repeating: "v", count: 500)
-        for number in 0..<200 { test.apply(.register(Key("k\(number)"), state(1, value))) }
+        // Short values, so that their successors fit neither into the database nor into a write-ahead log that starts again.
+        for number in 0..<200 { test.apply(.register(Key("k\(number)"), state(1, "old"))) }
         test.drain()
         try disk.fill()
         // The journal has its room already.
