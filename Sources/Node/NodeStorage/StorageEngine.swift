@@ -178,6 +178,7 @@ package final class StorageEngine: NodeStore {
             expectsSeal = true
             outgoing.append(.expectSeal)
         }
+        if background.owesRebuild { space.oweShrink() }
         let due = space.due(
             nowMs: nowMs, hasDeletions: active.hasDeletions, isFull: health.isFull, isFlushing: !frozen.isEmpty,
             journalBytes: counters.journalBytes.value)

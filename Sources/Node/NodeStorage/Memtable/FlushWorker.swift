@@ -30,6 +30,7 @@ final class FlushWorker: Sendable {
         // write-ahead log from beginning again.
         var viewIsBehind = false
         var needsShrink = false
+        var owesRebuild = false
         // The active memtable as far as the journal has it, while a full disk holds up the one before.
         var preview: (memtable: Memtable, sequence: UInt64)?
         var previewedSequence: UInt64 = 0
@@ -88,6 +89,9 @@ final class FlushWorker: Sendable {
 
     /// Asks for the database and its write-ahead log to be made as small as possible.
     func shrink() { mailbox.change { $0.needsShrink = true } }
+
+    /// Whether a rebuild of the database has ended early, so that a later `shrink` must try again.
+    var owesRebuild: Bool { mailbox.withLock { $0.owesRebuild } }
 
     /// Shows a memtable whose entries are durable but which cannot be handed on, so that its deletions make room for the one
     /// before.
@@ -159,6 +163,8 @@ final class FlushWorker: Sendable {
             // Free pages only take room. A step that was committed must not stay in the write-ahead log for ever.
             try? writer.truncateLog()
         }
+        let owesRebuild = reclaimer.owesRebuild
+        mailbox.withLock { $0.owesRebuild = owesRebuild }
         reserve.refill()
         measure(writer)
         report(.reorganized)

@@ -5,6 +5,9 @@ struct SpaceReclaimer {
     private let moveView: () throws(FlushFailure) -> Void
     private let isNeededElsewhere: @Sendable () -> Bool
     private var nextRebuildNs: UInt64 = 0
+    private var wasInterrupted = false
+    /// Whether a rebuild was begun and has not succeeded yet.
+    private(set) var owesRebuild = false
 
     private static let deletionsPerStepMax = 4_096
     private static let pagesPerStepMax = 1_024
@@ -27,7 +30,8 @@ struct SpaceReclaimer {
     mutating func shrink(_ writer: borrowing MemtableWriter, tightly: Bool, yields: Bool = true) throws(FlushFailure) {
         let size = try writer.databaseSize()
         if !size.shrinksInSteps {
-            try rebuildIfSparse(writer, size)
+            // The pause protects a busy node, or a failing disk; an idle node resumes an interrupted rebuild at once.
+            if tightly && wasInterrupted || StorageCounters.now() >= nextRebuildNs { try rebuildIfSparse(writer, size) }
         } else if tightly || size.freeBytes >= max(Self.freeBytesMin, size.bytes / 8) {
             while try writer.databaseSize().freeBytes > 0, !(yields && isNeededElsewhere()) {
                 releaseReserveIfScarce()
@@ -74,13 +78,17 @@ struct SpaceReclaimer {
     // A database without SQLite's incremental vacuum shrinks only by a rebuild, which also switches that on.
     private mutating func rebuildIfSparse(_ writer: borrowing MemtableWriter, _ size: DatabaseSize) throws(FlushFailure)
     {
-        guard size.bytes >= 2 * Self.freeBytesMin, StorageCounters.now() >= nextRebuildNs else { return }
+        owesRebuild = false
+        guard size.bytes >= 2 * Self.freeBytesMin else { return }
         // Pages of rows that became tombstones in place are not free, but almost empty.
         let liveBytes = min(size.bytes - size.freeBytes, 2 * (try writer.registerBytesEstimate()))
         guard liveBytes <= size.bytes / 2, reserve.freeBytes ?? .max > liveBytes - reserve.bytes / 2 else { return }
         reserve.release()
         nextRebuildNs = StorageCounters.now() + Self.rebuildPauseNs
-        try writer.rebuildDatabase(interruptedBy: isNeededElsewhere)
+        do throws(FlushFailure) { try writer.rebuildDatabase(interruptedBy: isNeededElsewhere) } catch {
+            (owesRebuild, wasInterrupted) = (true, isNeededElsewhere())
+            throw error
+        }
         try checkpoint(writer)
     }
 
