@@ -48,18 +48,22 @@ func library(
         name: name, dependencies: dependencies, path: "Sources/\(path)", resources: resources, swiftSettings: settings)
 }
 
-/// What an application adds to gateways and settings; its rules and agents are targets of their own.
-func application(_ name: String) -> Target {
-    .target(
-        name: name,
-        dependencies: [
-            "ApplicationKit", "Gateway", "Settings", "JSON", "Telemetry", "Wire", "WireTransport", "StormoClient",
-            .target(name: "\(name)Rules"), .target(name: "\(name)Agents"), httpTypes, hummingbirdCore, logging,
-            lifecycle,
-        ],
-        path: "Sources/Agents/\(name)", exclude: ["Rules", "Agents"], resources: [.copy("Web")],
-        swiftSettings: settings)
+/// The two targets of the application in `Sources/Agents/NAME`: its pure rules, and everything else.
+func application(_ name: String, uses: [Target.Dependency] = []) -> [Target] {
+    [
+        library("\(name)Rules", "Agents/\(name)/Rules", ["Wire", "JSON"]),
+        .target(
+            name: name,
+            dependencies: uses + [
+                "ApplicationKit", "Gateway", "Settings", "CSV", "JSON", "Telemetry", "Wire", "WireTransport",
+                "StormoClient", .target(name: "\(name)Rules"), httpTypes, hummingbirdCore, logging, lifecycle,
+            ],
+            path: "Sources/Agents/\(name)", exclude: ["Rules"], resources: [.copy("Web")], swiftSettings: settings),
+    ]
 }
+
+let applications =
+    application("DroneDispatch") + application("EnergyGuard", uses: [nioCore, nioPosix, nioHTTP1, nioSSL])
 
 /// A target of tests, in the folder of its name.
 func tests(
@@ -94,7 +98,7 @@ let package = Package(
         .package(url: "https://github.com/jpsim/Yams.git", from: "6.2.0"),
         .package(url: "https://github.com/HdrHistogram/hdrhistogram-swift.git", from: "0.2.0"),
     ],
-    targets: [
+    targets: applications + [
         // Wire: bytes in, values out.
         .systemLibrary(name: "CLZ4", path: "Sources/Wire/CLZ4", pkgConfig: "liblz4", providers: [.apt(["liblz4-dev"])]),
         library("Wire", "Wire/Wire", ["CLZ4"]),
@@ -145,25 +149,12 @@ let package = Package(
             resources: [.copy("Web")]),
 
         // Settings: one definition each, from which flags, environment names and the reference are made.
-        library("Settings", "Settings", ["WireTransport"]),
+        library("Settings", "Settings", ["Wire"]),
 
         // Agents: the applications. Each has its rules, its agents, and what it adds to gateways and settings.
         library(
-            "ApplicationKit", "Agents/ApplicationKit", ["Gateway", "Settings", "StormoClient", logging, lifecycle]),
-        library("DroneDispatchRules", "Agents/DroneDispatch/Rules", ["Wire"]),
-        library(
-            "DroneDispatchAgents", "Agents/DroneDispatch/Agents",
-            ["CSV", "JSON", "Wire", "WireTransport", "StormoClient", "DroneDispatchRules", logging, lifecycle]),
-        application("DroneDispatch"),
-        library("EnergyGuardRules", "Agents/EnergyGuard/Rules", ["JSON"]),
-        library(
-            "EnergyGuardAgents", "Agents/EnergyGuard/Agents",
-            [
-                "JSON", "Wire", "WireTransport", "StormoClient", "EnergyGuardRules", nioCore, nioPosix, nioHTTP1,
-                nioSSL,
-                logging, lifecycle,
-            ]),
-        application("EnergyGuard"),
+            "ApplicationKit", "Agents/ApplicationKit",
+            ["Gateway", "Settings", "StormoClient", "Wire", logging, lifecycle]),
 
         // The command: arguments, configuration, composition. The program is its main function.
         .target(
@@ -172,7 +163,7 @@ let package = Package(
                 "JSON", "Wire", "Certificates", "WireTransport", "WireProbe", "StormoClient", "Membership", "NodeShell",
                 "NodeCore",
                 "NodeStorage", "Gateway", "Telemetry", "Diagnosis", "Settings", "ApplicationKit", "DroneDispatch",
-                "DroneDispatchAgents", "DroneDispatchRules", "EnergyGuard", "EnergyGuardAgents", "EnergyGuardRules",
+                "DroneDispatchRules", "EnergyGuard", "EnergyGuardRules",
                 "CSV",
                 arguments,
                 logging, lifecycle, x509,
@@ -229,13 +220,13 @@ let package = Package(
         tests(
             "DroneDispatchTests",
             [
-                "DroneDispatch", "DroneDispatchRules", "DroneDispatchAgents", "ApplicationKit", "Settings",
+                "DroneDispatch", "DroneDispatchRules", "ApplicationKit", "Settings",
                 "StormoClient", "Wire", "RealData", "SampleData", logging,
             ]),
         tests(
             "EnergyGuardTests",
             [
-                "EnergyGuard", "EnergyGuardRules", "EnergyGuardAgents", "ApplicationKit", "Settings", "JSON",
+                "EnergyGuard", "EnergyGuardRules", "ApplicationKit", "Settings", "JSON",
                 "StormoClient", "Wire", "RealData", "SampleData", logging,
             ]),
         tests("SampleDataTests", ["SampleData"]),
@@ -257,7 +248,7 @@ let package = Package(
                 "Stormo", "StormoClient", "Simulation", "Settings", "Telemetry", "Wire", "Certificates",
                 "WireTransport",
                 "RealData",
-                "DroneDispatchAgents", "DroneDispatchRules", nioCore, nioPosix, logging, x509,
+                "DroneDispatch", "DroneDispatchRules", nioCore, nioPosix, logging, x509,
             ], exclude: ["Hosts"]),
         tests("TidyTests", []),
     ]

@@ -1,4 +1,4 @@
-package import WireTransport
+package import Wire
 
 extension HostPort {
     /// Whether only this machine can reach it.
@@ -13,7 +13,7 @@ extension HostPort {
 
     /// Reads `host:port` as people give it; nil when it is none.
     package init?(given text: String) {
-        guard let address = try? HostPort(text),
+        guard let address = HostPort(parsing: text),
             address.host.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || ".-_:%".contains($0)) })
         else { return nil }
         self = address

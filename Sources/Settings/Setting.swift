@@ -1,4 +1,4 @@
-package import WireTransport
+package import Wire
 
 /// A setting whose values are of one type.
 package struct Setting<Value: Sendable>: Sendable {

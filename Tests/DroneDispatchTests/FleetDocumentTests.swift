@@ -1,4 +1,4 @@
-import DroneDispatchAgents
+import DroneDispatch
 import DroneDispatchRules
 import FoundationEssentials
 import StormoClient

@@ -1,5 +1,4 @@
 import ApplicationKit
-import DroneDispatchAgents
 import DroneDispatchRules
 import Logging
 import SampleData

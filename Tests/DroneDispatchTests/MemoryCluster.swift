@@ -1,4 +1,4 @@
-import DroneDispatchAgents
+import DroneDispatch
 import Logging
 import StormoClient
 import Synchronization

@@ -4,7 +4,7 @@ import JSON
 import Testing
 import Wire
 
-@testable import EnergyGuardAgents
+@testable import EnergyGuard
 
 @Suite struct BaselineTests {
     /// 2024-05-13T00:00:00Z, a Monday.

@@ -2,7 +2,7 @@ import EnergyGuardRules
 import Foundation
 import Testing
 
-@testable import EnergyGuardAgents
+@testable import EnergyGuard
 
 @Suite struct CivilZoneTests {
     private func zone(_ name: String) throws -> CivilZone {

@@ -3,7 +3,7 @@ import Foundation
 import Testing
 import Wire
 
-@testable import EnergyGuardAgents
+@testable import EnergyGuard
 
 /// What was used in the hours, days and months of a building's calendar.
 @Suite struct ConsumptionTests {

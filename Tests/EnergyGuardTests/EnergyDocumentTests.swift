@@ -3,7 +3,7 @@ import Foundation
 import Testing
 import Wire
 
-@testable import EnergyGuardAgents
+@testable import EnergyGuard
 
 @Suite struct EnergyDocumentTests {
     private let example =

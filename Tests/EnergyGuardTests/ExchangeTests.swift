@@ -1,7 +1,7 @@
 import EnergyGuardRules
 import Testing
 
-@testable import EnergyGuardAgents
+@testable import EnergyGuard
 
 /// What comes in from other systems' meters, and what goes out to them.
 @Suite struct ExchangeTests {

@@ -3,7 +3,7 @@ import StormoClient
 import Testing
 import Wire
 
-@testable import EnergyGuardAgents
+@testable import EnergyGuard
 
 @Suite struct IngestTests {
     /// 2024-05-19T12:00:00Z.

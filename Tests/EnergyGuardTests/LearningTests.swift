@@ -2,7 +2,7 @@ import EnergyGuardRules
 import Testing
 import Wire
 
-@testable import EnergyGuardAgents
+@testable import EnergyGuard
 
 /// What detectors learn together when they die or take each other's floor over in the middle of a batch.
 @Suite struct LearningTests {

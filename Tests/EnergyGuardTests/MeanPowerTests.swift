@@ -1,7 +1,7 @@
 import EnergyGuardRules
 import Testing
 
-@testable import EnergyGuardAgents
+@testable import EnergyGuard
 
 /// Meters that show only their register.
 struct MeanPowerTests {

@@ -2,7 +2,7 @@ import EnergyGuardRules
 import Testing
 import Wire
 
-@testable import EnergyGuardAgents
+@testable import EnergyGuard
 
 /// What is unusual in an office that is evaluated and learned over three months, as a detector does it.
 @Suite struct PatternTests {

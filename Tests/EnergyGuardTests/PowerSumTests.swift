@@ -1,7 +1,7 @@
 import EnergyGuardRules
 import Testing
 
-@testable import EnergyGuardAgents
+@testable import EnergyGuard
 
 /// Meters without a register.
 struct PowerSumTests {

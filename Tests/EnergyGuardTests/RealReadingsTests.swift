@@ -1,7 +1,7 @@
 import EnergyGuardRules
 import Testing
 
-@testable import EnergyGuardAgents
+@testable import EnergyGuard
 
 /// Readings as real meters send them: one wrong reading never hides a correct one.
 @Suite struct RealReadingsTests {

@@ -1,7 +1,7 @@
 import EnergyGuardRules
 import Testing
 
-@testable import EnergyGuardAgents
+@testable import EnergyGuard
 
 /// Files that say what was used in each interval.
 struct UsageIntervalTests {

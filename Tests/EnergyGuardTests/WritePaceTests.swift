@@ -1,6 +1,6 @@
 import Testing
 
-@testable import EnergyGuardAgents
+@testable import EnergyGuard
 
 @Suite struct WritePaceTests {
     @Test func groupsThatComeTogetherTakeTurns() {

@@ -1,6 +1,7 @@
 import FoundationEssentials
 import Settings
 import Testing
+import Wire
 import WireTransport
 
 @testable import Stormo

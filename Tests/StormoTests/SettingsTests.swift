@@ -1,5 +1,6 @@
 import Settings
 import Testing
+import Wire
 import WireTransport
 
 @testable import Stormo

@@ -1,5 +1,4 @@
 package import ApplicationKit
-import DroneDispatchAgents
 package import Gateway
 package import Settings
 import StormoClient

@@ -1,5 +1,4 @@
 import ApplicationKit
-import DroneDispatchAgents
 import ServiceLifecycle
 import Settings
 

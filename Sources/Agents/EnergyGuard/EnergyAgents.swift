@@ -1,5 +1,4 @@
 import ApplicationKit
-import EnergyGuardAgents
 import Gateway
 import ServiceLifecycle
 import Settings

@@ -1,5 +1,4 @@
 package import ApplicationKit
-import EnergyGuardAgents
 package import Gateway
 package import Settings
 import StormoClient

@@ -1,5 +1,4 @@
 import ApplicationKit
-import EnergyGuardAgents
 
 extension Detector {
     /// What it has done, as metrics.

@@ -1,4 +1,4 @@
-import WireTransport
+import Wire
 
 /// Limits attempts to sign in: per name and address, so that a password cannot be guessed, and per address, so that
 /// names cannot be tried out. A name is never locked for other addresses.
@@ -8,9 +8,8 @@ struct SignInLimiter: Sendable {
         let address: String
     }
 
-    /// Attempts at once, and the time in ms after which there is one more.
-    private static let pair = (capacity: 5.0, intervalMs: 15_000.0)
-    private static let address = (capacity: 30.0, intervalMs: 2_000.0)
+    private static let newPair = TokenBucket(perSecond: 1.0 / 15, capacity: 5)
+    private static let newAddress = TokenBucket(perSecond: 1.0 / 2, capacity: 30)
 
     private let countersMax: Int
     private var pairs: [Pair: TokenBucket] = [:]
@@ -22,13 +21,8 @@ struct SignInLimiter: Sendable {
     /// Counts an attempt; when it is one too many, says when the next may be made, in milliseconds.
     mutating func attempt(name: String, address: String, nowMs: Int64) -> Int64? {
         forgetFull(nowMs)
-        let pair = Pair(name: name, address: address)
-        let waitForAddress = addresses[address, default: TokenBucket(capacity: Self.address.capacity, nowMs: nowMs)]
-            .take(
-                capacity: Self.address.capacity, intervalMs: Self.address.intervalMs, nowMs: nowMs)
-        if let waitForAddress { return waitForAddress }
-        return pairs[pair, default: TokenBucket(capacity: Self.pair.capacity, nowMs: nowMs)].take(
-            capacity: Self.pair.capacity, intervalMs: Self.pair.intervalMs, nowMs: nowMs)
+        return addresses[address, default: Self.newAddress].take(nowMs: nowMs)
+            ?? pairs[Pair(name: name, address: address), default: Self.newPair].take(nowMs: nowMs)
     }
 
     /// Forgets the attempts of somebody who has now signed in.
@@ -42,14 +36,8 @@ struct SignInLimiter: Sendable {
 
     private mutating func forgetFull(_ nowMs: Int64) {
         guard count >= countersMax else { return }
-        pairs = pairs.filter { entry in
-            var bucket = entry.value
-            return !bucket.isFull(capacity: Self.pair.capacity, intervalMs: Self.pair.intervalMs, nowMs: nowMs)
-        }
-        addresses = addresses.filter { entry in
-            var bucket = entry.value
-            return !bucket.isFull(capacity: Self.address.capacity, intervalMs: Self.address.intervalMs, nowMs: nowMs)
-        }
+        pairs = pairs.filter { !$0.value.isFull(nowMs: nowMs) }
+        addresses = addresses.filter { !$0.value.isFull(nowMs: nowMs) }
         // More guessers at once than are remembered: start again rather than grow.
         if count >= countersMax {
             pairs.removeAll()

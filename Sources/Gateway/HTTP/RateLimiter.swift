@@ -1,6 +1,6 @@
 import HTTPTypes
 import Synchronization
-import WireTransport
+import Wire
 
 /// How many requests may come: so many a second in the long run, and so many at once.
 package struct RateLimit: Sendable, Hashable {
@@ -14,8 +14,6 @@ package struct RateLimit: Sendable, Hashable {
         self.perSecond = perSecond
         self.burst = max(1, burst)
     }
-
-    fileprivate var intervalMs: Double { 1_000 / perSecond }
 }
 
 /// Limits the requests of a gateway: all together, and those of each caller, who is a name that signed in, else an address.
@@ -66,11 +64,7 @@ final class RateLimiter: Sendable {
 
     private static func store(_ meter: Meter, of name: String, in callers: inout [String: TokenBucket]) {
         if callers[name] == nil, callers.count >= callersMax {
-            callers = callers.filter { entry in
-                var bucket = entry.value
-                return !bucket.isFull(
-                    capacity: meter.limit.burst, intervalMs: meter.limit.intervalMs, nowMs: meter.nowMs)
-            }
+            callers = callers.filter { !$0.value.isFull(nowMs: meter.nowMs) }
             if callers.count >= callersMax { callers.removeAll() }
         }
         callers[name] = meter.bucket
@@ -86,16 +80,16 @@ private struct Meter {
     init(_ limit: RateLimit, _ bucket: TokenBucket?, nowMs: Int64) {
         self.limit = limit
         self.nowMs = nowMs
-        self.bucket = bucket ?? TokenBucket(capacity: limit.burst, nowMs: nowMs)
+        self.bucket = bucket ?? TokenBucket(perSecond: limit.perSecond, capacity: limit.burst, nowMs: nowMs)
     }
 
     /// Takes a token, or returns the milliseconds until there is one.
     @discardableResult
-    mutating func take() -> Int64? { bucket.take(capacity: limit.burst, intervalMs: limit.intervalMs, nowMs: nowMs) }
+    mutating func take() -> Int64? { bucket.take(nowMs: nowMs) }
 
     var quota: RateQuota {
         var trial = self
         if let waitMs = trial.take() { return RateQuota(limit, exhaustedForMs: waitMs) }
-        return RateQuota(limit, left: trial.bucket.left + 1)
+        return RateQuota(limit, left: Int(trial.bucket.tokens) + 1)
     }
 }

@@ -3,6 +3,7 @@ import Logging
 import Settings
 import StormoClient
 import Synchronization
+import Wire
 import WireTransport
 
 #if canImport(Glibc)

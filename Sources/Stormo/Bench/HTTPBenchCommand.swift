@@ -1,5 +1,6 @@
 import ArgumentParser
 import Settings
+import Wire
 import WireTransport
 
 /// `stormo bench http`: measures a gateway.

@@ -1,3 +1,4 @@
+import Wire
 import WireTransport
 
 #if canImport(Glibc)

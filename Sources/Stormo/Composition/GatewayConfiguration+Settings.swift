@@ -1,5 +1,6 @@
 import Gateway
 import Settings
+import Wire
 import WireTransport
 
 extension GatewayConfiguration {

@@ -1,4 +1,5 @@
 import Settings
+import Wire
 import WireTransport
 
 /// Where a process may listen: beyond this host only by TLS, unless somebody has said that the network is safe.

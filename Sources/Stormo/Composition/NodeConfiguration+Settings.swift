@@ -3,6 +3,7 @@ import NodeCore
 import NodeShell
 import NodeStorage
 import Settings
+import Wire
 import WireTransport
 
 extension NodeConfiguration {

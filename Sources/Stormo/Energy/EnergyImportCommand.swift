@@ -1,6 +1,6 @@
 import ArgumentParser
 import CSV
-import EnergyGuardAgents
+import EnergyGuard
 import EnergyGuardRules
 import JSON
 import Settings

@@ -1,5 +1,5 @@
 import ArgumentParser
-import EnergyGuardAgents
+import EnergyGuard
 import EnergyGuardRules
 import JSON
 import Settings

@@ -1,5 +1,6 @@
 import Logging
 import Settings
+import Wire
 import WireTransport
 
 /// Settings that more than one command has.

@@ -1,5 +1,5 @@
 import ArgumentParser
-import DroneDispatchAgents
+import DroneDispatch
 import Settings
 import StormoClient
 import Synchronization

@@ -1,4 +1,5 @@
 import JSON
+import Wire
 import WireTransport
 
 /// What `stormo up` keeps in its data directory, so that a second start goes on where the first one was, and so that

@@ -1,5 +1,6 @@
 package import NIOCore
 import NIOPosix
+import Wire
 
 /// One caller's bounded wait for the addresses of a host. Confined to its event loop.
 final class HostLookup: @unchecked Sendable {

@@ -1,7 +1,7 @@
 import Glibc
 package import NIOCore
 import Synchronization
-import Wire
+package import Wire
 
 /// Resolves host names so that a lookup that hangs delays only connections to that host.
 ///

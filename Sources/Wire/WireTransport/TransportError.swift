@@ -93,3 +93,11 @@ package enum TransportError: Error, Hashable, Sendable, CustomStringConvertible 
         if case .handshakeFailed(_, let reason) = self { reason.permanentRefusal } else { nil }
     }
 }
+
+extension HostPort {
+    /// Reads an address; throws `invalidAddress`.
+    package init(_ text: String) throws(TransportError) {
+        guard let address = HostPort(parsing: text) else { throw .invalidAddress(text) }
+        self = address
+    }
+}

@@ -1,4 +1,3 @@
-import DroneDispatchAgents
 import DroneDispatchRules
 import Gateway
 import HTTPTypes

@@ -1,4 +1,3 @@
-import DroneDispatchAgents
 import Logging
 import StormoClient
 import Synchronization

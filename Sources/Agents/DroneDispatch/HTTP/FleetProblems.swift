@@ -1,4 +1,3 @@
-import DroneDispatchAgents
 import DroneDispatchRules
 package import Gateway
 import HTTPTypes

@@ -1,4 +1,3 @@
-import DroneDispatchAgents
 import DroneDispatchRules
 
 /// The past hour of the fleet, packed: a value that takes the records of `fleet_history` in order.

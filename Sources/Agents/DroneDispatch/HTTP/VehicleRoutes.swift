@@ -1,4 +1,3 @@
-import DroneDispatchAgents
 import DroneDispatchRules
 import Gateway
 import HTTPTypes
@@ -232,11 +231,6 @@ extension FieldReader {
         }
         if has("timestamp") { report.atMs = time("timestamp").map { Int64(clamping: $0) } }
         return report
-    }
-
-    /// True or false.
-    mutating func flag(_ name: String) -> Bool? {
-        member(name, "true or false") { if case .bool(let value) = $0 { value } else { nil } }
     }
 
     /// 0 to 100.

@@ -1,4 +1,3 @@
-import EnergyGuardAgents
 import EnergyGuardRules
 import Gateway
 import HTTPTypes

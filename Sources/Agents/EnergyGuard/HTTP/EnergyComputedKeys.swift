@@ -1,4 +1,3 @@
-import EnergyGuardAgents
 import Gateway
 import JSON
 import StormoClient

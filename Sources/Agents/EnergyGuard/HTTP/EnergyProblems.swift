@@ -1,4 +1,3 @@
-import EnergyGuardAgents
 import EnergyGuardRules
 package import Gateway
 import JSON

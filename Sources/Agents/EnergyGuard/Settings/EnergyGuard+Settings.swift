@@ -1,5 +1,4 @@
 import ApplicationKit
-import EnergyGuardAgents
 import EnergyGuardRules
 import Logging
 import ServiceLifecycle

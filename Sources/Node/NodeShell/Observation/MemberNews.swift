@@ -62,8 +62,8 @@ struct MemberNews {
     /// Whether one more outage of a member may be said.
     private mutating func takeAllowance(_ node: NodeID, _ nowMs: Int64) -> Bool {
         let (capacity, intervalMs) = Self.outages
-        return allowances[node, default: TokenBucket(capacity: capacity, nowMs: nowMs)]
-            .take(capacity: capacity, intervalMs: intervalMs, nowMs: nowMs) == nil
+        let full = TokenBucket(perSecond: 1_000 / intervalMs, capacity: capacity, nowMs: nowMs)
+        return allowances[node, default: full].take(nowMs: nowMs) == nil
     }
 
     private static func line(_ member: MembershipMember) -> Line {

@@ -1,3 +1,4 @@
+import ApplicationKit
 import EnergyGuardRules
 import JSON
 package import Logging
@@ -62,7 +63,9 @@ package struct WebhookSender: Service {
             logger.error("alerts for https webhooks have to wait: \(WebhookTrust.missingAuthorities)")
         }
         try await untilEnded {
-            try await untilReachable(store.settings, logger) { () throws(ClientError) in try await store.makeTopics() }
+            try await untilReachable(pausesMs: store.settings.pausesMs, logger) { () throws(ClientError) in
+                try await store.makeTopics()
+            }
             try await withThrowingTaskGroup(of: Void.self) { group in
                 for url in configuration.urls {
                     let call = WebhookCall(url: url, timeoutMs: configuration.timeoutMs, trust: trust)

@@ -1,3 +1,4 @@
+import ApplicationKit
 import DroneDispatchRules
 import Logging
 import StormoClient

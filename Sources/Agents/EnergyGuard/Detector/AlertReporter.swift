@@ -1,3 +1,4 @@
+import ApplicationKit
 import EnergyGuardRules
 import Logging
 import StormoClient
@@ -180,7 +181,7 @@ final class AlertReporter: Sendable {
             if case .closed = error { throw error }
             logger.debug("could not report alerts; trying again", metadata: ["error": "\(error)"])
             // Some may be out.
-            try await untilReachable(store.settings, logger) { () throws(ClientError) in
+            try await untilReachable(pausesMs: store.settings.pausesMs, logger) { () throws(ClientError) in
                 try await self.report(alerts)
             }
         }

@@ -1,3 +1,4 @@
+import ApplicationKit
 import Logging
 import StormoClient
 import Wire

@@ -10,21 +10,21 @@ package struct HostPort: Hashable, Sendable, CustomStringConvertible {
         self.port = port
     }
 
-    /// Reads an address; throws `invalidAddress`.
-    package init(_ text: String) throws(TransportError) {
+    /// Reads an address, or returns nil if the text is not one.
+    package init?(parsing text: String) {
         guard let colon = text.lastIndex(of: ":"), let port = UInt16(text[text.index(after: colon)...]) else {
-            throw .invalidAddress(text)
+            return nil
         }
         var host = text[..<colon]
         if host.hasPrefix("["), host.hasSuffix("]") {
             host = host.dropFirst().dropLast()
         } else if host.contains(":") {
-            throw .invalidAddress(text)
+            return nil
         }
-        guard !host.isEmpty else { throw .invalidAddress(text) }
+        guard !host.isEmpty else { return nil }
         self.init(host: String(host), port: Int(port))
     }
 
-    /// The text that `init(_:)` reads.
+    /// The text that `init(parsing:)` reads.
     package var description: String { host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)" }
 }

@@ -1,3 +1,4 @@
+import ApplicationKit
 import EnergyGuardRules
 package import Logging
 import ServiceLifecycle
@@ -82,7 +83,7 @@ package final class Ingestor: Service, Sendable {
             commitMs: store.settings.commitMs, isStaticMember: true, logger: logger)
         defer { logger.logEnd(of: "ingestor", counters: counters) }
         try await untilEnded {
-            try await untilReachable(self.store.settings, self.logger) { () throws(ClientError) in
+            try await untilReachable(pausesMs: self.store.settings.pausesMs, self.logger) { () throws(ClientError) in
                 try await self.store.makeTopics()
             }
             try await withThrowingTaskGroup(of: Void.self) { group in

@@ -1,3 +1,4 @@
+import ApplicationKit
 import EnergyGuardRules
 package import Logging
 import ServiceLifecycle
@@ -80,7 +81,9 @@ package final class SensorSimulator: Service, Sendable {
     }
 
     private func simulate() async throws {
-        try await untilReachable(store.settings, logger) { () throws(ClientError) in try await self.store.makeTopics() }
+        try await untilReachable(pausesMs: store.settings.pausesMs, logger) { () throws(ClientError) in
+            try await self.store.makeTopics()
+        }
         let source = try await start()
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try await self.generate(source) }
@@ -92,7 +95,7 @@ package final class SensorSimulator: Service, Sendable {
     private func start() async throws -> RunningSource {
         let floors = configuration.floors
         let reporting = floors.isEmpty ? configuration.source.floors : floors
-        let latest = try await untilReachable(store.settings, logger) { () throws(ClientError) in
+        let latest = try await untilReachable(pausesMs: store.settings.pausesMs, logger) { () throws(ClientError) in
             try await self.store.latest(floors: reporting)
         }
         var registers: [Int: Double] = [:]

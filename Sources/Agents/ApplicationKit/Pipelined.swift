@@ -1,8 +1,8 @@
-import StormoClient
+package import StormoClient
 
 /// Runs an operation for every item with a bounded number of them in flight, and gives the results in the items'
 /// order. The first failure ends the rest and is thrown.
-func pipelined<Item: Sendable, Value: Sendable>(
+package func pipelined<Item: Sendable, Value: Sendable>(
     _ items: [Item], inFlightMax: Int, _ operation: @escaping @Sendable (Item) async throws(ClientError) -> Value
 ) async throws(ClientError) -> [Value] {
     if items.count == 1 { return [try await operation(items[0])] }

@@ -1,3 +1,4 @@
+import ApplicationKit
 import EnergyGuardRules
 package import StormoClient
 import Wire

@@ -1,3 +1,4 @@
+import ApplicationKit
 package import EnergyGuardRules
 package import Logging
 import ServiceLifecycle
@@ -107,7 +108,7 @@ package final class Detector: Service, Sendable {
             let tail = TopicTail(client: store.client, topic: EnergyTopics.readings, logger: logger)
             try await tail.run(start: .latest) { records, _ in try await self.judge(records) }
         } else {
-            try await untilReachable(store.settings, logger) { () throws(ClientError) in
+            try await untilReachable(pausesMs: store.settings.pausesMs, logger) { () throws(ClientError) in
                 try await self.store.makeTopics()
                 guard let thresholds = self.configuration.initialThresholds else { return }
                 let answer = try await self.store.setThresholds(thresholds, if: .absent)

@@ -118,7 +118,7 @@ extension FieldReader {
         }
     }
 
-    private mutating func flag(_ name: String) -> Bool? {
+    mutating func flag(_ name: String) -> Bool? {
         member(name, "true or false") { if case .bool(let value) = $0 { value } else { nil } }
     }
 

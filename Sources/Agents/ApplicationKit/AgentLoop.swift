@@ -1,14 +1,14 @@
-import Logging
+package import Logging
 import ServiceLifecycle
-import StormoClient
+package import StormoClient
 import Wire
 
 /// Tries an operation that may be repeated until the cluster answers it, with growing pauses. Throws
 /// `CancellationError`, or the client's error once it is closed.
-func untilReachable<Value: Sendable>(
-    _ settings: EnergyAgentSettings, _ logger: Logger, _ operation: () async throws(ClientError) -> Value
+package func untilReachable<Value: Sendable>(
+    pausesMs: ClosedRange<UInt64>, _ logger: Logger, _ operation: () async throws(ClientError) -> Value
 ) async throws -> Value {
-    var pause = Backoff(pauseMs: settings.pausesMs)
+    var pause = Backoff(pauseMs: pausesMs)
     while true {
         do throws(ClientError) {
             return try await operation()
@@ -24,7 +24,7 @@ func untilReachable<Value: Sendable>(
 }
 
 /// Does a step of work that is repeated anyway: a failure is logged as `failure`. Throws the client's error once it is closed.
-func attempt(
+package func attempt(
     orLog failure: Logger.Message, _ logger: Logger, _ step: () async throws(ClientError) -> Void
 ) async throws(ClientError) {
     do throws(ClientError) {
@@ -37,7 +37,7 @@ func attempt(
 
 /// Runs an agent's work until it ends. That it was cancelled, or its client closed, is a normal end; every other error
 /// is thrown.
-func untilEnded(_ work: @escaping @Sendable () async throws -> Void) async throws {
+package func untilEnded(_ work: @escaping @Sendable () async throws -> Void) async throws {
     do {
         try await cancelWhenGracefulShutdown { try await work() }
     } catch is CancellationError {

@@ -1,8 +1,8 @@
-import Logging
+package import Logging
 
 extension Logger {
     /// Logs the end of an agent with each stored property of `counters` as a `name=value` pair.
-    func logEnd(of agent: String, counters: some Sendable) {
+    package func logEnd(of agent: String, counters: some Sendable) {
         var metadata: Metadata = [:]
         for case (let name?, let value) in Mirror(reflecting: counters).children {
             metadata[name.map { $0.isUppercase ? "_\($0.lowercased())" : "\($0)" }.joined()] = "\(value)"

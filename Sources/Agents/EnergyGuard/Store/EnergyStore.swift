@@ -1,3 +1,4 @@
+import ApplicationKit
 package import EnergyGuardRules
 package import Logging
 package import StormoClient
@@ -74,7 +75,8 @@ package struct EnergyStore: Sendable {
     /// Publishes readings however long the cluster does not answer; some may be published twice, which changes nothing. Throws what the
     /// cluster refuses for good.
     package func publishPatiently(_ readings: [Reading]) async throws {
-        let refusal: ClientError? = try await untilReachable(settings, logger) { () throws(ClientError) in
+        let refusal: ClientError? = try await untilReachable(pausesMs: settings.pausesMs, logger) {
+            () throws(ClientError) in
             do throws(ClientError) { try await publish(readings) } catch {
                 guard case .refused(let code, _) = error, code.isPermanent else { throw error }
                 return error

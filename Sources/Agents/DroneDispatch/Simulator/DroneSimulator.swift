@@ -1,3 +1,4 @@
+package import ApplicationKit
 import DroneDispatchRules
 package import Logging
 import ServiceLifecycle
