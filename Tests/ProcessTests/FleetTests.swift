@@ -50,7 +50,7 @@ extension ProcessTests {
                 let id = try #require(placed.json["id"].text)
                 var folder = URL(filePath: #filePath)
                 for _ in 0..<3 { folder.deleteLastPathComponent() }
-                let example = folder.appending(path: "docs/fleet/vehicle.py").path()
+                let example = folder.appending(path: "deploy/examples/vehicle.py").path()
                 let output = try await runCommand(
                     [
                         "/usr/bin/env", "python3", example, "http://127.0.0.1:\(port)", "own-1", "--speed", "300",

@@ -39,7 +39,7 @@ python3 "$here/licences.py" --project "$deploy/.." --checkouts "${STORMO_CHECKOU
   --toolchain "$toolchain" --debian /usr/share/doc > "$documents/copyright"
 install -m 644 "$deploy/../CHANGELOG.md" "$documents/CHANGELOG.md"
 cp -r "$deploy/prometheus" "$deploy/grafana" "$documents/examples/"
-cp -r "$deploy/hosts" "$deploy/haproxy" "$documents/examples/"
+cp -r "$deploy/hosts" "$deploy/haproxy" "$deploy"/examples/*.py "$documents/examples/"
 cp -r "$deploy/../docs" "$deploy/../README.md" "$documents/"
 find "$documents" -name __pycache__ -prune -exec rm -rf {} +
 mkdir "$documents/proto-spec"

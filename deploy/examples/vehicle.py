@@ -13,12 +13,15 @@ import math
 import time
 import urllib.error
 import urllib.request
+from typing import Any
+
+Document = dict[str, Any]
 
 
 class Refused(SystemExit):
     """What the gateway says to a call that it does not take. Whoever does not expect it ends with it."""
 
-    def __init__(self, status, text):
+    def __init__(self, status: int, text: str) -> None:
         super().__init__(text)
         self.status = status
 
@@ -26,13 +29,13 @@ class Refused(SystemExit):
 class Gateway:
     """Calls of the gateway. A call that is not answered is made again: reports and events may come twice."""
 
-    def __init__(self, url, token=None):
+    def __init__(self, url: str, token: str | None = None) -> None:
         self.url = url.rstrip("/")
         self.headers = {"Content-Type": "application/json"}
         if token:
             self.headers["Authorization"] = f"Bearer {token}"
 
-    def call(self, method, path, body=None, timeout=70):
+    def call(self, method: str, path: str, body: Document | None = None, timeout: float = 70) -> Any:
         data = None if body is None else json.dumps(body).encode()
         while True:
             request = urllib.request.Request(self.url + path, data, self.headers, method=method)
@@ -56,13 +59,13 @@ class Vehicle:
 
     METRES_PER_DEGREE = 111_195
 
-    def __init__(self, lat, lon, cruise_speed, factor):
+    def __init__(self, lat: float, lon: float, cruise_speed: float, factor: float) -> None:
         self.lat, self.lon = lat, lon
         self.cruise_speed, self.factor = cruise_speed, factor
         self.battery = 100.0
         self.altitude = 0.0
 
-    def fly_to(self, place, seconds):
+    def fly_to(self, place: Document, seconds: float) -> bool:
         """Moves towards a place; true when it is there."""
         shrink = math.cos(math.radians(self.lat))
         north = (place["lat"] - self.lat) * self.METRES_PER_DEGREE
@@ -76,14 +79,14 @@ class Vehicle:
         self.altitude = 0.0 if share == 1 else 60.0
         return share == 1
 
-    def report(self):
+    def report(self) -> Document:
         return {
             "position": {"lat": round(self.lat, 6), "lon": round(self.lon, 6)}, "battery": round(self.battery, 2),
             "altitude": self.altitude, "speed": self.cruise_speed if self.altitude else 0,
         }
 
 
-def main():
+def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("url", help="the gateway")
     parser.add_argument("id", help="the vehicle's name in the fleet")
@@ -101,7 +104,7 @@ def main():
     joined = gateway.call("PUT", path, {"type": options.type, **{k: vehicle.report()[k] for k in ("position", "battery")}})
     print(f"{joined['id']} has joined the fleet, {joined['status']}")
 
-    def event(mission, name):
+    def event(mission: Document, name: str) -> bool:
         """Says how far it is; false when the delivery is another's by now, or nobody's."""
         delivery = mission["delivery_id"]
         try:
@@ -114,7 +117,7 @@ def main():
         print(f"{delivery} {name}")
         return True
 
-    def report(mission):
+    def report(mission: Document | None) -> Any:
         """Says where it is, and gives the mission. What the gateway does not take, as a wrong place, is no reason to stop flying."""
         try:
             return gateway.call("POST", f"{path}/telemetry", vehicle.report())
@@ -125,7 +128,7 @@ def main():
             return mission
 
     done = 0
-    mission = None
+    mission: Document | None = None
     while options.deliveries is None or done < options.deliveries:
         # The answer is what there is to do now: an order may have been cancelled, or the city may have changed.
         mission = report(mission)

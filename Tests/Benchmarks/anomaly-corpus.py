@@ -1,12 +1,20 @@
 #!/usr/bin/env python3
 """Makes a corpus in the format of NAB from meters of the COMBED data set, by planting faults in their power.
 
-    docs/benchmarks/anomaly-corpus.py CORPUS combed-floors/*.csv.gz
+    Tests/Benchmarks/anomaly-corpus.py CORPUS combed-floors/*.csv.gz
     stormo energy score --nab CORPUS
 
 Each meter gives five series of five-minute means with two faults each. As in NAB, the windows are centred on the faults and cover a tenth of a
 series. Real anomalies of the meters have no label, and count as false alerts."""
-import argparse, collections, csv, gzip, json, pathlib, random, statistics, time
+import argparse
+import collections
+import csv
+import gzip
+import json
+import pathlib
+import random
+import statistics
+import time
 
 STEP_SECONDS = 300
 FAULTS = ["spike", "shift", "flat", "dip", "noise"]

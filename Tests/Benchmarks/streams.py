@@ -2,11 +2,18 @@
 """Many clients of event streams on one gateway: what each takes, and how late events are.
 
     STORMO_GATEWAY_STREAMS_MAX=15000 STORMO_GATEWAY_CONNECTIONS_MAX=15000 stormo up --http 8080
-    docs/benchmarks/streams.py http://127.0.0.1:8080 --idle 10000 --active 1000
+    Tests/Benchmarks/streams.py http://127.0.0.1:8080 --idle 10000 --active 1000
 
 Idle clients follow the alerts, active ones the fleet. Prints the memory of the gateway before and after, and the events that came (on this
 machine)."""
-import argparse, json, os, resource, selectors, socket, time, urllib.parse
+import argparse
+import os
+import pathlib
+import resource
+import selectors
+import socket
+import time
+import urllib.parse
 from datetime import datetime
 
 parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
@@ -22,8 +29,8 @@ resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
 def gateway_mib():
     for process in filter(str.isdigit, os.listdir("/proc")):
         try:
-            if b"gateway\0--name" in open(f"/proc/{process}/cmdline", "rb").read():
-                return int(open(f"/proc/{process}/statm").read().split()[1]) * 4 / 1024
+            if b"gateway\0--name" in pathlib.Path(f"/proc/{process}/cmdline").read_bytes():
+                return int(pathlib.Path(f"/proc/{process}/statm").read_text().split()[1]) * 4 / 1024
         except OSError: pass
     raise SystemExit("no gateway runs on this machine")
 
@@ -53,7 +60,7 @@ def read(seconds):
             count += found
             if found and (place := data.rfind(b'"updated_at":"')) >= 0:
                 text = data[place + 14:place + 38].decode()
-                if len(text) == 24: worst = max(worst, time.time() - datetime.fromisoformat(text.replace("Z", "+00:00")).timestamp())
+                if len(text) == 24: worst = max(worst, time.time() - datetime.fromisoformat(text).timestamp())
 
 before = gateway_mib()
 connect("/anomalies/stream", options.idle)

@@ -2,12 +2,21 @@
 """From reading to alert: meters report at an even rate, and now and then one is overloaded.
 
     stormo up --apps energy --http 8080
-    docs/benchmarks/energy-latency.py http://127.0.0.1:8080 --floors 100000 --interval 30 --seconds 120
+    Tests/Benchmarks/energy-latency.py http://127.0.0.1:8080 --floors 100000 --interval 30 --seconds 120
 
 Prints the time from the call that brings the overload to its event on the stream of alerts, and how much processor time and memory each
 process of the cluster took (on this machine)."""
-import argparse, http.client, json, multiprocessing, os, random, sys, threading, time, urllib.parse
-from datetime import datetime, timezone
+import argparse
+import http.client
+import json
+import multiprocessing
+import os
+import random
+import sys
+import threading
+import time
+import urllib.parse
+from datetime import UTC, datetime
 
 from processes import usage
 
@@ -31,7 +40,7 @@ def connect(): return http.client.HTTPConnection(address.hostname, address.port,
 
 def readings(floors, moment, kw=None):
     """Floors draw about 5 kW, with the noise and the digits of real meters."""
-    stamp = datetime.fromtimestamp(moment, timezone.utc).isoformat(timespec="milliseconds")
+    stamp = datetime.fromtimestamp(moment, UTC).isoformat(timespec="milliseconds")
     kwh = 5 * (moment - 1.7e9) / 3600
     def one(floor):
         noise = random.random()

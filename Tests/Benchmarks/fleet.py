@@ -2,11 +2,18 @@
 """A fleet at work: how many ticks its drones keep, how soon orders have a drone, and what each process takes.
 
     STORMO_FLEET_FLIGHT_SPEED=10 stormo up --drones 10000 --orders 300 --apps fleet --http 8080
-    docs/benchmarks/fleet.py http://127.0.0.1:8080 --seconds 120 --page
+    Tests/Benchmarks/fleet.py http://127.0.0.1:8080 --seconds 120 --page
 
 Every drone that flies or charges is moved once a second, and its document says when. A tick is kept when the document of a flying drone
 is renewed within two seconds. `--page` also opens the fleet's page in headless Chromium and counts its frames."""
-import argparse, http.client, json, pathlib, sys, threading, time, urllib.parse
+import argparse
+import http.client
+import json
+import pathlib
+import sys
+import threading
+import time
+import urllib.parse
 
 from processes import usage
 

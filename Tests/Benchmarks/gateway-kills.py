@@ -2,12 +2,23 @@
 """Kills gateways behind HAProxy while others read streams, write keys, publish records and place orders: does anybody notice?
 
     stormo up --gateways 3 --lb
-    docs/benchmarks/gateway-kills.py http://127.0.0.1:8080 --seconds 300 --token "$(cat stormo-data/admin-token)"
+    Tests/Benchmarks/gateway-kills.py http://127.0.0.1:8080 --seconds 300 --token "$(cat stormo-data/admin-token)"
 
 The address is the balancer's. Readers go on where they were (`Last-Event-ID`), writers send a request without an answer again: keys as
 they are, records and orders under the same `Idempotency-Key`. Exits with 1 when an event was lost or came twice, a write that was
 acknowledged is gone, or an order stands twice. Standard library only."""
-import argparse, collections, http.client, json, os, random, signal, socket, threading, time, urllib.parse
+import argparse
+import collections
+import http.client
+import json
+import os
+import pathlib
+import random
+import signal
+import socket
+import threading
+import time
+import urllib.parse
 
 parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
 parser.add_argument("balancer")
@@ -145,7 +156,7 @@ def gateways():
     """The processes with the times of their starts."""
     for process in filter(str.isdigit, os.listdir("/proc")):
         try:
-            if b"gateway\0--name" in open(f"/proc/{process}/cmdline", "rb").read():
+            if b"gateway\0--name" in pathlib.Path(f"/proc/{process}/cmdline").read_bytes():
                 yield int(process), os.stat(f"/proc/{process}").st_ctime
         except OSError: pass
 
@@ -177,7 +188,7 @@ for thread in readers: thread.join(5)
 
 print()
 for number, found in enumerate(seen):
-    if lost := acknowledged - found.keys(): fault(f"stream {number} misses {len(lost)} events, as {sorted(lost)[0]}")
+    if lost := acknowledged - found.keys(): fault(f"stream {number} misses {len(lost)} events, as {min(lost)}")
     if twice := [name for name, count in found.items() if count > 1]: fault(f"stream {number} has {len(twice)} events twice, as {twice[0]}")
 caller = Caller()
 for number, counter in keys.items():
