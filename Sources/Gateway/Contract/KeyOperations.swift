@@ -6,18 +6,18 @@ extension Operation.Group {
     static let keys = Operation.Group(
         name: "Keys",
         note:
-            "Replicated values by name, with conditions, times to live, locks and events. `/key` is another name of `/kv`."
+            "Replicated values with conditional writes, expiry, locks and watches. `/key` is an alias of `/kv`."
     )
 }
 
 extension Schema {
     /// Opaque: equal or not.
-    fileprivate static let version = text.described("Equal or not, and nothing else.")
+    fileprivate static let version = text.described("An opaque version; compare it for equality only.")
 
     /// The members that a stored value has.
     fileprivate static let storedValue: [Member] = [
         .required("value", .any, "Any JSON."),
-        .optional("value_base64", .base64, "The bytes, where they are no JSON."),
+        .optional("value_base64", .base64, "The value's bytes, if they are not JSON."),
     ]
 
     /// The name of a key.
@@ -29,7 +29,7 @@ extension Schema {
     }
 
     fileprivate static let timeToLive = Member.optional(
-        "ttl", seconds(WireLimits.ttlMsRange), "Seconds until it expires; for ever when it is not given.")
+        "ttl", seconds(WireLimits.ttlMsRange), "Seconds until the key expires. Default: it never expires.")
 
     fileprivate static let written = object([
         .required("key", .text), .required("version", version.orNull), .optional("expires_at", .moment),
@@ -38,20 +38,20 @@ extension Schema {
 
 extension Operation {
     private static let key = Parameter.path(
-        "key", .keyName, "Any text of up to \(WireLimits.keyBytesMax) bytes; `/` and `:` may stand in it.")
+        "key", .keyName, "UTF-8 of up to \(WireLimits.keyBytesMax) bytes; may contain `/` and `:`.")
     private static let invalidKey = Answer.problem(
-        .unprocessableContent, "invalid_key", "the name is too long or reserved")
+        .unprocessableContent, "invalid_key", "the key is too long or reserved")
     private static let computedKey = Answer.problem(
-        .conflict, "computed_key", "an application computes this key: it cannot be written")
+        .conflict, "computed_key", "the key is read-only because an application computes it")
     private static let preconditionFailed = Answer.problem(
-        .preconditionFailed, "precondition_failed", "another version is there, which the problem names")
+        .preconditionFailed, "precondition_failed", "the key has another version, which the error includes")
 
     /// The same call under the other prefix of keys.
     var alias: Operation {
         var operation = self
         operation.id += "Alias"
         operation.isAlias = true
-        operation.details = "`/key` and `/kv` are two names of one thing."
+        operation.details = "`/key` is an alias of `/kv`."
         return operation
     }
 
@@ -61,9 +61,9 @@ extension Operation {
             key,
             .query(
                 "consistency", .words(["one", "quorum"]),
-                "`one` asks one replica, which may be behind; `quorum`, which is the default, sees every write that was acknowledged."
+                "`quorum` (the default) sees every acknowledged write. `one` reads a single replica, which may be stale."
             ),
-            .query("replica", .text(1...255), "Reads the copy of one node, for tests and operators."),
+            .query("replica", .text(1...255), "Reads this node's own copy, for debugging."),
             .ifChanged,
         ],
         answers: [
@@ -71,30 +71,30 @@ extension Operation {
                 .object(
                     [.required("key", .text)] + Schema.storedValue + [
                         .required("version", .version), .optional("expires_at", .moment),
-                        .optional("stale_possible", .flag, "With `consistency=one`."),
+                        .optional("stale_possible", .flag, "Set with `consistency=one`."),
                         .optional("replica", .text), .optional("deleted", .flag),
                     ]
                 ).named("Key"), headers: ["ETag"]),
-            .empty("the reader has this version", status: .notModified, headers: ["ETag"]),
-            .problem(.notFound, "key_not_found", "there is no such key"),
+            .empty("the version is unchanged", status: .notModified, headers: ["ETag"]),
+            .problem(.notFound, "key_not_found", "the key does not exist"),
             .problem(.notFound, "node_not_found", "the ring has no such node"), invalidKey,
         ])
 
     static let writeKey = Operation(
-        "writeKey", .keys, "Sets a key.",
+        "writeKey", .keys, "Writes a key.",
         details:
-            "The answer comes when a majority has it on disk. What a read gives can be written again as it is; its `version` is no condition, which is what `If-Match` is for.",
+            "By default the response is sent once a majority of the replicas has the value on disk. The body of a read is accepted as it is, but its `version` is ignored: use `If-Match` for a conditional write.",
         parameters: [
             key,
             .query(
                 "consistency", .words(["any", "one", "quorum", "all", "serial"]),
-                "How many replicas must have it on disk; `quorum` when it is not given. Conditions need `quorum` or `serial`."
+                "How many replicas must store the write. Default: `quorum`. A conditional write needs `quorum` or `serial`."
             ),
             .ifMatch, .ifNoneMatch,
         ],
         body: .either([
             .closed([.required("value", .any, "Any JSON."), Schema.timeToLive]).named("NewValue"),
-            .closed([.required("value_base64", .base64, "Bytes that are no JSON."), Schema.timeToLive]).named(
+            .closed([.required("value_base64", .base64, "A value that is not JSON."), Schema.timeToLive]).named(
                 "NewBytes"),
         ]).example(#"{"value":{"colour":"green"},"ttl":3600}"#), idempotencyKey: .resumes,
         answers: [.json(.written, headers: ["ETag"]), preconditionFailed, computedKey, invalidKey]
@@ -102,19 +102,20 @@ extension Operation {
 
     static let deleteKey = Operation(
         "deleteKey", .keys, "Deletes a key.", parameters: [key, .ifMatch], idempotencyKey: .resumes,
-        answers: [.empty("it is gone, or was not there"), preconditionFailed, computedKey, invalidKey])
+        answers: [.empty("the key was deleted or did not exist"), preconditionFailed, computedKey, invalidKey])
 
     static let compareAndSetKey = Operation(
-        "compareAndSetKey", .keys, "Sets a key when it has an expected value or version.",
+        "compareAndSetKey", .keys, "Writes a key if it has the expected value or version.",
         details:
-            "Values are compared as JSON: numbers by their exact value, objects without regard to the order of members.",
+            "Values are compared as JSON: numbers by exact value, objects regardless of field order.",
         body: .either([
             .closed([
-                .required("key", .keyName), .required("old", .any, "The present value; null for none."),
+                .required("key", .keyName),
+                .required("old", .any, "The expected value; null if the key must not exist."),
                 .required("new", .any), Schema.timeToLive,
             ]),
             .closed([
-                .required("key", .keyName), .required("version", .text(1...255), "The present version."),
+                .required("key", .keyName), .required("version", .text(1...255), "The expected version."),
                 .required("new", .any), Schema.timeToLive,
             ]),
         ]).example(#"{"key":"counter","old":null,"new":1}"#), idempotencyKey: .resumes,
@@ -125,18 +126,18 @@ extension Operation {
                 ]), headers: ["ETag"]),
             .problem(
                 .conflict, "comparison_failed",
-                "the value is another one: the problem has it as `current`, with its `version`"),
+                "the key has another value; the error includes `current` and `version`"),
             computedKey, invalidKey,
         ]
     ).carryingValues(2)
 
     static func listKeys(_ limits: GatewayLimits) -> Operation {
         Operation(
-            "listKeys", .keys, "Lists keys in their order.",
+            "listKeys", .keys, "Lists keys in sorted order.",
             parameters: [
-                .query("prefix", .text(0...WireLimits.keyBytesMax), "What their names begin with."), .limit(limits),
+                .query("prefix", .text(0...WireLimits.keyBytesMax), "Only keys with this prefix."), .limit(limits),
                 .cursor,
-                .query("keys_only", .flag, "Leaves the values out."),
+                .query("keys_only", .flag, "Omits the values."),
             ],
             answers: [
                 .json(
@@ -149,10 +150,10 @@ extension Operation {
     }
 
     static let watchKeys = Operation(
-        "watchKeys", .keys, "Sends the latest state of keys, and every change of it.",
+        "watchKeys", .keys, "Streams the current state of keys, then their changes.",
         details:
-            "A key never goes back to an earlier version; versions in between may be skipped. A key that expires is deleted under the version that it had. `reset` says that the position is lost: the state comes again. Events are states, which several writes may have made: they have no `traceparent`.",
-        parameters: [.query("prefix", .text(0...WireLimits.keyBytesMax), "What their names begin with.")]
+            "A key never returns to an earlier version, but intermediate versions may be skipped. An expired key produces a `delete` with its last version. After `reset` the position is lost and the full state is sent again. An event may cover several writes, so it has no `traceparent`.",
+        parameters: [.query("prefix", .text(0...WireLimits.keyBytesMax), "Only keys with this prefix.")]
             + Parameter.lastEventID,
         answers: [
             .events([
@@ -172,41 +173,46 @@ extension Operation {
     private static let lockName = Schema.Member.required("name", .text(1...LockRoutes.nameBytesMax))
     private static let leaseTime: [Schema.Member] = [
         .optional(
-            "ttl_sec", .seconds(WireLimits.leaseMsRange), "Seconds until it ends by itself; 30 when it is not given."),
-        .optional("ttl", .seconds(WireLimits.leaseMsRange), "The same, by the name that keys have for it."),
+            "ttl_sec", .seconds(WireLimits.leaseMsRange), "Seconds until the lock expires. Default: 30."),
+        .optional("ttl", .seconds(WireLimits.leaseMsRange), "An alias of `ttl_sec`."),
     ]
     private static let fencingToken = Schema.Member.required(
-        "token", .text(32...32, pattern: "^[0-9a-f]{32}$"), "What `POST /lock/acquire` gave.")
+        "token", .text(32...32, pattern: "^[0-9a-f]{32}$"), "The token from `POST /lock/acquire`.")
     private static let held = Answer.json(
         .object([
             .required("ok", .flag),
             .required(
                 "token", .text,
-                "Fences what the holder writes elsewhere: tokens have a fixed width and sort in the order of acquisition."
+                "The fencing token. Tokens have a fixed width and sort in the order of acquisition."
             ),
             .optional("expires_at", .moment),
         ]).named("Lock"))
-    private static let lost = Answer.problem(.conflict, "lock_lost", "the lock is no longer held under this token")
+    private static let lost = Answer.problem(.conflict, "lock_lost", "this token no longer holds the lock")
 
     static let acquireLock = Operation(
-        "acquireLock", .keys, "Takes a lock that is free.",
+        "acquireLock", .keys, "Acquires a free lock.",
         details:
-            "The answer to a repeated `Idempotency-Key` is what was said first: whether the lock is still held is known by renewing it.",
+            "A retry with the same `Idempotency-Key` gets the first response. Renew the lock to check that you still hold it.",
         body: .closed(
-            [lockName, .required("owner", .text(1...WireLimits.nameBytesMax), "Who takes it, for those who wait.")]
+            [
+                lockName,
+                .required(
+                    "owner", .text(1...WireLimits.nameBytesMax), "The lock's owner, shown to clients that find it held."
+                ),
+            ]
                 + leaseTime
         ).example(#"{"name":"report","owner":"worker-1","ttl_sec":30}"#), idempotencyKey: .resumes,
         answers: [
             held,
-            .problem(.conflict, "lock_held", "somebody holds it, or this owner already: the problem says until when"),
+            .problem(.conflict, "lock_held", "the lock is held, possibly by the same owner; the error says until when"),
         ])
 
     static let renewLock = Operation(
-        "renewLock", .keys, "Extends a lock.", body: .closed([lockName, fencingToken] + leaseTime),
+        "renewLock", .keys, "Extends the lease of a lock.", body: .closed([lockName, fencingToken] + leaseTime),
         idempotencyKey: .isRepeatable,
         answers: [held, lost])
 
     static let releaseLock = Operation(
-        "releaseLock", .keys, "Gives a lock back.", body: .object([lockName, fencingToken]),
+        "releaseLock", .keys, "Releases a lock.", body: .object([lockName, fencingToken]),
         idempotencyKey: .isRepeatable, answers: [held, lost])
 }

@@ -4,8 +4,8 @@ import JSON
 /// The calls of a gateway as OpenAPI 3.1: what `/openapi.json` answers.
 enum OpenAPIDocument {
     private static let about = """
-        A cluster that keeps keys and topics, and the applications on it. Errors are `application/problem+json` (RFC 9457) with a \
-        stable `code`. Get a token from `POST /login`, or by `stormo token`, and send it as a bearer.
+        A replicated key-value store and message log, and its applications. Errors are `application/problem+json` (RFC 9457) with a \
+        stable `code`. Get a token from `POST /login` or `stormo token create`, and send it as a bearer token.
         """
 
     /// The document's bytes.
@@ -198,10 +198,10 @@ extension Route {
         }
         let (caller, answer) =
             idempotencyKey == .isHandled
-            ? ("by anybody", "what it has made, as that stands by then") : ("by the same caller", "the first answer")
+            ? ("by any user", "the current state of what it created") : ("by the same user", "the first response")
         let key = Operation.Parameter.header(
             "Idempotency-Key", .text(1...255),
-            "Names the request: sent again \(caller) within 24 hours, byte for byte, it gets \(answer), marked by `Idempotency-Replayed`."
+            "An identical request sent \(caller) within 24 hours returns \(answer), with `Idempotency-Replayed`."
         )
         return inPath + operation.parameters.filter { $0.place != .path }
             + (idempotencyKey == .ignored ? [] : [key])
@@ -214,16 +214,16 @@ extension Route {
         func add(_ status: HTTPResponse.Status, _ code: String, _ when: String) {
             answers.append(.problem(status, code, when))
         }
-        add(.badRequest, "malformed_query", "the query is not well formed")
-        add(.badRequest, "malformed_path", "a % in the path leads no two hexadecimal digits, or it is not UTF-8")
-        add(.forbidden, "host_not_allowed", "a gateway for this host only was called by another name")
+        add(.badRequest, "malformed_query", "the query is malformed")
+        add(.badRequest, "malformed_path", "the path has invalid percent-encoding or is not UTF-8")
+        add(.forbidden, "host_not_allowed", "a loopback gateway received an unknown `Host`")
         if method != .get {
-            add(.forbidden, "origin_not_allowed", "a page of another origin called a gateway that needs no token")
+            add(.forbidden, "origin_not_allowed", "a cross-origin request reached a gateway that needs no token")
         }
         if role != .open {
             add(.unauthorized, "unauthorized", "no token was sent")
-            add(.unauthorized, "invalid_token", "the token is not valid any more, or never was")
-            add(.forbidden, "forbidden", "the token's role does not permit the call")
+            add(.unauthorized, "invalid_token", "the token is invalid, expired or revoked")
+            add(.forbidden, "forbidden", "the token's role does not permit the request")
             add(.tooManyRequests, "rate_limited", "too many requests")
         }
         if operation.body != nil {
@@ -233,20 +233,20 @@ extension Route {
                 "the body is over \(operation.bodyBytesMax(GatewayLimits()) >> 20) MiB, or what it stores is over 1 MiB"
             )
             add(.unsupportedMediaType, "unsupported_media_type", "the body is not declared as JSON")
-            add(.unprocessableContent, "invalid_body", "fields are missing or wrong: `errors` names all of them")
+            add(.unprocessableContent, "invalid_body", "fields are missing or invalid; `errors` lists all of them")
         }
         if idempotencyKey != .ignored {
             add(.unprocessableContent, "idempotency_key_reused", "the key was used for another request")
         }
-        add(.unprocessableContent, "invalid_parameter", "a parameter is unknown or wrong")
-        add(.unprocessableContent, "invalid_request", "the cluster does not take it: `detail` says why")
-        add(.badGateway, "node_failed", "a node failed in a way it did not expect")
+        add(.unprocessableContent, "invalid_parameter", "a parameter is unknown or invalid")
+        add(.unprocessableContent, "invalid_request", "the cluster rejected the request; `detail` says why")
+        add(.badGateway, "node_failed", "a node failed unexpectedly")
         add(.serviceUnavailable, "no_quorum", "too few replicas answered; nothing was changed")
         add(.serviceUnavailable, "unreachable", "no node can be reached; nothing was changed")
-        add(.serviceUnavailable, "unavailable", "the cluster is changing; nothing was changed by the call")
+        add(.serviceUnavailable, "unavailable", "the cluster is reconfiguring; nothing was changed")
         add(.serviceUnavailable, "overloaded", "the gateway or the cluster sheds load; nothing was changed")
         if method != .get {
-            add(.gatewayTimeout, "outcome_unknown", "nobody knows whether it was done: read before you write again")
+            add(.gatewayTimeout, "outcome_unknown", "the request may have taken effect; read before you write again")
         }
         return Dictionary(grouping: answers, by: \.status.code).sorted { $0.key < $1.key }.map(\.value)
     }

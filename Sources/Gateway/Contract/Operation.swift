@@ -193,25 +193,26 @@ package struct Operation: Sendable {
 extension Operation.Parameter {
     /// How many items a page has.
     package static func limit(_ limits: GatewayLimits) -> Operation.Parameter {
-        .query("limit", .whole(1...limits.pageMax), "Items of a page; \(limits.pageDefault) when it is not given.")
+        .query("limit", .whole(1...limits.pageMax), "Items per page. Default: \(limits.pageDefault).")
     }
 
     /// Where a page begins.
-    package static let cursor = query("cursor", .text, "`next_cursor` of the page before.")
+    package static let cursor = query("cursor", .text, "The `next_cursor` of the previous page.")
     /// A condition on the present version.
     package static let ifMatch = header(
         "If-Match", .text(matching: #"^(\*|"[!#-~]*")$"#),
-        "The version that must be there, in quotes as in `ETag`; `*` for any.")
+        "The required version, quoted as in `ETag`; `*` matches any.")
     /// The condition that there is nothing yet.
-    package static let ifNoneMatch = header("If-None-Match", .words(["*"]), "`*`: there must be none yet.")
+    package static let ifNoneMatch = header(
+        "If-None-Match", .words(["*"]), "Succeeds only if the resource does not exist.")
     /// A version that the reader has.
     package static let ifChanged = header(
         "If-None-Match", .text,
-        "The version that the reader has, in quotes as in `ETag`: 304 while it is the present one.")
+        "A version, quoted as in `ETag`. The response is 304 while it is current.")
     /// Where a stream goes on.
     package static let lastEventID = [
         header(
-            "Last-Event-ID", .text, "`id` of the last event received: the stream goes on behind it, at any gateway."),
+            "Last-Event-ID", .text, "The `id` of the last event received. The stream resumes after it, at any gateway."),
         query("last_event_id", .text, "The same, for clients that cannot set headers."),
     ]
 }
@@ -222,7 +223,7 @@ extension Schema {
         .object(
             more + [
                 .required("items", .list(item)),
-                .required("next_cursor", .text.orNull, "Ask for the next page with it; null at the end."),
+                .required("next_cursor", .text.orNull, "The `cursor` of the next page; null on the last page."),
             ])
     }
 
@@ -234,12 +235,12 @@ extension Schema {
     /// An error (RFC 9457).
     static let problem = Schema.object([
         .required("type", .text),
-        .required("title", .text, "What kind of problem it is."),
+        .required("title", .text, "The kind of error."),
         .required("status", .whole(400...599)),
         .required("detail", .text, "What happened and what to do."),
-        .required("instance", .text, "Names this occurrence; the gateway's log has it too."),
-        .required("code", .text, "A machine word that never changes its meaning."),
-        .optional("errors", .badFields, "Every bad field."),
+        .required("instance", .text, "Identifies this occurrence in the gateway's log."),
+        .required("code", .text, "A stable identifier for programs."),
+        .optional("errors", .badFields, "Every invalid field."),
     ]).named("Problem")
 
     /// Bad fields and what is wrong with them.

@@ -31,32 +31,32 @@ extension Schema {
                             .required("receives", .number),
                         ]))),
                 .required(
-                    "without_quorum", .list(.map(.any)), "Ranges that would be out of reach while the change runs."),
+                    "without_quorum", .list(.map(.any)), "Key ranges that would have no quorum during the change."),
             ])),
     ]).named("RingPlan")
 
-    fileprivate static let node = text(1...255).described("`host:port`, a name or an id.")
+    fileprivate static let node = text(1...255).described("The node's `host:port`, name or id.")
 }
 
 // Calls of RingRoutes.
 extension Operation {
-    private static let dryRun = Schema.Member.optional("dry_run", .flag, "Only says what would happen.")
-    private static let busy = Answer.problem(.conflict, "ring_busy", "another change runs")
+    private static let dryRun = Schema.Member.optional("dry_run", .flag, "Returns the plan and changes nothing.")
+    private static let busy = Answer.problem(.conflict, "ring_busy", "another ring change is in progress")
     private static let refused = Answer.problem(
-        .unprocessableContent, "ring_refused", "it cannot be done safely: the problem says why")
+        .unprocessableContent, "ring_refused", "the change is not safe; `detail` says why")
 
     private static func change(
         _ id: String, _ summary: String, _ members: [Schema.Member], isPlanned: Bool = true
     ) -> Operation {
         Operation(
-            id, .cluster, summary, details: "Its progress is in `GET /sharding/info`.",
+            id, .cluster, summary, details: "`GET /sharding/info` shows the progress.",
             body: .closed(members + (isPlanned ? [dryRun] : [])),
-            answers: [.json(.plan, "it has begun", status: .accepted), busy, refused]
-                + (isPlanned ? [.json(.plan, "with `dry_run`: nothing has changed")] : []))
+            answers: [.json(.plan, "the change has started", status: .accepted), busy, refused]
+                + (isPlanned ? [.json(.plan, "the plan of a `dry_run`")] : []))
     }
 
     static let ringInfo = Operation(
-        "getRing", .cluster, "The nodes with their shares, and the change that runs.",
+        "getRing", .cluster, "Returns the ring's nodes, their shares and any change in progress.",
         answers: [
             .json(
                 .object([
@@ -67,7 +67,8 @@ extension Operation {
                                 .required("id", .text), .required("name", .text), .required("address", .text),
                                 .required("state", .text), .required("zone", .text.orNull), .required("tokens", .count),
                                 .required(
-                                    "owns", .number, "Share of the keys of which it is the first replica, 0 to 1."),
+                                    "owns", .number,
+                                    "Share of the keys for which the node is the first replica, 0 to 1."),
                             ]))),
                     .required("replication_factor", .count), .required("replicas", .count),
                     .required("virtual_nodes", .count), .required("epoch", .count),
@@ -76,7 +77,7 @@ extension Operation {
         ])
 
     static let locateKey = Operation(
-        "locateKey", .cluster, "Says which nodes keep a key.",
+        "locateKey", .cluster, "Returns the replicas of a key.",
         parameters: [.query("key", .text(1...WireLimits.keyBytesMax), isRequired: true)],
         answers: [
             .json(
@@ -89,16 +90,16 @@ extension Operation {
                                 .required("id", .text), .required("name", .text), .required("address", .text),
                                 .required("state", .text),
                             ]))),
-                ])), .problem(.unprocessableContent, "invalid_key", "the name is too long or reserved"),
+                ])), .problem(.unprocessableContent, "invalid_key", "the key is too long or reserved"),
         ])
 
-    static let addNode = change("addNode", "Lets a node join the ring.", [.required("node", .node)])
-    static let removeNode = change("removeNode", "Takes a node out of the ring.", [.required("node", .node)])
+    static let addNode = change("addNode", "Adds a node to the ring.", [.required("node", .node)])
+    static let removeNode = change("removeNode", "Removes a node from the ring.", [.required("node", .node)])
     static let replaceNode = change(
-        "replaceNode", "Puts a node in the place of another.", [.required("node", .node), .required("with", .node)])
+        "replaceNode", "Replaces a node with another.", [.required("node", .node), .required("with", .node)])
     static let reconfigureRing = change(
-        "reconfigureRing", "Changes how many nodes keep each key.",
+        "reconfigureRing", "Changes the replication factor of keys.",
         [.required("replication_factor", .whole(1...WireLimits.ringMembersMax))])
     static let abortRingChange = change(
-        "abortRingChange", "Gives up the change that runs.", [], isPlanned: false)
+        "abortRingChange", "Aborts the ring change in progress.", [], isPlanned: false)
 }

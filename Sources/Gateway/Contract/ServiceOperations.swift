@@ -3,9 +3,9 @@ import HTTPTypes
 
 extension Operation.Group {
     static let service = Operation.Group(
-        name: "Service", note: "Whether the gateway and the cluster work, and who may use them.")
+        name: "Service", note: "Health checks, metrics and sessions.")
     static let cluster = Operation.Group(
-        name: "Cluster", note: "The nodes, the ring between them, and what has happened.")
+        name: "Cluster", note: "The nodes, the ring and the cluster's events.")
 }
 
 extension Schema {
@@ -18,30 +18,30 @@ extension Schema {
 // Calls of ServiceRoutes and SessionRoutes.
 extension Operation {
     static let health = Operation(
-        "getHealth", .service, "Says whether the cluster works.",
+        "getHealth", .service, "Returns the health of the cluster.",
         answers: [
-            .json(.health, "all ranges of keys have a quorum"),
-            .json(.health, "some range has none", status: .serviceUnavailable),
+            .json(.health, "every key range has a quorum"),
+            .json(.health, "at least one key range has no quorum", status: .serviceUnavailable),
         ])
 
     static let ready = Operation(
-        "getReady", .service, "Says whether this gateway can serve, for load balancers.",
+        "getReady", .service, "Returns whether this gateway can serve requests, for load balancers.",
         details:
-            "It can when it reaches the cluster. Whether that has enough nodes is the same for all gateways, and is said by `/health`.",
+            "A gateway is ready when it reaches the cluster. Use `/health` to find out whether the cluster has a quorum.",
         answers: [
-            .json(.readiness, "it can"),
-            .json(.readiness, "it cannot, or is shutting down", status: .serviceUnavailable),
+            .json(.readiness, "the gateway is ready"),
+            .json(.readiness, "the gateway is not ready, or is shutting down", status: .serviceUnavailable),
         ])
 
     static let metrics = Operation(
-        "getMetrics", .service, "Metrics of the gateway, the nodes and the applications.",
-        answers: [.text("text/plain", "in the format of Prometheus")])
+        "getMetrics", .service, "Returns the metrics of the gateway, the nodes and the applications.",
+        answers: [.text("text/plain", "the Prometheus text format")])
 
     static let document = Operation(
-        "getOpenAPI", .service, "This description as OpenAPI 3.1.", answers: [.json(.map(.any))])
+        "getOpenAPI", .service, "Returns this reference as an OpenAPI 3.1 document.", answers: [.json(.map(.any))])
 
     static let statistics = Operation(
-        "getStatistics", .service, "What every node counts.",
+        "getStatistics", .service, "Returns the statistics of all nodes.",
         answers: [
             .json(
                 .object([
@@ -50,7 +50,7 @@ extension Operation {
                         .list(
                             .object([
                                 .required("id", .text), .required("name", .text), .required("state", .text),
-                                .required("stats", .statistics.orNull, "Null for a node that did not answer."),
+                                .required("stats", .statistics.orNull, "Null if the node did not respond."),
                                 .optional("error", .text),
                             ]))),
                     .required("gateway", .object([.required("name", .text), .required("client", .statistics)])),
@@ -58,8 +58,8 @@ extension Operation {
         ])
 
     static let nodeStatistics = Operation(
-        "getNodeStatistics", .service, "What one node counts.",
-        parameters: [.path("id", .text(1...255), "Its id, name or address.")],
+        "getNodeStatistics", .service, "Returns the statistics of one node.",
+        parameters: [.path("id", .text(1...255), "The node's id, name or address.")],
         answers: [
             .json(
                 .object([.required("id", .text), .required("name", .text), .required("stats", .statistics)])),
@@ -67,7 +67,7 @@ extension Operation {
         ])
 
     static let signIn = Operation(
-        "signIn", .service, "Gives a token for a name and a password; browsers get it as a cookie too.",
+        "signIn", .service, "Exchanges a username and password for a token, and also sets it as a cookie.",
         body: .closed([
             .required("username", .text(1...255)),
             .required("password", .text(1...PasswordHash.passwordBytesMax)),
@@ -78,20 +78,20 @@ extension Operation {
                     .required("token", .text), .required("token_type", .words(["Bearer"])),
                     .required("expires_in", .count, "Seconds."), .required("role", .role),
                 ]), headers: ["Set-Cookie"]),
-            .problem(.unauthorized, "wrong_credentials", "name or password is wrong"),
+            .problem(.unauthorized, "wrong_credentials", "the username or password is wrong"),
             .problem(.unauthorized, "no_users", "there are no users yet"),
             .problem(.tooManyRequests, "rate_limited", "too many attempts"),
         ])
 
     static let signOut = Operation(
-        "signOut", .service, "Ends the session of a browser.", answers: [.empty("the cookie is gone")])
+        "signOut", .service, "Ends a browser's session.", answers: [.empty("the cookie is cleared")])
 
     static let session = Operation(
-        "getSession", .service, "Says who makes this call.",
+        "getSession", .service, "Returns the user and role of this request.",
         answers: [
             .json(
                 .object([
-                    .required("username", .text.orNull, "Null without a token that is valid."),
+                    .required("username", .text.orNull, "Null without a valid token."),
                     .required("role", .role.orNull),
                 ]))
         ])
@@ -101,7 +101,7 @@ extension Schema {
     fileprivate static let health = object([
         .required("status", .words(["ok", "degraded", "unavailable"])),
         .required("nodes", .object([.required("alive", .count), .required("total", .count)])),
-        .required("epoch", .count, "Raised with every change of the ring."),
+        .required("epoch", .count, "Increases with every ring change."),
         .required("version", .text),
     ]).named("Health")
 
@@ -111,12 +111,12 @@ extension Schema {
 // Calls of ClusterRoutes.
 extension Operation {
     static let overview = Operation(
-        "getCluster", .cluster, "Everything about the cluster at this moment, with what is wrong and how to repair it.",
+        "getCluster", .cluster, "Returns the current state of the cluster, with its problems and their fixes.",
         answers: [
             .json(
                 .object([
                     .required("name", .text),
-                    .required("severity", .text, "Of the worst problem."),
+                    .required("severity", .text, "The severity of the worst problem."),
                     .required(
                         "problems",
                         .list(
@@ -126,7 +126,7 @@ extension Operation {
                             ]))),
                     .required("notes", .list(.text)),
                     .optional(
-                        "failures_tolerated", .count.orNull, "Nodes that may be down while every key can be used."),
+                        "failures_tolerated", .count.orNull, "How many nodes can fail while every key stays available."),
                     .required("ring", .map(.any).orNull),
                     .required("nodes", .list(.map(.any))),
                     .required(
@@ -143,13 +143,13 @@ extension Operation {
         ])
 
     static let history = Operation(
-        "getClusterHistory", .cluster, "Rates and latencies of the last hour.",
+        "getClusterHistory", .cluster, "Returns the request rates and latencies of the last hour.",
         answers: [
             .json(.object([.required("interval_ms", .count), .required("samples", .list(.map(.any)))]))
         ])
 
     static let events = Operation(
-        "getClusterEvents", .cluster, "What the nodes have reported, newest first.",
+        "getClusterEvents", .cluster, "Returns the events that the nodes have reported, newest first.",
         answers: [
             .json(
                 .object([

@@ -4,18 +4,18 @@ import Wire
 
 extension Operation.Group {
     static let topics = Operation.Group(
-        name: "Topics", note: "Replicated logs in partitions, with groups of readers that share them.")
+        name: "Topics", note: "Partitioned, replicated logs and their consumer groups.")
 }
 
 extension Schema {
     private static let settings: [Member] = [
-        .optional("partitions", .whole(1...WireLimits.partitionsMax), "They can become more, not fewer."),
+        .optional("partitions", .whole(1...WireLimits.partitionsMax), "Can only be increased."),
         .optional("replication_factor", .whole(1...WireLimits.ringMembersMax)),
         .optional(
             "min_in_sync", .whole(0...WireLimits.ringMembersMax),
             "Replicas that must have a record before it is acknowledged; 0 for a majority."),
-        .optional("retention_ms", .count, "Records older than this go; 0 keeps them."),
-        .optional("retention_bytes", .count, "The oldest records go beyond this size; 0 keeps them."),
+        .optional("retention_ms", .count, "Older records are deleted; 0 for no limit."),
+        .optional("retention_bytes", .count, "The oldest records are deleted beyond this size; 0 for no limit."),
         .optional("cleanup", .words(["delete", "compact"]), "`compact` keeps the last record of each key."),
     ]
 
@@ -45,10 +45,10 @@ extension Schema {
     ]).named("Record")
 
     private static let value = Member.required(
-        "value", .any, "Any JSON; null beside a key deletes it from a compacted topic.")
-    private static let binaryValue = Member.required("value_base64", .base64, "Bytes that are no JSON.")
-    private static let key = Member.optional("key", .text, "Records of one key stay in order.")
-    private static let binaryKey = Member.optional("key_base64", .base64, "A key that is no text.")
+        "value", .any, "Any JSON. In a compacted topic, null deletes the record's key.")
+    private static let binaryValue = Member.required("value_base64", .base64, "A value that is not JSON.")
+    private static let key = Member.optional("key", .text, "Records with the same key stay in order.")
+    private static let binaryKey = Member.optional("key_base64", .base64, "A key that is not UTF-8.")
 
     fileprivate static let newRecord = either([
         newRecord(key, value).named("NewRecord"), newRecord(key, binaryValue).named("NewBinaryRecord"),
@@ -59,7 +59,7 @@ extension Schema {
     private static func newRecord(_ key: Member, _ value: Member) -> Schema {
         closed([
             key, value, .optional("headers", .map(.text)),
-            .optional("timestamp", .time, "When it was made; now when it is not given."),
+            .optional("timestamp", .time, "The record's time. Default: now."),
         ])
     }
 
@@ -72,9 +72,9 @@ extension Operation {
     private static let topic = Parameter.path(
         "topic", .text(1...WireLimits.nameBytesMax, pattern: "^[.]*[A-Za-z0-9_-][A-Za-z0-9._-]*$"),
         "Letters, digits, `.`, `_` and `-`; not dots alone.")
-    private static let unknownTopic = Answer.problem(.notFound, "topic_not_found", "there is no such topic")
+    private static let unknownTopic = Answer.problem(.notFound, "topic_not_found", "the topic does not exist")
     private static let invalidTopic = Answer.problem(
-        .unprocessableContent, "invalid_topic", "no topic can have this name")
+        .unprocessableContent, "invalid_topic", "the topic name is invalid")
     private static let partition = Schema.whole(0...WireLimits.partitionsMax - 1)
 
     static func listTopics(_ limits: GatewayLimits) -> Operation {
@@ -84,29 +84,29 @@ extension Operation {
     }
 
     static let readTopic = Operation(
-        "readTopic", .topics, "Describes a topic: its partitions, where they are, and what is in them.",
+        "readTopic", .topics, "Returns a topic's settings, and the replicas and offsets of its partitions.",
         parameters: [topic], answers: [.json(.topic), unknownTopic, invalidTopic])
 
     static let putTopic = Operation(
-        "putTopic", .topics, "Makes a topic, or changes one; what is not given stays as it is.",
+        "putTopic", .topics, "Creates or updates a topic. Omitted settings keep their values.",
         parameters: [topic], body: .topicSettings.example(#"{"partitions":3,"replication_factor":3}"#),
         answers: [
-            .json(.topic, "it was changed, or is like this already"),
-            .json(.topic, "it was made", status: .created, headers: ["Location"]), invalidTopic,
+            .json(.topic, "the topic was updated or already had these settings"),
+            .json(.topic, "the topic was created", status: .created, headers: ["Location"]), invalidTopic,
         ])
 
     static let deleteTopic = Operation(
-        "deleteTopic", .topics, "Deletes a topic with all that is in it.", parameters: [topic],
-        answers: [.empty("it is gone, or was not there"), invalidTopic])
+        "deleteTopic", .topics, "Deletes a topic and its records.", parameters: [topic],
+        answers: [.empty("it was deleted or did not exist"), invalidTopic])
 
     static let publishRecords = Operation(
-        "publishRecords", .topics, "Appends records; they are on disk when it is answered.",
+        "publishRecords", .topics, "Publishes records. They are on disk when the response is sent.",
         details:
-            "When some are in and others are not, the problem `outcome_unknown` has `offsets` with one entry for each record: its place, null when it is not in, `unknown` when nobody knows. What a read gives can be published again as it is.",
+            "After a partial failure, the error `outcome_unknown` has one entry per record in `offsets`: its position, null if it was not stored, or `unknown`. The body of a read is accepted as it is.",
         parameters: [topic],
         body: .closed([
             .required("records", .list(.newRecord, 1...100_000)),
-            .optional("next_offset", .count, "As a read gives it: it counts for nothing."),
+            .optional("next_offset", .count, "Ignored; allowed so that the body of a read can be published."),
         ]).example(
             #"{"records":[{"key":"sensor-7","value":{"celsius":21.5}}]}"#), idempotencyKey: .isRepeatable,
         answers: [
@@ -115,27 +115,28 @@ extension Operation {
 
     static func readRecords(_ limits: GatewayLimits) -> Operation {
         Operation(
-            "readRecords", .topics, "Reads records of a partition.",
+            "readRecords", .topics, "Reads records from a partition.",
             parameters: [
                 topic, .query("partition", partition, isRequired: true),
-                .query("offset", .count, "Where to begin; at the first record when neither it nor `time` is given."),
-                .query("time", .time, "Begins with the first record from then on. Stands in place of `offset`."),
+                .query("offset", .count, "The first offset to read. Default: the oldest record."),
+                .query(
+                    "time", .time, "Starts at the first record appended at or after this time, instead of at `offset`."),
                 .limit(limits),
-                .query("wait_ms", .whole(0...Int(Fetch.waitMsMax)), "How long to wait when there are none yet."),
+                .query("wait_ms", .whole(0...Int(Fetch.waitMsMax)), "How long to wait if no record is available yet."),
             ],
             answers: [
                 .json(.object([.required("records", .list(.record)), .required("next_offset", .count)])),
-                .problem(.gone, "offset_gone", "the records are no longer there: the problem has `first_offset`"),
+                .problem(.gone, "offset_gone", "the records were deleted; the error includes `first_offset`"),
                 unknownTopic, invalidTopic,
             ])
     }
 
     static let followTopic = Operation(
-        "followTopic", .topics, "Sends all records of a topic as they come.",
+        "followTopic", .topics, "Streams the records of all partitions.",
         details:
-            "`reset` says that the stream cannot go on from the position given, as when the topic was deleted and made again: all records follow. For what is no position at all it comes too, and the stream begins where `from` says.",
+            "`reset` means that the stream cannot resume from the given position, for example because the topic was recreated; all records follow. A malformed position also causes `reset`, and the stream then starts at `from`.",
         parameters: [
-            topic, .query("from", .words(["latest", "earliest"]), "Where to begin; `latest` when it is not given."),
+            topic, .query("from", .words(["latest", "earliest"]), "Where to start. Default: `latest`."),
         ] + Parameter.lastEventID,
         answers: [.events([("record", .record), ("reset", .map(.any))]), unknownTopic, invalidTopic])
 }
@@ -143,11 +144,11 @@ extension Operation {
 // Calls of GroupRoutes.
 extension Operation {
     private static let groupName = Parameter.path("group", .text(1...WireLimits.nameBytesMax))
-    private static let unknownGroup = Answer.problem(.notFound, "group_not_found", "there is no such group")
+    private static let unknownGroup = Answer.problem(.notFound, "group_not_found", "the group does not exist")
 
     static func listGroups(_ limits: GatewayLimits) -> Operation {
         Operation(
-            "listGroups", .topics, "Lists groups of readers by name.", parameters: [.limit(limits), .cursor],
+            "listGroups", .topics, "Lists consumer groups by name.", parameters: [.limit(limits), .cursor],
             answers: [
                 .json(
                     .page(
@@ -159,12 +160,13 @@ extension Operation {
     }
 
     static let readGroup = Operation(
-        "readGroup", .topics, "Says who reads what in a group, and how far behind it is.", parameters: [groupName],
+        "readGroup", .topics, "Returns a consumer group's members, their partitions and their lag.",
+        parameters: [groupName],
         answers: [
             .json(
                 .object([
                     .required("name", .text), .required("members", .list(.text)),
-                    .required("lag", .count.orNull, "Records."), .required("lag_seconds", .number.orNull),
+                    .required("lag", .count.orNull, "Unread records."), .required("lag_seconds", .number.orNull),
                     .required("lost", .count.orNull, "Unread records that retention has deleted."),
                     .required(
                         "partitions",
@@ -180,7 +182,7 @@ extension Operation {
         ])
 
     static let seekGroup = Operation(
-        "seekGroup", .topics, "Sets where a group goes on reading, or begins when there is none yet.",
+        "seekGroup", .topics, "Sets a consumer group's position, and creates the group if necessary.",
         parameters: [groupName],
         body: .either(
             [
@@ -189,20 +191,21 @@ extension Operation {
             ].map {
                 .closed([
                     .required("topic", .text(1...WireLimits.nameBytesMax)),
-                    .optional("partition", partition, "All when it is not given."),
+                    .optional("partition", partition, "Default: all partitions."),
                     $0,
                 ])
             }
         ).example(#"{"topic":"orders","to":"earliest"}"#),
         answers: [
             .json(.object([.required("topic", .text), .required("positions", .list(.position))])),
-            .problem(.notFound, "topic_not_found", "there is no such topic"),
+            .problem(.notFound, "topic_not_found", "the topic does not exist"),
         ])
 
     static let deleteGroup = Operation(
-        "deleteGroup", .topics, "Forgets a group with its positions.",
-        parameters: [groupName, .query("force", .flag, "Also while members read.")],
+        "deleteGroup", .topics, "Deletes a consumer group and its positions.",
+        parameters: [groupName, .query("force", .flag, "Deletes the group even if it has active members.")],
         answers: [
-            .empty("it is gone, or was not there"), .problem(.conflict, "group_in_use", "members are active"),
+            .empty("it was deleted or did not exist"),
+            .problem(.conflict, "group_in_use", "the group has active members"),
         ])
 }

@@ -3,11 +3,11 @@ import Gateway
 
 extension Operation.Group {
     static let deliveries = Operation.Group(
-        name: "Deliveries", note: "Orders for parcels to be flown through the city.")
+        name: "Deliveries", note: "Orders to fly a parcel from one point of the city to another.")
     static let drones = Operation.Group(
         name: "Drones",
-        note: "The fleet's drones, and the interface by which real vehicles join it, report and get their missions.")
-    static let fleet = Operation.Group(name: "Fleet", note: "The city, how well the fleet does, and its past hour.")
+        note: "The fleet's drones, and the API through which real vehicles register, report and receive missions.")
+    static let fleet = Operation.Group(name: "Fleet", note: "The city, the fleet's statistics and its history.")
 }
 
 extension Schema {
@@ -19,14 +19,16 @@ extension Schema {
     static let percent = number(0...100)
 
     static let delivery = object([
-        .required("id", text, "Ids sort by the time of the order."), .required("status", words(DeliveryStatus.self)),
+        .required("id", text, "Ids sort by order time."), .required("status", words(DeliveryStatus.self)),
         .required("origin", position), .required("destination", position), .required("weight", number, "Kilograms."),
-        .required("timestamp", moment, "When it was ordered."), .required("zone", text.orNull, "That of the origin."),
+        .required("timestamp", moment, "When the order was placed."),
+        .required("zone", text.orNull, "The zone of the origin."),
         .required("drone_id", text.orNull), .required("assigned_at", moment.orNull),
         .required("picked_up_at", moment.orNull), .required("delivered_at", moment.orNull),
         .required("eta", moment.orNull, "When the drop-off is expected."),
-        .optional("reason", text, "Why it waits, was cancelled or has failed."), .optional("refused_by", list(text)),
-        .optional("revision", count, "Counts its changes."),
+        .optional("reason", text, "Why the delivery is waiting, was cancelled or failed."),
+        .optional("refused_by", list(text)),
+        .optional("revision", count, "Increases with every change."),
     ]).named("Delivery")
 
     static let drone = object([
@@ -35,13 +37,13 @@ extension Schema {
         .optional("altitude", number, "Metres above ground."),
         .optional("heading", number, "Degrees clockwise from north."),
         .optional("speed", number, "Metres per second."), .optional("delivery_id", text.orNull),
-        .optional("at_charge", flag), .optional("queued", flag, "It waits for a place at its charge point."),
-        .optional("fault", words(DroneFault.self), "Why it is out of service."), .optional("updated_at", moment),
-        .optional("vehicle", flag, "A real vehicle, and none of the simulator's."),
+        .optional("at_charge", flag), .optional("queued", flag, "The drone is queuing at a charge point."),
+        .optional("fault", words(DroneFault.self), "Why the drone is out of service."), .optional("updated_at", moment),
+        .optional("vehicle", flag, "True for a real vehicle, as opposed to a simulated drone."),
     ]).named("Drone")
 
     static let mission = object([
-        .optional("delivery_id", text, "Missing for a flight to a charge point."),
+        .optional("delivery_id", text, "Absent for a flight to a charge point."),
         .required("stage", words(MissionStage.allCases.map(\.rawValue) + ["to_charge"])), .required("accepted", flag),
         .optional("weight", number, "Kilograms."),
         .required(
@@ -50,10 +52,10 @@ extension Schema {
                 object([
                     .required("action", words(["pick_up", "drop_off", "charge"])), .required("position", position),
                 ])),
-            "What is left to do, in this order."),
-        .required("route", list(position), "The way there, around the areas where nobody flies."),
-        .required("no_fly", list(list(list(number))), "Those areas as `[longitude, latitude]` corners."),
-        .optional("accept_by", moment, "Another vehicle gets it then."),
+            "The remaining stops, in order."),
+        .required("route", list(position), "Waypoints that avoid the no-fly areas."),
+        .required("no_fly", list(list(list(number))), "The no-fly areas, as `[longitude, latitude]` corners."),
+        .optional("accept_by", moment, "The mission is reassigned unless it is accepted by this time."),
     ]).named("Mission")
 
     static let city: Schema = {
