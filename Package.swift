@@ -38,6 +38,7 @@ let x509 = Target.Dependency.product(name: "X509", package: "swift-certificates"
 let asn1 = Target.Dependency.product(name: "SwiftASN1", package: "swift-asn1")
 let crypto = Target.Dependency.product(name: "Crypto", package: "swift-crypto")
 let arguments = Target.Dependency.product(name: "ArgumentParser", package: "swift-argument-parser")
+let yams = Target.Dependency.product(name: "Yams", package: "Yams")
 
 /// A target of production code.
 func library(
@@ -55,15 +56,18 @@ func application(_ name: String, uses: [Target.Dependency] = []) -> [Target] {
         .target(
             name: name,
             dependencies: uses + [
-                "ApplicationKit", "Gateway", "Settings", "CSV", "JSON", "Telemetry", "Wire", "WireTransport",
-                "StormoClient", .target(name: "\(name)Rules"), httpTypes, hummingbirdCore, logging, lifecycle,
+                "ApplicationKit", "CommandKit", "Gateway", "Settings", "CSV", "JSON", "Telemetry", "Wire",
+                "WireTransport",
+                "StormoClient", .target(name: "\(name)Rules"), arguments, httpTypes, hummingbirdCore, logging,
+                lifecycle,
             ],
             path: "Sources/Agents/\(name)", exclude: ["Rules"], resources: [.copy("Web")], swiftSettings: settings),
     ]
 }
 
 let applications =
-    application("DroneDispatch") + application("EnergyGuard", uses: [nioCore, nioPosix, nioHTTP1, nioSSL])
+    application("DroneDispatch", uses: [yams])
+    + application("EnergyGuard", uses: [nioCore, nioPosix, nioHTTP1, nioSSL])
 
 /// A target of tests, in the folder of its name.
 func tests(
@@ -151,10 +155,15 @@ let package = Package(
         // Settings: one definition each, from which flags, environment names and the reference are made.
         library("Settings", "Settings", ["Wire"]),
 
+        // CommandKit: what a command needs to find the cluster and print its result.
+        library(
+            "CommandKit", "CommandKit",
+            ["Settings", "JSON", "Wire", "Certificates", "WireTransport", "StormoClient", arguments, logging, yams]),
+
         // Agents: the applications. Each has its rules, its agents, and what it adds to gateways and settings.
         library(
             "ApplicationKit", "Agents/ApplicationKit",
-            ["Gateway", "Settings", "StormoClient", "Wire", logging, lifecycle]),
+            ["Gateway", "Settings", "JSON", "StormoClient", "Wire", "WireTransport", arguments, logging, lifecycle]),
 
         // The command: arguments, configuration, composition. The program is its main function.
         .target(
@@ -162,12 +171,11 @@ let package = Package(
             dependencies: [
                 "JSON", "Wire", "Certificates", "WireTransport", "WireProbe", "StormoClient", "Membership", "NodeShell",
                 "NodeCore",
-                "NodeStorage", "Gateway", "Telemetry", "Diagnosis", "Settings", "ApplicationKit", "DroneDispatch",
-                "DroneDispatchRules", "EnergyGuard", "EnergyGuardRules",
-                "CSV",
+                "NodeStorage", "Gateway", "Telemetry", "Diagnosis", "Settings", "ApplicationKit", "CommandKit",
+                "DroneDispatch", "EnergyGuard",
                 arguments,
                 logging, lifecycle, x509,
-                nioCore, nioPosix, .product(name: "Yams", package: "Yams"),
+                nioCore, nioPosix,
                 .product(name: "Histogram", package: "hdrhistogram-swift"),
             ],
             path: "Sources/Stormo", exclude: ["Program"],
@@ -239,13 +247,13 @@ let package = Package(
                 "Stormo", "JSON", "WireProbe", "Wire", "Certificates", "WireTransport", "StormoClient", "Membership",
                 "NodeCore",
                 "NodeStorage", "NodeShell",
-                "Gateway", "Diagnosis", "Settings", "ApplicationKit", arguments, logging,
+                "Gateway", "Diagnosis", "Settings", "ApplicationKit", "CommandKit", arguments, logging,
                 .product(name: "Histogram", package: "hdrhistogram-swift"),
             ]),
         tests(
             "ProcessTests",
             [
-                "Stormo", "StormoClient", "Simulation", "Settings", "Telemetry", "Wire", "Certificates",
+                "Stormo", "CommandKit", "StormoClient", "Simulation", "Settings", "Telemetry", "Wire", "Certificates",
                 "WireTransport",
                 "RealData",
                 "DroneDispatch", "DroneDispatchRules", nioCore, nioPosix, logging, x509,

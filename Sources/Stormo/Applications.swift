@@ -1,4 +1,5 @@
 import ApplicationKit
+import ArgumentParser
 import DroneDispatch
 import EnergyGuard
 
@@ -9,4 +10,8 @@ enum Applications {
 
     /// The agents of all of them.
     static let agents: [any Agent.Type] = all.flatMap { $0.agents }
+    /// The commands of all of them.
+    static var commands: [any ParsableCommand.Type] { all.flatMap { $0.commands } }
+    /// The benchmarks of all of them.
+    static var benchmarks: [any ParsableCommand.Type] { all.flatMap { $0.benchmarks } }
 }

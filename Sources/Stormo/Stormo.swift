@@ -1,5 +1,6 @@
 import ArgumentParser
 import Certificates
+import CommandKit
 import Settings
 import StormoClient
 import Wire
@@ -27,7 +28,9 @@ package enum Program {
     }
 
     /// Does what the arguments ask for, and ends the process.
-    package static func run() async { await StormoCommand.main() }
+    package static func run() async {
+        await CommandContext.$catalogue.withValue(SettingCatalogue.all) { await StormoCommand.main() }
+    }
 }
 
 /// The command `stormo`.
@@ -46,8 +49,8 @@ struct StormoCommand: AsyncParsableCommand {
         subcommands: [
             UpCommand.self, NodeCommand.self, GatewayCommand.self, AgentCommand.self, StatusCommand.self,
             KeyCommand.self, TopicCommand.self, GroupCommand.self, RingCommand.self, MemberCommand.self,
-            RepairCommand.self, FleetCommand.self, DeliveryCommand.self, ScenarioCommand.self, ServiceLevelCommand.self,
-            EnergyCommand.self,
+            RepairCommand.self,
+        ] + Applications.commands + [
             BackupCommand.self, UserCommand.self, TokenCommand.self, CertCommand.self,
             DoctorCommand.self, DebugCommand.self, WireCommand.self, TraceCommand.self, BenchCommand.self,
             ContextCommand.self, ConfigCommand.self, ReferenceCommand.self, AttachedPagesCommand.self,
@@ -131,18 +134,7 @@ enum CommandArguments {
 }
 
 /// What a failed command says and with which code it ends.
-enum CommandExit {
-    /// The command failed.
-    static let failure: Int32 = 1
-    /// A part was done; what was not is named on standard error.
-    static let partial: Int32 = 2
-    /// It is unknown whether it was done.
-    static let unknown: Int32 = 3
-    /// The arguments are wrong (EX_USAGE of sysexits.h).
-    static let usage: Int32 = 64
-    /// The configuration is wrong (EX_CONFIG of sysexits.h).
-    static let configuration: Int32 = 78
-
+extension CommandExit {
     /// The exit code of an error.
     static func code(of error: any Error) -> Int32 {
         if error is PublishFailure || (error as? ClientError)?.isOutcomeUnknown == true { return unknown }

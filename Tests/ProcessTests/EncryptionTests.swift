@@ -5,6 +5,7 @@ import Testing
 import Wire
 import WireTransport
 
+@testable import CommandKit
 @testable import Stormo
 
 extension ProcessTests {

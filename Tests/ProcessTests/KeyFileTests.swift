@@ -2,6 +2,7 @@ import Certificates
 import Testing
 import WireTransport
 
+@testable import CommandKit
 @testable import Stormo
 
 extension ProcessTests {

@@ -1,6 +1,7 @@
 import Glibc
 import Testing
 
+@testable import CommandKit
 @testable import Stormo
 
 extension ProcessTests {

@@ -3,6 +3,7 @@ import Glibc
 import Synchronization
 import Testing
 
+@testable import CommandKit
 @testable import Stormo
 
 extension ProcessTests {

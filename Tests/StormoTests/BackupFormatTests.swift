@@ -2,6 +2,7 @@ import Foundation
 import Testing
 import Wire
 
+@testable import CommandKit
 @testable import Stormo
 
 /// Files of backups, and what is said of damaged ones.

@@ -4,6 +4,7 @@ import NodeStorage
 import Testing
 import Wire
 
+@testable import CommandKit
 @testable import Stormo
 
 /// Backups made from data directories whose replicas differ.

@@ -3,14 +3,15 @@ import FoundationEssentials
 import Settings
 import Testing
 
+@testable import CommandKit
 @testable import Stormo
 
 @Suite struct CatalogueTests {
     private static let scopes: [(String, [SettingDefinition])] =
         [
             ("up", UpCommand.Scope.definitions), ("node", NodeCommand.Scope.definitions),
-            ("gateway", GatewayCommand.Scope.definitions), ("status", StatusCommand.Scope.definitions),
-            ("kv", KeyCommand.Scope.definitions), ("bench", BenchCommand.Scope.definitions),
+            ("gateway", GatewayCommand.Scope.definitions), ("status", ClientScope.definitions),
+            ("kv", ClientScope.definitions), ("bench", BenchCommand.Scope.definitions),
         ] + Applications.agents.map { (agent: any Agent.Type) in scope(of: agent) }
 
     private static func scope<Kind: Agent>(of agent: Kind.Type) -> (String, [SettingDefinition]) {

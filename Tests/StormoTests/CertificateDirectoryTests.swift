@@ -4,6 +4,7 @@ import Testing
 import Wire
 import WireTransport
 
+@testable import CommandKit
 @testable import Stormo
 
 /// What `stormo cert` keeps in directories.

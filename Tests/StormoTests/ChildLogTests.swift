@@ -1,6 +1,7 @@
 import FoundationEssentials
 import Testing
 
+@testable import CommandKit
 @testable import Stormo
 
 @Suite struct ChildLogTests {

@@ -2,6 +2,7 @@ import FoundationEssentials
 import Glibc
 import Testing
 
+@testable import CommandKit
 @testable import Stormo
 
 @Suite struct ChildProcessTests {

@@ -2,6 +2,7 @@ import Foundation
 import Settings
 import Testing
 
+@testable import CommandKit
 @testable import Stormo
 
 /// Which cluster a command asks.

@@ -4,6 +4,7 @@ import Testing
 import Wire
 import WireTransport
 
+@testable import CommandKit
 @testable import Stormo
 
 /// Names that programs and configurations written before the first release use.

@@ -3,6 +3,7 @@ import Synchronization
 import Testing
 import Wire
 
+@testable import CommandKit
 @testable import Stormo
 
 @Suite struct KeyImportTests {

@@ -1,6 +1,7 @@
 import Glibc
 import Testing
 
+@testable import CommandKit
 @testable import Stormo
 
 /// Each test has a terminal of its own, of which it sees what is written to it.

@@ -3,6 +3,7 @@ import Testing
 import Wire
 import WireTransport
 
+@testable import CommandKit
 @testable import Stormo
 
 /// Settings as a command with a few of them sees them.

@@ -2,6 +2,7 @@ import Glibc
 import Synchronization
 import Testing
 
+@testable import CommandKit
 @testable import Stormo
 
 /// What goes in and out by descriptors, whatever they are.

@@ -2,6 +2,7 @@ import Foundation
 import NodeCore
 import Wire
 
+@testable import CommandKit
 @testable import NodeStorage
 @testable import Stormo
 

@@ -2,6 +2,7 @@ import Glibc
 import JSON
 import Testing
 
+@testable import CommandKit
 @testable import Stormo
 
 @Suite struct TerminalTextTests {

@@ -2,6 +2,7 @@ import Logging
 import Settings
 import Testing
 
+@testable import CommandKit
 @testable import Stormo
 
 @Suite struct TextTests {

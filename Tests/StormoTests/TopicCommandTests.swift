@@ -3,6 +3,7 @@ import StormoClient
 import Testing
 import Wire
 
+@testable import CommandKit
 @testable import Stormo
 
 @Suite struct TopicCommandTests {

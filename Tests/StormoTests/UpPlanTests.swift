@@ -1,6 +1,7 @@
 import ArgumentParser
 import Testing
 
+@testable import CommandKit
 @testable import Stormo
 
 @Suite struct UpPlanTests {

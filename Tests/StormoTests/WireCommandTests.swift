@@ -4,6 +4,7 @@ import Testing
 import Wire
 import WireProbe
 
+@testable import CommandKit
 @testable import Stormo
 
 /// The parts of `stormo wire`, `stormo trace` and `stormo debug` that need no cluster.

@@ -35,6 +35,14 @@ package func attempt(
     }
 }
 
+/// Runs `work` at once and again `ms` milliseconds after each run has ended, until the task is cancelled or `work` throws.
+package func every(ms: UInt64, _ work: () async throws -> Void) async rethrows {
+    while !Task.isCancelled {
+        try await work()
+        try? await Task.sleep(for: .milliseconds(ms))
+    }
+}
+
 /// Runs an agent's work until it ends. That it was cancelled, or its client closed, is a normal end; every other error
 /// is thrown.
 package func untilEnded(_ work: @escaping @Sendable () async throws -> Void) async throws {

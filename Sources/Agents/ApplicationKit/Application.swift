@@ -1,7 +1,8 @@
+package import ArgumentParser
 package import Gateway
 package import Settings
 
-/// An application that runs on a cluster: agents that do its work, and what gateways show of it.
+/// An application that runs on a cluster: agents that do its work, commands, and what gateways show of it.
 ///
 /// docs/applications.md leads through a small one. The program runs those that `Applications` lists.
 package protocol Application: Sendable {
@@ -9,6 +10,10 @@ package protocol Application: Sendable {
     static var name: String { get }
     /// Its agents, in the order in which `stormo up` starts them.
     static var agents: [any Agent.Type] { get }
+    /// Its subcommands of `stormo`, in the order of the help.
+    static var commands: [any ParsableCommand.Type] { get }
+    /// Its subcommands of `stormo bench`.
+    static var benchmarks: [any ParsableCommand.Type] { get }
     /// Its pages for people.
     static var pages: [Page] { get }
     /// All its settings, in the order of the reference. They stand in a section of its own.
@@ -20,4 +25,11 @@ package protocol Application: Sendable {
     static func gatewayExtension(
         _ gateway: GatewayContext, _ settings: ResolvedSettings
     ) throws(ConfigurationError) -> GatewayExtension
+}
+
+extension Application {
+    /// An application has no commands unless it lists some.
+    package static var commands: [any ParsableCommand.Type] { [] }
+    /// An application has no benchmarks unless it lists some.
+    package static var benchmarks: [any ParsableCommand.Type] { [] }
 }

@@ -1,4 +1,5 @@
 package import ApplicationKit
+package import ArgumentParser
 package import Gateway
 package import Settings
 import StormoClient
@@ -8,6 +9,12 @@ package enum DroneDispatchApplication: Application {
     package static let name = "fleet"
     package static let agents: [any Agent.Type] = [
         DispatcherAgent.self, DroneSimulatorAgent.self, OrderGeneratorAgent.self,
+    ]
+    package static let commands: [any ParsableCommand.Type] = [
+        FleetCommand.self, DeliveryCommand.self, ScenarioCommand.self, ServiceLevelCommand.self,
+    ]
+    package static let benchmarks: [any ParsableCommand.Type] = [
+        AssignmentBenchCommand.self, DispatchBenchCommand.self,
     ]
     package static let pages = [Page(path: "/dashboard", title: "Fleet", file: "fleet.html")]
     package static let settings = DroneDispatchSettings.all

@@ -1,4 +1,5 @@
 package import ApplicationKit
+package import ArgumentParser
 package import Gateway
 package import Settings
 import StormoClient
@@ -7,6 +8,7 @@ import StormoClient
 package enum EnergyGuardApplication: Application {
     package static let name = "energy"
     package static let agents: [any Agent.Type] = [IngestorAgent.self, DetectorAgent.self, SensorSimulatorAgent.self]
+    package static let commands: [any ParsableCommand.Type] = [EnergyCommand.self]
     package static let pages = [Page(path: "/dashboard/energy", title: "Energy", file: "energy.html")]
     package static let settings = EnergyGuardSettings.all
     /// What gateways and agents share, and the token of alerts from other systems.

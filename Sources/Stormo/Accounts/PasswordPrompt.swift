@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandKit
 import Glibc
 
 /// Asks a person at a terminal for a password, which is not shown.

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandKit
 import Gateway
 import Settings
 import Wire
@@ -18,7 +19,7 @@ struct TokenCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "List tokens; not their text, which nobody knows any more.")
 
-        @OptionGroup var flags: SettingFlags<UserCommand.Scope>
+        @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
         func run() async throws {
@@ -52,7 +53,7 @@ struct TokenCommand: AsyncParsableCommand {
         @Argument(help: "What it is for.") var name: String
         @Option(help: "What it permits: client, operator or admin.") var role: AccessRole
         @Option(help: "How long it holds, as in 90d; for ever by default.") var lifetime: String?
-        @OptionGroup var flags: SettingFlags<UserCommand.Scope>
+        @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
         func run() async throws {
@@ -75,7 +76,7 @@ struct TokenCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(abstract: "End a token.")
 
         @Argument(help: "Its name.") var name: String
-        @OptionGroup var flags: SettingFlags<UserCommand.Scope>
+        @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
         func run() async throws {

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandKit
 import Gateway
 import Settings
 import Wire
@@ -6,10 +7,6 @@ import WireTransport
 
 /// `stormo user`: who may sign in at the gateways.
 struct UserCommand: AsyncParsableCommand {
-    enum Scope: SettingScope {
-        static let definitions = ClientSession.definitions
-    }
-
     static let configuration = CommandConfiguration(
         commandName: "user", abstract: "Add, change and remove people who sign in at gateways.",
         discussion: """
@@ -21,7 +18,7 @@ struct UserCommand: AsyncParsableCommand {
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(abstract: "List users.")
 
-        @OptionGroup var flags: SettingFlags<Scope>
+        @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
         func run() async throws {
@@ -51,7 +48,7 @@ struct UserCommand: AsyncParsableCommand {
         @Argument(help: "The name to sign in with.") var name: String
         @Option(help: "What the user may: client, operator or admin.") var role: AccessRole
         @OptionGroup var password: PasswordOptions
-        @OptionGroup var flags: SettingFlags<Scope>
+        @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
         func run() async throws {
@@ -73,7 +70,7 @@ struct UserCommand: AsyncParsableCommand {
 
         @Argument(help: "The user's name.") var name: String
         @OptionGroup var password: PasswordOptions
-        @OptionGroup var flags: SettingFlags<Scope>
+        @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
         func run() async throws {
@@ -94,7 +91,7 @@ struct UserCommand: AsyncParsableCommand {
 
         @Argument(help: "The user's name.") var name: String
         @Argument(help: "client, operator or admin.") var role: AccessRole
-        @OptionGroup var flags: SettingFlags<Scope>
+        @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
         func run() async throws {
@@ -111,7 +108,7 @@ struct UserCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(abstract: "Remove a user, and end their sessions.")
 
         @Argument(help: "The user's name.") var name: String
-        @OptionGroup var flags: SettingFlags<Scope>
+        @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
         func run() async throws {

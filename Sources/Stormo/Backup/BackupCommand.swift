@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandKit
 import Settings
 import StormoClient
 import Wire
@@ -6,10 +7,6 @@ import WireTransport
 
 /// `stormo backup`: copies of a whole cluster, made while it runs.
 struct BackupCommand: AsyncParsableCommand {
-    enum Scope: SettingScope {
-        static let definitions = ClientSession.definitions
-    }
-
     static let configuration = CommandConfiguration(
         commandName: "backup", abstract: "Save a running cluster, and restore it into an empty one.",
         discussion: """
@@ -34,7 +31,7 @@ struct BackupCommand: AsyncParsableCommand {
 
         @Argument(help: "Directory of the backups.") var directory: String
         @Flag(help: "Read everything again instead of taking over the logs of the backup before.") var full = false
-        @OptionGroup var flags: SettingFlags<Scope>
+        @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
         func run() async throws {
@@ -134,7 +131,7 @@ struct BackupCommand: AsyncParsableCommand {
 
         @Argument(help: "Directory of the backups.") var directory: String
         @Option(help: "Name of the backup; the newest by default.") var name: String?
-        @OptionGroup var flags: SettingFlags<Scope>
+        @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
         func run() async throws {

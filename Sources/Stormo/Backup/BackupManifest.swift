@@ -1,3 +1,4 @@
+import CommandKit
 import Wire
 
 /// What a backup holds. The file begins with a line that names its format and its own checksum; JSON follows.

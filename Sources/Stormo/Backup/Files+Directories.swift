@@ -1,3 +1,5 @@
+import CommandKit
+
 #if canImport(Glibc)
     import Glibc
 #else

@@ -1,3 +1,4 @@
+import CommandKit
 import Wire
 
 /// Writes one partition's batches into as many files of a backup as they need.

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandKit
 import Logging
 import Settings
 import StormoClient
@@ -15,7 +16,7 @@ import WireTransport
 /// `stormo bench`: measures a running cluster.
 struct BenchCommand: AsyncParsableCommand {
     enum Scope: SettingScope {
-        static let definitions = ClientSession.definitions + BenchSettings.all
+        static let definitions = ClientScope.definitions + BenchSettings.all
     }
 
     static let configuration = CommandConfiguration(
@@ -26,9 +27,7 @@ struct BenchCommand: AsyncParsableCommand {
             `topic flow` is an open loop: records are due at a fixed rate whatever became of those before. \
             Compare numbers of one machine and one hour only.
             """,
-        subcommands: [
-            Keys.self, Topics.self, HTTPBenchCommand.self, AssignmentBenchCommand.self, DispatchBenchCommand.self,
-        ])
+        subcommands: [Keys.self, Topics.self, HTTPBenchCommand.self] + Applications.benchmarks)
 
     struct Keys: AsyncParsableCommand {
         static let configuration = CommandConfiguration(commandName: "kv", abstract: "Measure keys.")

@@ -1,3 +1,4 @@
+import CommandKit
 import NodeCore
 import NodeShell
 import Settings

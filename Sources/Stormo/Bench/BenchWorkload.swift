@@ -1,4 +1,3 @@
-import DroneDispatchRules
 import NodeCore
 import NodeShell
 import Settings

@@ -1,4 +1,5 @@
 import Certificates
+import CommandKit
 import Settings
 import WireTransport
 import X509

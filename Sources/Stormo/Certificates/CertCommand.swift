@@ -1,5 +1,6 @@
 import ArgumentParser
 import Certificates
+import CommandKit
 import Settings
 import Wire
 import WireTransport

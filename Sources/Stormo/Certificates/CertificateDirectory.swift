@@ -1,4 +1,5 @@
 import Certificates
+import CommandKit
 import WireTransport
 import X509
 
@@ -30,21 +31,9 @@ struct CertificateDirectory: Sendable {
     }
 }
 
-/// Files of certificates.
-enum CertificateFile {
-    /// Largest file that is read, in bytes: dozens of certificates.
-    private static let bytesMax = 256 << 10
-
+extension CertificateFile {
     /// All certificates in a file.
     static func read(_ path: String) throws(CertificateProblem) -> [Certificate] {
         try Certificate.read(try text(path), file: path)
-    }
-
-    /// A file's text.
-    static func text(_ path: String) throws(CertificateProblem) -> String {
-        do throws(FileError) { return String(decoding: try Files.read(path, bytesMax: bytesMax), as: UTF8.self) } catch
-        {
-            throw .unreadable(file: path, reason: error.reason)
-        }
     }
 }

@@ -1,5 +1,6 @@
 import ApplicationKit
 import ArgumentParser
+import CommandKit
 import Logging
 import Settings
 import StormoClient
@@ -10,7 +11,7 @@ import WireTransport
 /// The settings of an agent's command.
 enum AgentScope<Kind: Agent>: SettingScope {
     static var definitions: [SettingDefinition] {
-        CommonSettings.process + [CommonSettings.metrics.definition, UpSettings.data.definition] + AgentSettings.all
+        CommonSettings.process + [CommonSettings.metrics.definition, CommonSettings.data.definition] + AgentSettings.all
             + Kind.settings
     }
 }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandKit
 import NodeShell
 import Settings
 import Telemetry

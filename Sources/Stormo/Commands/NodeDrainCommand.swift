@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandKit
 import Diagnosis
 import Settings
 import StormoClient
@@ -29,7 +30,7 @@ struct NodeDrainCommand: AsyncParsableCommand {
     @Flag(
         help: "Go on without keys and topics that have too few replicas to do without any node: they pause meanwhile.")
     var acceptPause = false
-    @OptionGroup var flags: SettingFlags<RingCommand.Scope>
+    @OptionGroup var flags: ClientFlags
     @OptionGroup var format: OutputOptions
 
     func run() async throws {

@@ -1,5 +1,6 @@
 import ApplicationKit
 import ArgumentParser
+import CommandKit
 import Gateway
 import Logging
 import Settings

@@ -1,3 +1,4 @@
+import CommandKit
 import Gateway
 import Logging
 import ServiceLifecycle
@@ -86,7 +87,7 @@ enum ServiceRunner {
     ) async throws -> (Credentials, any Service) {
         let files = CredentialFiles(context.settings)
         let credentials = Credentials(try await files.cluster(reachedAt: host))
-        for path in try files.exposedSecrets() {
+        for path in try files.exposedSecrets(otherKey: context.settings.optional(GatewaySettings.key)) {
             logger.warning("other users can read a secret; chmod 600 its file", metadata: ["file": "\(path)"])
         }
         let renewal = CredentialRenewal(credentials, logger: logger) { () async throws(ConfigurationError) in

@@ -1,3 +1,4 @@
+import CommandKit
 import Gateway
 import Settings
 import Wire
@@ -51,5 +52,17 @@ extension GatewayConfiguration {
         ).connections
         limits.streamsMax = try settings.value(GatewaySettings.streamsMax)
         limits.watchersMax = try settings.value(GatewaySettings.watchesMax)
+    }
+}
+
+extension CredentialFiles {
+    /// Reads the certificate that browsers are shown. Nil when they are shown none of its own.
+    func browsers() throws(ConfigurationError) -> Credentials.Contents? {
+        guard let certificate = try settings.optional(GatewaySettings.certificate) else { return nil }
+        guard let key = try settings.optional(GatewaySettings.key) else {
+            throw .refused("gateway.certificate is given without its key: give --key FILE too")
+        }
+        return Credentials.Contents(
+            secrets: [], tls: try identity(certificate: certificate, key: key, authorities: nil))
     }
 }

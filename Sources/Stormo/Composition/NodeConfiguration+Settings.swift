@@ -1,3 +1,4 @@
+import CommandKit
 import Membership
 import NodeCore
 import NodeShell

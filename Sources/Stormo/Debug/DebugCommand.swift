@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandKit
 import Diagnosis
 import Settings
 import StormoClient
@@ -24,7 +25,7 @@ struct DebugCommand: AsyncParsableCommand {
             help: "The file, - for standard output; by default one in this directory, named after cluster and time.")
         var file: String?
         @Flag(help: "Write names of keys as they are.") var withKeys = false
-        @OptionGroup var flags: SettingFlags<StatusCommand.Scope>
+        @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
         func run() async throws {

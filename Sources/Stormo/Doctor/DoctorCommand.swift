@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandKit
 import Diagnosis
 import Settings
 import StormoClient
@@ -14,7 +15,7 @@ struct DoctorCommand: AsyncParsableCommand {
             part of the data cannot be read or written.
             """)
 
-    @OptionGroup var flags: SettingFlags<StatusCommand.Scope>
+    @OptionGroup var flags: ClientFlags
     @OptionGroup var format: OutputOptions
 
     func run() async throws {

@@ -1,3 +1,4 @@
+import CommandKit
 import Diagnosis
 import Settings
 import StormoClient

@@ -1,14 +1,11 @@
 import ArgumentParser
+import CommandKit
 import Settings
 import StormoClient
 import Wire
 
 /// `stormo kv`: keys, one at a time.
 struct KeyCommand: AsyncParsableCommand {
-    enum Scope: SettingScope {
-        static let definitions = ClientSession.definitions
-    }
-
     static let configuration = CommandConfiguration(
         commandName: "kv", abstract: "Read, change and follow keys.",
         subcommands: [Get.self, Put.self, Delete.self, Scan.self, Watch.self, Import.self])
@@ -31,7 +28,7 @@ struct KeyCommand: AsyncParsableCommand {
         @Argument(help: "The key.") var key: String
         @Flag(help: "Print the bytes of the value alone, without a line end behind them.") var raw = false
         @Option(help: "How many replicas to ask: quorum or one.") var consistency = "quorum"
-        @OptionGroup var flags: SettingFlags<Scope>
+        @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
         func run() async throws {
@@ -71,7 +68,7 @@ struct KeyCommand: AsyncParsableCommand {
         @Option(help: "How many replicas to wait for: quorum, one, all, any or serial.") var consistency = "quorum"
         @Flag(help: "Only when there is no value.") var ifAbsent = false
         @Option(help: "Only when the value has this version.") var ifVersion: String?
-        @OptionGroup var flags: SettingFlags<Scope>
+        @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
         func run() async throws {
@@ -114,7 +111,7 @@ struct KeyCommand: AsyncParsableCommand {
 
         @Argument(help: "The key.") var key: String
         @Option(help: "Only when the value has this version.") var ifVersion: String?
-        @OptionGroup var flags: SettingFlags<Scope>
+        @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
         func run() async throws {

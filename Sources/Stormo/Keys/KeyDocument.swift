@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandKit
 import JSON
 
 /// What the field `value` of an imported line stands for. The two formats write the same line for different values:

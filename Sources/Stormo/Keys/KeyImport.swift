@@ -1,3 +1,4 @@
+import CommandKit
 import Settings
 import StormoClient
 import Wire

@@ -1,5 +1,5 @@
 import ArgumentParser
-import DroneDispatch
+import CommandKit
 import Settings
 import StormoClient
 import Wire
@@ -27,7 +27,7 @@ extension KeyCommand {
         @Flag(help: "Leave keys alone that have a value.") var ifAbsent = false
         @Option(help: "What \"value\" holds: the stored bytes as text ('kv scan'), or a JSON value (GET /kv).")
         var values: ValueFormat?
-        @OptionGroup var flags: SettingFlags<Scope>
+        @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
         func run() async throws {

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandKit
 import StormoClient
 import Wire
 
@@ -19,7 +20,7 @@ extension KeyCommand {
         @Option(help: "End after this many keys.") var limit: Int?
         @Flag(help: "Leave the values out.") var keysOnly = false
         @Flag(help: "List from the last key to the first.") var reverse = false
-        @OptionGroup var flags: SettingFlags<Scope>
+        @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
         func run() async throws {

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandKit
 import Settings
 import StormoClient
 import Wire
@@ -16,7 +17,7 @@ extension KeyCommand {
         @Argument(help: "What the keys begin with; left out, all keys.") var prefix = ""
         @Option(help: "Go on from the position of an event, as -o jsonl prints it.") var from: String?
         @Option(help: "End after this many events.") var limit: Int?
-        @OptionGroup var flags: SettingFlags<Scope>
+        @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
         func run() async throws {

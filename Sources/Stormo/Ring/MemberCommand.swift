@@ -1,14 +1,11 @@
 import ArgumentParser
+import CommandKit
 import Settings
 import StormoClient
 import Wire
 
 /// `stormo member`: who is in the cluster, with or without data.
 struct MemberCommand: AsyncParsableCommand {
-    enum Scope: SettingScope {
-        static let definitions = ClientSession.definitions
-    }
-
     static let configuration = CommandConfiguration(
         commandName: "member", abstract: "Show and forget members of the cluster.",
         subcommands: [List.self, Forget.self], defaultSubcommand: List.self)
@@ -18,7 +15,7 @@ struct MemberCommand: AsyncParsableCommand {
             abstract: "List nodes, gateways and agents, living and dead.",
             discussion: "RING says which nodes hold keys: others wait to be added, or were removed.")
 
-        @OptionGroup var flags: SettingFlags<Scope>
+        @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
         func run() async throws {
@@ -39,7 +36,7 @@ struct MemberCommand: AsyncParsableCommand {
             discussion: "A node of the ring is removed or replaced first. One that comes back joins again.")
 
         @Argument(help: "Its name, id or address.") var node: String
-        @OptionGroup var flags: SettingFlags<Scope>
+        @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
         func run() async throws {

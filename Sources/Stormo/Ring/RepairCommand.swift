@@ -1,14 +1,11 @@
 import ArgumentParser
+import CommandKit
 import Settings
 import StormoClient
 import Wire
 
 /// `stormo repair`: compares the copies of all keys and repairs those that differ.
 struct RepairCommand: AsyncParsableCommand {
-    enum Scope: SettingScope {
-        static let definitions = ClientSession.definitions
-    }
-
     static let configuration = CommandConfiguration(
         commandName: "repair", abstract: "Compare the replicas of all keys and repair those that differ.",
         discussion: """
@@ -18,7 +15,7 @@ struct RepairCommand: AsyncParsableCommand {
 
     @Option(help: "Only this node, by name, id or address.") var node: String?
     @Flag(help: "Only show how far it is; begin nothing.") var status = false
-    @OptionGroup var flags: SettingFlags<Scope>
+    @OptionGroup var flags: ClientFlags
     @OptionGroup var format: OutputOptions
 
     /// How often the nodes are asked, in milliseconds.

@@ -1,14 +1,11 @@
 import ArgumentParser
+import CommandKit
 import Settings
 import StormoClient
 import Wire
 
 /// `stormo ring`: who holds which keys, and changes of it.
 struct RingCommand: AsyncParsableCommand {
-    enum Scope: SettingScope {
-        static let definitions = ClientSession.definitions
-    }
-
     static let configuration = CommandConfiguration(
         commandName: "ring", abstract: "Show and change who holds which keys.",
         discussion: """
@@ -26,7 +23,7 @@ struct RingCommand: AsyncParsableCommand {
                 THEN the same after the change. HINTS are writes that a node keeps for others that missed them.
                 """)
 
-        @OptionGroup var flags: SettingFlags<Scope>
+        @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
         func run() async throws {
@@ -107,7 +104,7 @@ struct RingCommand: AsyncParsableCommand {
                 "Wait until the change is over, and the partitions of topics have moved. Interrupting the command stops neither."
         )
         var wait = false
-        @OptionGroup var flags: SettingFlags<Scope>
+        @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
         func run(_ change: RingChange) async throws {

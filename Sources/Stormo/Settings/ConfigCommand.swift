@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandKit
 import Settings
 
 /// `stormo config`: which settings hold, and where they come from.

@@ -1,4 +1,5 @@
 import ApplicationKit
+import CommandKit
 import Settings
 
 /// All settings there are.
@@ -14,8 +15,6 @@ extension SettingSection {
     static let node = SettingSection("node", title: "Node")
     /// `stormo gateway`.
     static let gateway = SettingSection("gateway", title: "Gateway")
-    /// `stormo up`.
-    static let up = SettingSection("up", title: "stormo up")
     /// `stormo bench`.
     static let bench = SettingSection("bench", title: "stormo bench")
 }

@@ -1,4 +1,5 @@
 import ApplicationKit
+import CommandKit
 import Settings
 
 /// Settings of `stormo up`.
@@ -16,11 +17,6 @@ enum UpSettings {
         .up, "http", default: nil, in: 0...65_535, unit: "port",
         "Port of the first gateway on 127.0.0.1; 0 takes any free one. Default: the port of the previous start, at first "
             + "8080 or, when that is taken, any free one.")
-    static let data = Setting.path(
-        .up, "data", default: "stormo-data",
-        "Directory for everything: data of the nodes, logs, cluster secret and ports. The next start over it continues "
-            + "with its data."
-    )
     static let apps = Setting(
         .up, "apps", type: "list", allowed: "\(applicationNames.joined(separator: ", ")), or none",
         default: applicationNames.joined(separator: ","), "Applications whose agents run.",
@@ -35,7 +31,8 @@ enum UpSettings {
 
     /// In the order of the reference.
     static let all: [SettingDefinition] = [
-        nodes.definition, gateways.definition, lb.definition, http.definition, data.definition, apps.definition,
+        nodes.definition, gateways.definition, lb.definition, http.definition, CommonSettings.data.definition,
+        apps.definition,
         restartPause.definition,
         restartPauseMax.definition,
     ]

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandKit
 import Diagnosis
 import Settings
 import StormoClient
@@ -6,10 +7,6 @@ import Wire
 
 /// `stormo status`: the cluster as its nodes see it.
 struct StatusCommand: AsyncParsableCommand {
-    enum Scope: SettingScope {
-        static let definitions = ClientSession.definitions
-    }
-
     static let configuration = CommandConfiguration(
         commandName: "status",
         abstract: "Show nodes, ring and topics of a cluster, and what needs action.",
@@ -21,7 +18,7 @@ struct StatusCommand: AsyncParsableCommand {
             A question mark stands for a number that is not known at present.
             """)
 
-    @OptionGroup var flags: SettingFlags<Scope>
+    @OptionGroup var flags: ClientFlags
     @OptionGroup var format: OutputOptions
     @Flag(name: .long, help: "Show all statistics of every node.") var statistics = false
 

@@ -1,3 +1,5 @@
+import CommandKit
+
 /// A line of a text file as editors and spreadsheets save it.
 enum TextLine {
     private static let byteOrderMark: [UInt8] = [0xEF, 0xBB, 0xBF]

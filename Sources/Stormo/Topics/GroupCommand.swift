@@ -1,5 +1,5 @@
 import ArgumentParser
-import DroneDispatch
+import CommandKit
 import Settings
 import StormoClient
 import Wire
@@ -7,10 +7,6 @@ import WireTransport
 
 /// `stormo group`: who reads topics together, and how far they are.
 struct GroupCommand: AsyncParsableCommand {
-    enum Scope: SettingScope {
-        static let definitions = ClientSession.definitions
-    }
-
     static let configuration = CommandConfiguration(
         commandName: "group", abstract: "Show and set the positions of consumer groups.",
         subcommands: [List.self, Describe.self, Seek.self, Delete.self], defaultSubcommand: List.self)
@@ -18,7 +14,7 @@ struct GroupCommand: AsyncParsableCommand {
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(abstract: "List all groups, their topics and members.")
 
-        @OptionGroup var flags: SettingFlags<Scope>
+        @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
         /// A group as it is printed by `-o json`.
@@ -51,7 +47,7 @@ struct GroupCommand: AsyncParsableCommand {
         )
 
         @Argument(help: "The group.") var group: String
-        @OptionGroup var flags: SettingFlags<Scope>
+        @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
         func run() async throws {
@@ -77,7 +73,7 @@ struct GroupCommand: AsyncParsableCommand {
         @Argument(help: "The topic.") var topic: String
         @Option(parsing: .unconditional, help: ArgumentHelp("Where: \(TopicPlace.help).")) var to: String
         @Option(help: "Only in this partition.") var partition: UInt32?
-        @OptionGroup var flags: SettingFlags<Scope>
+        @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
         /// What was set, as it is printed by `-o json`.
@@ -115,7 +111,7 @@ struct GroupCommand: AsyncParsableCommand {
         @Argument(help: "The group.") var group: String
         @Flag(help: "Also while the group has members; they start over.") var force = false
         @Flag(help: "Yes, all of its positions.") var yes = false
-        @OptionGroup var flags: SettingFlags<Scope>
+        @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
         func run() async throws {

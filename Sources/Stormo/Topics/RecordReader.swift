@@ -1,3 +1,4 @@
+import CommandKit
 import Logging
 import StormoClient
 import Synchronization

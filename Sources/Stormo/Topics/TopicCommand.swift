@@ -1,14 +1,11 @@
 import ArgumentParser
+import CommandKit
 import Settings
 import StormoClient
 import Wire
 
 /// `stormo topic`: topics, and how they are kept. Records are `TopicRecordCommands`.
 struct TopicCommand: AsyncParsableCommand {
-    enum Scope: SettingScope {
-        static let definitions = ClientSession.definitions
-    }
-
     static let configuration = CommandConfiguration(
         commandName: "topic", abstract: "Create, change, write and read topics.",
         subcommands: [
@@ -24,7 +21,7 @@ struct TopicCommand: AsyncParsableCommand {
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(abstract: "List all topics.")
 
-        @OptionGroup var flags: SettingFlags<Scope>
+        @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
         func run() async throws {
@@ -43,7 +40,7 @@ struct TopicCommand: AsyncParsableCommand {
                 "MISSING are replicas that do not hold everything acknowledged. Exits with 1 when there is none.")
 
         @Argument(help: "The topic.") var topic: String
-        @OptionGroup var flags: SettingFlags<Scope>
+        @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
         func run() async throws {
@@ -62,7 +59,7 @@ struct TopicCommand: AsyncParsableCommand {
             discussion: "What was replayed once is not replayed again.")
 
         @Argument(help: "The topic of dead letters.") var topic: String
-        @OptionGroup var flags: SettingFlags<Scope>
+        @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
         func run() async throws {
@@ -146,7 +143,7 @@ struct TopicCommand: AsyncParsableCommand {
 
         @Argument(help: "The topic.") var topic: String
         @OptionGroup var keeping: Keeping
-        @OptionGroup var flags: SettingFlags<Scope>
+        @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
         func run() async throws {
@@ -175,7 +172,7 @@ struct TopicCommand: AsyncParsableCommand {
 
         @Argument(help: "The topic.") var topic: String
         @OptionGroup var keeping: Keeping
-        @OptionGroup var flags: SettingFlags<Scope>
+        @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
         func run() async throws {
@@ -200,7 +197,7 @@ struct TopicCommand: AsyncParsableCommand {
 
         @Argument(help: "The topic.") var topic: String
         @Flag(help: "Yes, all of its records.") var yes = false
-        @OptionGroup var flags: SettingFlags<Scope>
+        @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
         func run() async throws {

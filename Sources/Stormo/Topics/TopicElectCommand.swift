@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandKit
 import Settings
 import StormoClient
 import Wire
@@ -30,7 +31,7 @@ extension TopicCommand {
         @Argument(help: "The partition.") var partition: UInt32
         @Option(help: "The node, by name, id or address.") var node: String
         @Flag(help: "Accept the loss of acknowledged records that the node lacks.") var unclean = false
-        @OptionGroup var flags: SettingFlags<Scope>
+        @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
         func run() async throws {

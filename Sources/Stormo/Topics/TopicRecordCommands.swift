@@ -1,5 +1,5 @@
 import ArgumentParser
-import DroneDispatch
+import CommandKit
 import Settings
 import StormoClient
 import Synchronization
@@ -32,7 +32,7 @@ extension TopicCommand {
         @Option(help: "A header of all of them, as name=value; may be given again.") var header: [String] = []
         @Flag(help: "Take each as a document of 'consume -o jsonl': keys, values, headers and times stay.")
         var jsonl = false
-        @OptionGroup var flags: SettingFlags<Scope>
+        @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
         /// Where a record is, as it is printed by `-o json`, one to a line.
@@ -167,7 +167,7 @@ extension TopicCommand {
         @Option(help: "Read as a member of this group.") var group: String?
         @Flag(help: "Print partition and offset before the value.") var offsets = false
         @Flag(help: "Print the key before the value.") var keys = false
-        @OptionGroup var flags: SettingFlags<Scope>
+        @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
         func run() async throws {

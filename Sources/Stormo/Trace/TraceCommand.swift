@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandKit
 import Settings
 import StormoClient
 import Wire
@@ -7,10 +8,6 @@ import WireTransport
 
 /// `stormo trace`: where the time of a request went.
 struct TraceCommand: AsyncParsableCommand {
-    enum Scope: SettingScope {
-        static let definitions = ClientSession.definitions
-    }
-
     static let configuration = CommandConfiguration(
         commandName: "trace", abstract: "Show where the time of a request went, or which requests were slow.",
         discussion: """
@@ -26,7 +23,7 @@ struct TraceCommand: AsyncParsableCommand {
 
     @Argument(help: "The trace's id, 32 hexadecimal digits, or a whole traceparent.") var id: String?
     @Option(help: "Slow requests that are listed.") var limit = 20
-    @OptionGroup var flags: SettingFlags<Scope>
+    @OptionGroup var flags: ClientFlags
     @OptionGroup var format: OutputOptions
 
     func validate() throws { guard limit > 0 else { throw ValidationError("--limit is at least 1") } }

@@ -1,3 +1,4 @@
+import CommandKit
 import Settings
 
 /// HAProxy in front of the gateways of `stormo up`. What it does is explained in `deploy/haproxy/haproxy.cfg`, which is for hosts.

@@ -1,3 +1,4 @@
+import CommandKit
 import Settings
 
 /// The log of a child, read for the reason of its end.

@@ -1,3 +1,4 @@
+import CommandKit
 import Synchronization
 
 #if canImport(Glibc)
@@ -29,41 +30,4 @@ enum Lifeline {
             _exit(1)
         }
     }
-}
-
-/// A thread for a call that blocks.
-enum DetachedThread {
-    private final class Body: Sendable {
-        let run: @Sendable () -> Void
-        init(_ run: @escaping @Sendable () -> Void) { self.run = run }
-    }
-
-    /// Starts a thread that runs `body` and ends with it. False when the system has no thread to give.
-    @discardableResult
-    static func start(_ body: @escaping @Sendable () -> Void) -> Bool {
-        let context = Unmanaged.passRetained(Body(body))
-        var thread = pthread_t()
-        let result = pthread_create(
-            &thread, nil,
-            { argument in
-                if let argument { Unmanaged<Body>.fromOpaque(argument).takeRetainedValue().run() }
-                return nil
-            }, context.toOpaque())
-        guard result == 0 else {
-            context.release()
-            return false
-        }
-        pthread_detach(thread)
-        return true
-    }
-}
-
-/// Variables that are no settings.
-enum InternalVariables {
-    /// Set to `stdin` in a child whose standard input ends with its supervisor.
-    static let lifeline = "STORMO_LIFELINE"
-    /// Those of the project's tests. Who has exported them for `make test` runs `make up` too.
-    static let ofTests = ["STORMO_BINARY", "STORMO_BUILD_CACHE", "STORMO_LONG", "STORMO_TEST_DATA"]
-    /// All of them.
-    static let all = [lifeline] + ofTests
 }

@@ -1,3 +1,5 @@
+import CommandKit
+
 /// When a child that ended is started again.
 struct RestartPolicy: Sendable, Hashable {
     /// What to do about a child that ended.

@@ -1,4 +1,5 @@
 import ApplicationKit
+import CommandKit
 import Gateway
 import NodeCore
 import NodeShell

@@ -1,3 +1,4 @@
+import CommandKit
 import Settings
 
 /// A child's place in the order of things: started from the first to the last, stopped from the last to the first.

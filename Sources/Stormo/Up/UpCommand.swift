@@ -1,5 +1,6 @@
 import ApplicationKit
 import ArgumentParser
+import CommandKit
 import FoundationEssentials
 import Logging
 import Settings
@@ -50,7 +51,7 @@ struct UpCommand: AsyncParsableCommand {
     func run() async throws {
         let context = try CommandContext(flags)
         let settings = context.settings
-        let directory = UpDirectory(path: try settings.value(UpSettings.data))
+        let directory = UpDirectory(path: try settings.value(CommonSettings.data))
         try Files.makeDirectory(directory.logsPath)
         let earlier = try directory.state()
         guard try Files.lock(directory.lockPath) else {

@@ -1,5 +1,7 @@
 import ApplicationKit
+import CommandKit
 import Settings
+import Wire
 import WireTransport
 
 /// What `stormo up` runs: computed from the settings and what an earlier start left.

@@ -1,3 +1,5 @@
+import CommandKit
+
 /// How the children of `stormo up` stand.
 struct UpStatusLine: Sendable, Hashable {
     /// Time since the start, in milliseconds.

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandKit
 import NodeCore
 import Settings
 import StormoClient

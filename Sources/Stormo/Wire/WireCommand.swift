@@ -3,10 +3,6 @@ import Settings
 
 /// `stormo wire`: the protocol as it passes between the processes of a cluster.
 struct WireCommand: AsyncParsableCommand {
-    enum Scope: SettingScope {
-        static let definitions = ClientSession.definitions
-    }
-
     static let configuration = CommandConfiguration(
         commandName: "wire", abstract: "Look at the traffic between nodes and clients.",
         discussion: """

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandKit
 import Settings
 import Wire
 import WireProbe

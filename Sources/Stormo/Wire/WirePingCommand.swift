@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandKit
 import Settings
 import StormoClient
 import Wire
@@ -22,7 +23,7 @@ struct WirePingCommand: AsyncParsableCommand {
     @Flag(help: "Let every node ping every other one.") var all = false
     @Option(help: "Pings to each node.") var count = 10
     @Option(help: "Pause between two pings.") var interval = "100ms"
-    @OptionGroup var flags: SettingFlags<WireCommand.Scope>
+    @OptionGroup var flags: ClientFlags
     @OptionGroup var format: OutputOptions
 
     func run() async throws {

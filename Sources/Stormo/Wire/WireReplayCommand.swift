@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandKit
 import Settings
 import StormoClient
 import Wire
@@ -21,7 +22,7 @@ struct WireReplayCommand: AsyncParsableCommand {
     @Argument(help: "The capture: a file of tap, tcpdump or Wireshark.") var file: String
     @Option(help: "How much faster than it was captured; 0: as fast as possible.") var speed = 1.0
     @Flag(help: "Send requests that change something too.") var writes = false
-    @OptionGroup var flags: SettingFlags<WireCommand.Scope>
+    @OptionGroup var flags: ClientFlags
     @OptionGroup var format: OutputOptions
 
     func run() async throws {

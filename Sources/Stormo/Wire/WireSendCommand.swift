@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandKit
 import JSON
 import Settings
 import StormoClient
@@ -25,7 +26,7 @@ struct WireSendCommand: AsyncParsableCommand {
     @Option(help: "Name, id or address of the node; any when there is none.") var node: String?
     @Flag(help: "Print the frame in hexadecimal digits, and send nothing.") var dryRun = false
     @Flag(help: "Let the nodes record the trace, and print its id.") var trace = false
-    @OptionGroup var flags: SettingFlags<WireCommand.Scope>
+    @OptionGroup var flags: ClientFlags
     @OptionGroup var format: OutputOptions
 
     func run() async throws {

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandKit
 import Settings
 import StormoClient
 import Wire
@@ -31,7 +32,7 @@ struct WireTapCommand: AsyncParsableCommand {
     @Flag(help: "Show every field of the frames.") var fields = false
     @Option(help: "Write the frames to a file in place of showing them; - for standard output.") var write: String?
     @Option(help: "End after this many frames.") var count: Int?
-    @OptionGroup var flags: SettingFlags<WireCommand.Scope>
+    @OptionGroup var flags: ClientFlags
     @OptionGroup var format: OutputOptions
 
     func run() async throws {

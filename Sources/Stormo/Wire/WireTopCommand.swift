@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandKit
 import Settings
 import StormoClient
 import Wire
@@ -17,7 +18,7 @@ struct WireTopCommand: AsyncParsableCommand {
     @Argument(help: "Names, ids or addresses of nodes.") var nodes: [String] = []
     @Option(help: "How often to renew the numbers.") var interval = "2s"
     @Option(help: "Lines of each table; by default as many as fit, at most 8.") var lines: Int?
-    @OptionGroup var flags: SettingFlags<WireCommand.Scope>
+    @OptionGroup var flags: ClientFlags
     @OptionGroup var format: OutputOptions
 
     func run() async throws {

@@ -1,5 +1,6 @@
 import Glibc
 
+@testable import CommandKit
 @testable import Stormo
 
 /// A clock that a test sets, for processes that the test starts. (libfaketime cannot: it moves the environment at its start,

@@ -2,6 +2,7 @@ import Foundation
 import StormoClient
 import WireTransport
 
+@testable import CommandKit
 @testable import Stormo
 
 /// Hosts of a virtual network with files and an sshd of their own, on which `deploy/hosts/install.sh` installs a cluster.

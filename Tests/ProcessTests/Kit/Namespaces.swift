@@ -1,5 +1,6 @@
 import Glibc
 
+@testable import CommandKit
 @testable import Stormo
 
 /// Kernel namespaces that several processes share: a network, or mounts, of their own. A child that only waits holds

@@ -2,6 +2,7 @@ import Glibc
 import NIOCore
 import Synchronization
 
+@testable import CommandKit
 @testable import Stormo
 
 /// Passes IP packets between hosts, on a thread of its own: each host is a TUN device whose other end is open here.

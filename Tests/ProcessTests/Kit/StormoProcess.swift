@@ -1,6 +1,7 @@
 import Glibc
 import Synchronization
 
+@testable import CommandKit
 @testable import Stormo
 
 /// A running `stormo` command. Its standard input is a pipe from this process, which it follows into the grave: nothing

@@ -1,6 +1,7 @@
 import Glibc
 import Synchronization
 
+@testable import CommandKit
 @testable import Stormo
 
 /// Hosts with addresses of their own on this machine: each has a network namespace with one device, and this process is

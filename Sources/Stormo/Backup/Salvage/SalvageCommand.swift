@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandKit
 
 extension BackupCommand {
     struct Salvage: ParsableCommand {

@@ -1,3 +1,4 @@
+import CommandKit
 import Wire
 
 /// The directories that a salvage has read, and the data that its backup may lack.

@@ -1,0 +1,159 @@
+import Logging
+package import Settings
+package import StormoClient
+package import Wire
+import WireTransport
+
+#if canImport(Glibc)
+    import Glibc
+#else
+    import Musl
+#endif
+
+/// The settings of a command that is a client of the cluster.
+package enum ClientScope: SettingScope {
+    /// Settings of all commands that ask the cluster something.
+    package static let definitions =
+        CommonSettings.process.filter { definition in
+            !ofServices.contains { $0.key == definition.key }
+        } + [
+            CommonSettings.context.definition, CommonSettings.data.definition, CommonSettings.timeout.definition,
+        ]
+
+    /// What only those need that listen, or run for long.
+    private static let ofServices = [
+        CommonSettings.shutdownGrace.definition, CommonSettings.acceptedSecretFile.definition,
+        CommonSettings.insecure.definition,
+    ]
+}
+
+/// The flags with which a command finds the cluster: `--seeds`, `--data`, `--context` and the credentials.
+package typealias ClientFlags = SettingFlags<ClientScope>
+
+/// A short-lived client for commands that ask the cluster something.
+package struct ClientSession: Sendable {
+    /// Where the cluster is.
+    package let configuration: ClientConfiguration
+    /// What a `stormo up` over the data directory has left, when the cluster was found by it.
+    package let up: UpState?
+    private let logger: Logger
+    /// How long the cluster may take to answer, in milliseconds.
+    package let timeoutMs: UInt64
+
+    /// Finds the cluster by `seeds` when given, else by what `stormo up` left in its data directory.
+    /// - Parameters:
+    ///   - name: what is done, for the nodes' logs and the audit log; who does it is added.
+    ///   - nodes: addresses that the command was given, which do where nothing else says where the cluster is.
+    package init(_ context: CommandContext, name: String, nodes: [HostPort] = []) throws {
+        let name = String("\(name) by \(Self.person)".cut(toBytes: WireLimits.nameBytesMax))
+        let settings = context.settings
+        logger = context.logger("client")
+        timeoutMs = try settings.value(CommonSettings.timeout)
+        let directory = UpDirectory(path: try settings.value(CommonSettings.data))
+        let cluster = try settings.value(CommonSettings.cluster)
+        let files = CredentialFiles(settings)
+        for path in try files.exposedSecrets() {
+            Console.error("note: other users can read a secret; chmod 600 \(path)")
+        }
+        var contents = try files.cluster()
+        let seeds = try settings.optional(CommonSettings.seeds)
+        up = seeds == nil ? try directory.state() : nil
+        guard let addresses = seeds ?? up?.seeds ?? (nodes.isEmpty ? nil : nodes) else {
+            let ofHost = CommandContext.hostFile
+            throw ConfigurationError.refused(
+                "no cluster to ask: "
+                    + (Files.exists("/etc/stormo") ? "only root may read \(ofHost), so try it with sudo, or " : "")
+                    + "give --seeds HOST:PORT, or --data with the directory of a `stormo up` (\(directory.path) is none)"
+            )
+        }
+        if let up {
+            guard context.flags[CommonSettings.cluster.definition.key] == nil || cluster == up.cluster else {
+                throw ConfigurationError.refused(
+                    "the cluster in \(directory.path) is called '\(up.cluster)', not '\(cluster)'; for another one give --seeds"
+                )
+            }
+            if !contents.hasSecret, Files.exists(directory.secretPath) {
+                contents.secrets = [try ClusterSecret.read(path: directory.secretPath)]
+            }
+        }
+        var configuration = ClientConfiguration(
+            seeds: addresses.map(\.description), clusterName: up?.cluster ?? cluster,
+            credentials: Credentials(contents), role: .tool, name: name)
+        configuration.findsLostWrites = true
+        self.configuration = configuration
+    }
+
+    /// The user of this process and the host, as `ada@admin-1`.
+    private static let person: String = {
+        let user = getpwuid(getuid()).flatMap { $0.pointee.pw_name }.map { String(cString: $0) } ?? "\(getuid())"
+        var host = [CChar](repeating: 0, count: 256)
+        guard gethostname(&host, host.count - 1) == 0 else { return user }
+        return "\(user)@\(String(decoding: host.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self))"
+    }()
+
+    /// A signal ended the command: nothing to report.
+    package struct Interrupted: Error {
+        /// The exit code, 128 and the signal's number as shells have it.
+        package let code: Int32
+    }
+
+    /// Signals that end a command.
+    private static let endingSignals = [SIGINT, SIGTERM]
+    /// How long an interrupted command may take to give back what it holds, in seconds: several operations of the client.
+    private static let leaveSeconds: UInt32 = 10
+
+    /// The same as ``run(_:)`` for what goes on until an interrupt, as ``untilInterrupt(_:)``: the connection is kept until
+    /// `body` has ended, so that it can give back what it holds.
+    package func runUntilInterrupt(_ body: @escaping @Sendable (StormoClient) async throws -> Void) async throws {
+        // Before there is a connection there is nothing to give back: a signal just ends the process.
+        try await run { client in try await Self.untilInterrupt { try await body(client) } }
+    }
+
+    /// Runs `body` until it ends or an interrupt cancels it. A second interrupt ends the process at once. Throws
+    /// ``Interrupted``.
+    package static func untilInterrupt(_ body: @escaping @Sendable () async throws -> Void) async throws {
+        let signals = try EndingSignals.take(endingSignals)
+        defer { EndingSignals.release(endingSignals) }
+        try await withThrowingTaskGroup(of: Int32?.self) { group in
+            group.addTask {
+                try await body()
+                return nil
+            }
+            group.addTask {
+                for await signal in signals { return signal }
+                throw CancellationError()
+            }
+            let ending = try await group.next() ?? nil
+            group.cancelAll()
+            guard let ending else { return }
+            EndingSignals.release(endingSignals)
+            EndingSignals.exit(128 + ending, afterSeconds: leaveSeconds)
+            throw Interrupted(code: 128 + ending)
+        }
+    }
+
+    /// Connects, runs `body`, and disconnects. Throws `unreachable` when no node answers in time, or when there is no ring yet
+    /// and `body` needs one.
+    package func run<Result: Sendable>(
+        needsRing: Bool = true, _ body: @escaping @Sendable (StormoClient) async throws -> Result
+    ) async throws -> Result {
+        let client = StormoClient(configuration: configuration, logger: logger)
+        return try await withThrowingTaskGroup(of: Result?.self) { group in
+            group.addTask {
+                try await client.run()
+                return nil
+            }
+            group.addTask {
+                do throws(ClientError) { try await client.waitUntilReady(timeoutMs: timeoutMs) } catch {
+                    guard !needsRing, client.cluster != nil else { throw error }
+                }
+                return try await body(client)
+            }
+            defer { group.cancelAll() }
+            while let result = try await group.next() {
+                if let result { return result }
+            }
+            throw ClientError.closed
+        }
+    }
+}

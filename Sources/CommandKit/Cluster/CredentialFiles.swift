@@ -1,0 +1,76 @@
+import Certificates
+package import Settings
+import Wire
+package import WireTransport
+
+/// The files that a process's credentials are in, as the settings name them.
+package struct CredentialFiles: Sendable {
+    package let settings: ResolvedSettings
+
+    package init(_ settings: ResolvedSettings) { self.settings = settings }
+
+    /// Reads what the cluster is shown and what is accepted of it. Throws when a file cannot be used, or is no longer valid.
+    package func cluster() throws(ConfigurationError) -> Credentials.Contents {
+        let secret = try ClusterSecret.load(settings)
+        var secrets = secret.map { [$0] } ?? []
+        // Named all the time, and there only while one secret replaces another.
+        if secret != nil, let path = try settings.optional(CommonSettings.acceptedSecretFile), Files.exists(path) {
+            secrets.append(try ClusterSecret.read(path: path))
+        }
+        guard let directory = try settings.optional(CommonSettings.tls) else {
+            return Credentials.Contents(secrets: secrets)
+        }
+        let identity = try identity(
+            certificate: "\(directory)/\(TLSIdentity.certificateFile)", key: "\(directory)/\(TLSIdentity.keyFile)",
+            authorities: "\(directory)/\(TLSIdentity.authoritiesFile)")
+        return Credentials.Contents(
+            secrets: secrets, tls: identity, isTLSOptional: try settings.value(CommonSettings.tlsOptional))
+    }
+
+    /// The same for a process that others connect to at `host`. Throws when they would not accept its certificate there: it would only be
+    /// seen in their logs.
+    package func cluster(reachedAt host: String?) async throws(ConfigurationError) -> Credentials.Contents {
+        let contents = try cluster()
+        guard let host, let refusal = await contents.tls?.refusal(at: host, nowMs: Int64(SystemClock.wallMs)) else {
+            return contents
+        }
+        let directory = try settings.optional(CommonSettings.tls) ?? ""
+        throw .refused(
+            "the others would not accept this node at \(host): its certificate in \(directory) \(refusal); make one with "
+                + "'stormo cert node NAME \(host)'")
+    }
+
+    /// The files that only their owner should read and others can. What a container is given under `/run/secrets` is for it alone.
+    /// - Parameter otherKey: a further private key of the process.
+    package func exposedSecrets(otherKey: String? = nil) throws(ConfigurationError) -> [String] {
+        let secrets = [
+            try settings.optional(CommonSettings.secretFile), try settings.optional(CommonSettings.acceptedSecretFile),
+        ]
+        let keys = [
+            try settings.optional(CommonSettings.tls).map { "\($0)/\(TLSIdentity.keyFile)" },
+            otherKey,
+        ]
+        return (secrets + keys).compactMap { $0 }.filter {
+            Files.exists($0) && Files.isReadableByOthers($0) && !$0.hasPrefix("/run/secrets/")
+        }
+    }
+
+    /// Reads a certificate and its key. Throws when they cannot be used, or are not valid now.
+    package func identity(
+        certificate: String, key: String, authorities: String?
+    ) throws(ConfigurationError) -> TLSIdentity {
+        let identity: TLSIdentity
+        do throws(CertificateProblem) {
+            identity = try TLSIdentity(
+                certificate: .init(path: certificate, text: try CertificateFile.text(certificate)),
+                key: .init(path: key, text: try CertificateFile.text(key)),
+                authorities: try authorities.map { path throws(CertificateProblem) in
+                    .init(path: path, text: try CertificateFile.text(path))
+                })
+            if let invalidity = identity.certificate.invalidity(atMs: Int64(SystemClock.wallMs)) {
+                throw .notValidNow(file: certificate, validity: invalidity)
+            }
+        } catch { throw .refused("\(error)") }
+        return identity
+    }
+}

@@ -1,0 +1,13 @@
+/// The exit codes of commands.
+package enum CommandExit {
+    /// The command failed.
+    package static let failure: Int32 = 1
+    /// A part was done; what was not is named on standard error.
+    package static let partial: Int32 = 2
+    /// It is unknown whether it was done.
+    package static let unknown: Int32 = 3
+    /// The arguments are wrong (EX_USAGE of sysexits.h).
+    package static let usage: Int32 = 64
+    /// The configuration is wrong (EX_CONFIG of sysexits.h).
+    package static let configuration: Int32 = 78
+}

@@ -1,0 +1,9 @@
+/// Variables that are no settings.
+package enum InternalVariables {
+    /// Set to `stdin` in a child whose standard input ends with its supervisor.
+    package static let lifeline = "STORMO_LIFELINE"
+    /// Those of the project's tests. Who has exported them for `make test` runs `make up` too.
+    static let ofTests = ["STORMO_BINARY", "STORMO_BUILD_CACHE", "STORMO_LONG", "STORMO_TEST_DATA"]
+    /// All of them.
+    package static let all = [lifeline] + ofTests
+}

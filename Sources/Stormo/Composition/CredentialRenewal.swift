@@ -1,0 +1,60 @@
+import Certificates
+import Logging
+import ServiceLifecycle
+import Settings
+import WireTransport
+import X509
+
+/// Replaces a process's credentials when their files change, so that certificates and secrets are renewed without a restart.
+struct CredentialRenewal: Service {
+    /// How often the files are looked at.
+    static let interval: Duration = .seconds(5)
+
+    private let credentials: Credentials
+    private let logger: Logger
+    private let read: @Sendable () async throws(ConfigurationError) -> Credentials.Contents?
+
+    /// Renews `credentials` by what `read` gives.
+    init(
+        _ credentials: Credentials, logger: Logger,
+        read: @escaping @Sendable () async throws(ConfigurationError) -> Credentials.Contents?
+    ) {
+        self.credentials = credentials
+        self.logger = logger
+        self.read = read
+    }
+
+    func run() async throws {
+        var problem = (text: "", times: 0)
+        while !Task.isShuttingDownGracefully, !Task.isCancelled {
+            try? await cancelWhenGracefulShutdown { try await Task.sleep(for: Self.interval) }
+            do throws(ConfigurationError) {
+                if let new = try await read() { replace(with: new) }
+                problem = ("", 0)
+                credentials.note(areUsable: true)
+            } catch {
+                // While files are being copied they do not fit together for a moment.
+                problem = (error.description, problem.text == error.description ? problem.times + 1 : 1)
+                if problem.times == 2 {
+                    credentials.note(areUsable: false)
+                    logger.error("the credentials on disk cannot be used, the present ones stay: \(error)")
+                }
+            }
+        }
+    }
+
+    private func replace(with new: Credentials.Contents) {
+        let old = credentials.current
+        let isNewCertificate = old.tls?.certificate != new.tls?.certificate
+        guard
+            isNewCertificate || old.tls?.verifier.authorities != new.tls?.verifier.authorities
+                || old.secrets != new.secrets
+        else { return }
+        credentials.replace(with: new)
+        var metadata: Logger.Metadata = [:]
+        if let certificate = new.tls?.certificate {
+            metadata["certificate"] = "valid until \(Certificate.text(certificate.notValidAfter))"
+        }
+        logger.notice("new credentials hold for connections from now on", metadata: metadata)
+    }
+}
