@@ -1,11 +1,10 @@
 #!/usr/bin/env python3
 """Sends a gateway what nobody should, through every call of its own description.
 
-    hostile_input.py http://127.0.0.1:8080 --token WORD --data DIRECTORY
+    hostile_input.py http://127.0.0.1:8080 --token WORD --json-suite DIRECTORY
 
-DIRECTORY has `json-test-suite` (what parsers must take and must refuse) and `naughty-strings/blns.json`. No answer may be a server
-error, what is no JSON must be refused as such, and a key of any name must be read back as it was written. Exits 0 when all holds, else
-1 with a line for each thing that does not.
+DIRECTORY has the files of JSONTestSuite. No response may be a server error, invalid JSON must be refused as such, and a key of any name
+must be read back as it was written. Prints a line for each failure and exits with 1 if there is one.
 """
 
 import argparse
@@ -16,8 +15,11 @@ import socket
 import sys
 import urllib.parse
 
+from awkward_strings import awkward_strings
+
 # How many failures are shown.
 SHOWN_MAX = 50
+KEY_BYTES_MAX = 512
 
 
 class Caller:
@@ -39,6 +41,9 @@ class Caller:
                 self.connection = None
                 if attempt == 2:
                     raise
+
+    def document(self, path):
+        return json.loads(self.call("GET", path)[1])
 
     def raw(self, text):
         """The status of whatever is sent as it is; 0 for a connection that ends without an answer."""
@@ -66,7 +71,7 @@ def operations(document):
 
 def json_suite(caller, document, folder):
     """Every text of the suite as a body of every call that takes one."""
-    texts = {file.name: file.read_bytes() for file in sorted((folder / "json-test-suite").glob("*.json"))}
+    texts = {file.name: file.read_bytes() for file in sorted(folder.glob("*.json"))}
     assert len(texts) > 100, "the suite is not there"
     for method, path, has_body in operations(document):
         if not has_body:
@@ -83,33 +88,44 @@ def json_suite(caller, document, folder):
                 yield f"{method} {target} refuses {name}, which is JSON: {answer[:200]}"
 
 
-def naughty_strings(caller, document, folder):
-    """Every string as a key, as its value, and in every path."""
-    strings = sorted(set(json.loads((folder / "naughty-strings" / "blns.json").read_bytes())) - {""})
-    assert len(strings) > 400, "the strings are not there"
-    paths = [(method, path) for method, path, has_body in operations(document) if "{" in path and method == "GET"]
+def awkward_keys(caller, strings):
+    """Every string as a key and as its value. All are written before any is read, which shows two names that became one key."""
+    written = []
     for text in strings:
         name = urllib.parse.quote(text, safe="")
-        status, answer = caller.call("PUT", f"/kv/{name}", json.dumps({"value": text}).encode())
-        is_valid = len(text.encode()) <= 512
-        if (status == 200) != is_valid:
-            yield f"PUT of the key {text!r}: {status} {answer[:200]}"
+        is_valid = len(text.encode()) <= KEY_BYTES_MAX and not text.startswith("\0")
+        # Both spellings of JSON: as UTF-8, and as escapes with surrogate pairs.
+        for is_escaped in (False, True):
+            status, answer = caller.call("PUT", f"/kv/{name}", json.dumps({"value": text}, ensure_ascii=is_escaped).encode())
+            if status != (200 if is_valid else 422):
+                yield f"PUT /kv/{name}: {status} {answer[:200]}"
+            elif is_valid and (found := caller.document(f"/kv/{name}")).get("value") != text:
+                yield f"GET /kv/{name} after its PUT: {found!a}"
         if is_valid:
-            status, answer = caller.call("GET", f"/kv/{name}")
-            found = json.loads(answer)
-            if (found.get("key"), found.get("value")) != (text, text):
-                yield f"the key {text!r} comes back as {found}"
-            listed = json.loads(caller.call("GET", f"/kv?prefix={name}")[1])
-            if text not in [item["key"] for item in listed["items"]]:
-                yield f"the key {text!r} is not listed"
-            if caller.call("DELETE", f"/kv/{name}")[0] != 204:
-                yield f"the key {text!r} cannot be deleted"
-        for method, path in paths:
-            parts = path.split("/")
-            target = "/".join(name if part.startswith("{") else part for part in parts)
-            status, answer = caller.call(method, target)
+            written.append((text, name))
+    for text, name in written:
+        found = caller.document(f"/kv/{name}")
+        if (found.get("key"), found.get("value")) != (text, text):
+            yield f"GET /kv/{name}: {found!a}"
+        listed = caller.document(f"/kv?prefix={name}&limit=1")
+        if [item.get("key") for item in listed.get("items", [])] != [text]:
+            yield f"GET /kv?prefix={name}&limit=1: {listed!a}"
+    for _, name in written:
+        statuses = [caller.call(method, f"/kv/{name}")[0] for method in ("DELETE", "GET")]
+        if statuses != [204, 404]:
+            yield f"DELETE and then GET /kv/{name}: {statuses}"
+
+
+def awkward_paths(caller, document, strings):
+    """Every string in place of the parameters of every path that can be read."""
+    paths = [path for method, path, _ in operations(document) if "{" in path and method == "GET"]
+    for text in strings:
+        name = urllib.parse.quote(text, safe="")
+        for path in paths:
+            target = "/".join(name if part.startswith("{") else part for part in path.split("/"))
+            status, answer = caller.call("GET", target)
             if status >= 500:
-                yield f"{method} {target}: {status} {answer[:200]}"
+                yield f"GET {target}: {status} {answer[:200]}"
 
 
 def bare_requests(caller):
@@ -146,17 +162,18 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("gateway")
     parser.add_argument("--token", required=True)
-    parser.add_argument("--data", type=pathlib.Path, help="folder of the data sets; without it only bare requests are sent")
+    parser.add_argument("--json-suite", type=pathlib.Path, help="folder of JSONTestSuite's files; without it that part is skipped")
+    parser.add_argument("--seed", type=int, default=1, help="of the awkward strings")
     arguments = parser.parse_args()
     caller = Caller(urllib.parse.urlsplit(arguments.gateway), arguments.token)
-    document = json.loads(caller.call("GET", "/openapi.json")[1])
-    failures = list(bare_requests(caller))
-    if arguments.data:
-        failures += json_suite(caller, document, arguments.data)
-        failures += naughty_strings(caller, document, arguments.data)
+    document = caller.document("/openapi.json")
+    strings = awkward_strings(arguments.seed, KEY_BYTES_MAX)
+    failures = [*bare_requests(caller), *awkward_keys(caller, strings), *awkward_paths(caller, document, strings)]
+    if arguments.json_suite:
+        failures += json_suite(caller, document, arguments.json_suite)
     for failure in failures[:SHOWN_MAX]:
         print(failure)
-    print(f"{len(failures)} failures")
+    print(f"{len(failures)} failures; {len(strings)} awkward strings from seed {arguments.seed}")
     return 1 if failures else 0
 
 

@@ -67,14 +67,18 @@ extension ProcessTests {
         }
 
         @Test func `hostile input is refused by every call, and nothing fails`() async throws {
-            let hasData = RealData.has("json-test-suite") && RealData.has("naughty-strings")
-            let data = hasData ? RealData.folder(of: "").map { ["--data", $0.path] } ?? [] : []
+            var suite: [String] = []
+            if RealData.has("json-test-suite"), let folder = RealData.folder(of: "json-test-suite") {
+                suite = ["--json-suite", folder.path]
+            } else {
+                print("    the JSON suite is skipped: \(RealData.hint)")
+            }
             try await withGateway { address, directory in
                 try await runCommand(
                     [
-                        "/usr/bin/env", "python3", "\(Self.project)/Tests/HTTPClients/hostile_input.py", address,
+                        "/usr/bin/env", "python3", "-B", "\(Self.project)/Tests/HTTPClients/hostile_input.py", address,
                         "--token", Self.token,
-                    ] + data, in: directory, within: 400)
+                    ] + suite, in: directory, within: 400)
             }
         }
     }
