@@ -41,7 +41,7 @@ extension TidyRules {
     }
 
     /// A line's words, and all else byte by byte without spaces.
-    private static func tokens(_ line: String) -> [String] {
+    static func tokens(_ line: String) -> [String] {
         var tokens: [String] = []
         var word: [UInt8] = []
         for byte in line.utf8 {

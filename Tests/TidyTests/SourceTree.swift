@@ -10,6 +10,9 @@ enum SourceTree {
         let lines: [Substring]
         /// Its lines without comments and without what stands in string literals, so that words in them do not count.
         let code: [String]
+
+        /// Whether a generator writes it, so that rules for readers do not apply.
+        var isGenerated: Bool { path.hasSuffix(".generated.swift") }
     }
 
     /// The project's folder, found from this file.
@@ -34,6 +37,17 @@ enum SourceTree {
     static func hasFolder(_ path: String) -> Bool {
         var isFolder = false
         return FileManager.default.fileExists(atPath: "\(root)/\(path)", isDirectory: &isFolder) && isFolder
+    }
+
+    /// The paths of the project's files, without the folders that git ignores and the hidden ones other than `.ci`.
+    static func allPaths() -> [String] {
+        let ignored = (text(".gitignore") ?? "").split(separator: "\n")
+        return names(in: "", endingIn: "").flatMap { name -> [String] in
+            guard hasFolder(name) else { return [name] }
+            guard !ignored.contains("\(name)/"), !name.hasPrefix(".") || name == ".ci" else { return [] }
+            let below = (try? FileManager.default.subpathsOfDirectory(atPath: "\(root)/\(name)")) ?? []
+            return below.map { "\(name)/\($0)" }.filter { !hasFolder($0) }
+        }
     }
 
     /// All Swift files below a folder, in the order of their paths.

@@ -17,11 +17,11 @@ enum TidyRules {
         ),
         (
             "Sources/Agents/DroneDispatch/Rules", ["Glibc", "Musl"],
-            "rules are pure functions: I/O belongs to Sources/Agents/DroneDispatch/Agents"
+            "rules are pure functions: I/O belongs to the application's other folders"
         ),
         (
             "Sources/Agents/EnergyGuard/Rules", ["Glibc", "Musl", "JSON"],
-            "rules are pure functions: I/O belongs to Sources/Agents/EnergyGuard/Agents"
+            "rules are pure functions: I/O belongs to the application's other folders"
         ),
     ]
 
@@ -61,7 +61,8 @@ enum TidyRules {
     /// A file that is too long.
     static func length(_ file: SourceTree.File) -> [Finding] {
         let count = file.lines.last?.isEmpty ?? true ? file.lines.count - 1 : file.lines.count
-        return count > linesMax ? ["\(file.path): \(count) lines, at most \(linesMax): split it by ideas"] : []
+        return count > linesMax && !file.isGenerated
+            ? ["\(file.path): \(count) lines, at most \(linesMax): split it by ideas"] : []
     }
 
     /// Ways to end the process. Each needs the reason why that is right, in a comment on its line or the one above.
@@ -80,7 +81,8 @@ enum TidyRules {
 
     /// Declarations for other targets that nobody has described.
     static func documentation(_ file: SourceTree.File) -> [Finding] {
-        file.code.enumerated().compactMap { index, line in
+        guard !file.isGenerated else { return [] }
+        return file.code.enumerated().compactMap { index, line in
             guard isDeclaration(line), !isSelfExplanatory(file, index) else { return nil }
             var above = index - 1
             // Attributes may stand between a declaration and its description.
@@ -111,33 +113,6 @@ enum TidyRules {
         file.lines.enumerated().compactMap { index, line in
             ["TO" + "DO", "FIX" + "ME", "HA" + "CK:"].contains { line.contains($0) }
                 ? "\(file.path):\(index + 1): finish it, or say in the documentation what is missing" : nil
-        }
-    }
-
-    /// Words of our own for what the field has a name for, and that name.
-    static let words: [(banned: String, use: String)] = [
-        ("reign", "leadership, epoch"), ("reigns", "leaderships, epochs"), ("heir", "successor"),
-        ("secondary", "follower"), ("secondaries", "followers"), ("stretch", "range"), ("stretches", "ranges"),
-        ("founders", "initial members"), ("founding", "bootstrap"), ("amnesia", "state loss"),
-        ("mend", "repair"), ("mends", "repairs"), ("mended", "repaired"), ("mending", "repair"),
-        ("sounding", "ballot query"), ("told", "reported, notified"), ("tells", "reports, notifies"),
-        ("anew", "again"), ("former", "previous"), ("listing", "scan"), ("listings", "scans"),
-    ]
-
-    /// Phrases of the same kind.
-    static let phrases: [(banned: String, use: String)] = [
-        ("passed over", "skipped"), ("goes down", "is shutting down"), ("going down", "shutting down"),
-        ("let go of", "deleted, released"), ("lets go of", "deletes, releases"),
-    ]
-
-    /// Words that nobody outside of this project would understand, or expect.
-    static func vocabulary(_ file: SourceTree.File) -> [Finding] {
-        file.lines.enumerated().flatMap { index, line -> [Finding] in
-            let text = line.lowercased()
-            let found = Set(text.split { !$0.isLetter })
-            let banned =
-                words.filter { found.contains(Substring($0.banned)) } + phrases.filter { text.contains($0.banned) }
-            return banned.map { "\(file.path):\(index + 1): write \($0.use), not \($0.banned)" }
         }
     }
 

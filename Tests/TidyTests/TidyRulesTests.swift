@@ -59,6 +59,12 @@ import Testing
         #expect(TidyRules.documentation(file(line)).isEmpty)
     }
 
+    @Test func `a generated file may be long and undescribed`() {
+        let text = String(repeating: "package func f() {}\n", count: 601)
+        let generated = file(text, path: "Sources/Wire/Wire/Codecs.generated.swift")
+        #expect(TidyRules.length(generated).isEmpty && TidyRules.documentation(generated).isEmpty)
+    }
+
     @Test func `lines are counted without the last line end`() {
         #expect(TidyRules.length(file(String(repeating: "x\n", count: 600))).isEmpty)
         #expect(TidyRules.length(file(String(repeating: "x\n", count: 601))).count == 1)

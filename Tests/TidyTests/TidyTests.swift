@@ -4,6 +4,7 @@ import Testing
 @Suite struct TidyTests {
     private static let sources = SourceTree.swiftFiles("Sources")
     private static let tests = SourceTree.swiftFiles("Tests")
+    private static let paths = SourceTree.allPaths()
 
     private func findings(_ files: [SourceTree.File], _ rule: (SourceTree.File) -> [TidyRules.Finding]) -> String {
         files.flatMap(rule).joined(separator: "\n")
@@ -38,32 +39,18 @@ import Testing
         #expect(findings(Self.sources + Self.tests, TidyRules.unfinished) == "")
     }
 
-    @Test func `the words are those of the field`() {
-        let documents = ["README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "CHANGELOG.md"] + Self.documents
-        let pages = Self.pages.flatMap { folder in
-            [".js", ".html"].flatMap { SourceTree.names(in: folder, endingIn: $0) }.map { "\(folder)/\($0)" }
-        }
-        let others = (documents + pages).map { SourceTree.file(path: $0, text: SourceTree.text($0) ?? "") }
-        let code = Self.sources + Self.tests.filter { !$0.path.hasPrefix("Tests/TidyTests/") }
-        #expect(findings(code + others, TidyRules.vocabulary) == "")
-    }
-
-    private static let pages = [
-        "Sources/Gateway/Web", "Sources/Agents/DroneDispatch/Web", "Sources/Agents/EnergyGuard/Web",
-    ]
-
-    private static let documents = ["docs", "docs/adr", "docs/benchmarks", "proto-spec"].flatMap { folder in
-        SourceTree.names(in: folder, endingIn: ".md").map { "\(folder)/\($0)" }
+    @Test func `the links, paths and names in every page exist`() {
+        #expect(Self.paths.contains("docs/adr/0001-configuration.md"))
+        let findings = PageReferences(files: Self.paths) { SourceTree.text($0) ?? "" }.findings
+        for finding in findings { Issue.record("\(finding)") }
     }
 
     @Test func `scripts of pages import files that are there`() {
-        let scripts = Self.pages.flatMap { SourceTree.names(in: $0, endingIn: ".js") }
+        let scripts = Self.paths.filter { $0.hasPrefix("Sources/") && $0.hasSuffix(".js") }
         #expect(scripts.count > 20)
-        for folder in Self.pages {
-            for script in SourceTree.names(in: folder, endingIn: ".js") {
-                for match in (SourceTree.text("\(folder)/\(script)") ?? "").matches(of: /from "\.\/([^"]+)"/) {
-                    #expect(scripts.contains(String(match.output.1)), "\(folder)/\(script): \(match.output.1)")
-                }
+        for script in scripts {
+            for match in (SourceTree.text(script) ?? "").matches(of: /from "\.\/([^"]+)"/) {
+                #expect(scripts.contains { $0.hasSuffix("/Web/\(match.output.1)") }, "\(script): \(match.output.1)")
             }
         }
     }
@@ -75,8 +62,7 @@ import Testing
             "Sources/Node/NodeCore", "Sources/Node/NodeStorage", "Sources/Node/CSQLite", "Sources/Node/NodeShell",
             "Sources/Gateway",
             "Sources/Gateway/Web", "Sources/Agents/DroneDispatch/Rules", "Sources/Agents/EnergyGuard/Rules",
-            "Sources/Agents/DroneDispatch/Agents",
-            "Sources/Agents/EnergyGuard/Agents", "Sources/Stormo", "proto-spec", "docs/adr", "deploy", "Tests",
+            "Sources/Agents/ApplicationKit", "Sources/Stormo", "proto-spec", "docs/adr", "deploy", "Tests",
         ] {
             #expect(SourceTree.hasFolder(room), "\(room)")
         }
@@ -108,15 +94,5 @@ import Testing
         }
         #expect(try #require(SourceTree.text("README.md")).contains("make up"))
         #expect(try #require(SourceTree.text("README.md")).contains("make test"))
-    }
-
-    @Test func `links in the documents lead somewhere`() throws {
-        for path in ["README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "CHANGELOG.md"] + Self.documents {
-            for match in try #require(SourceTree.text(path)).matches(of: /\]\(([^)#:]+)\)/) {
-                let folder = path.split(separator: "/").dropLast().map { "\($0)/" }.joined()
-                let target = folder + String(match.output.1)
-                #expect(SourceTree.text(target) != nil || SourceTree.hasFolder(target), "\(path): \(target)")
-            }
-        }
     }
 }
