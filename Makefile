@@ -63,6 +63,7 @@ help:
 	@echo "make sim-long  many more histories, and every broken rule until it is noticed"
 	@echo "make fuzz    run libFuzzer on each parser (or on FUZZ_TARGETS) for FUZZ_SECONDS"
 	@echo "make bench   measure the cluster that runs by 'make up'"
+	@echo "make figures  measure the tables of docs/benchmarks, in about ten minutes; ARGS=--update writes them into the page"
 	@echo "make measure how long clients wait when nodes are killed (REPETITIONS times each) or added to MEASURE_KEYS keys"
 	@echo "make lint    lint the Swift, Python, shell and JavaScript files added since the first release"
 	@echo "make verify  check format and rules; writes nothing"
@@ -162,6 +163,11 @@ fuzz: packages
 
 bench: release
 	@for what in "kv put" "kv get" "kv cas" "topic publish" "topic consume"; do $(RELEASE) bench $$what $(ARGS) || exit 1; echo; done
+
+.PHONY: figures
+figures: release
+	$(BUILD) --product stormo-sim
+	Tests/Benchmarks/figures.py $(RELEASE) $(ARGS)
 
 measure: tests
 	STORMO_MEASURE=$(REPETITIONS) STORMO_MEASURE_KEYS=$(MEASURE_KEYS) STORMO_BINARY=$(CURDIR)/$(RELEASE) $(TEST) --no-parallel --filter Measurements

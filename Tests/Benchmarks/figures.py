@@ -1,0 +1,335 @@
+#!/usr/bin/env python3
+"""Measures the figures of docs/benchmarks/README.md and prints its tables.
+
+    Tests/Benchmarks/figures.py .build/release/stormo [SECTION...]
+
+Each section starts a cluster of its own on this machine. All of them take about ten minutes, in which the machine should
+be otherwise idle. The section `simulator` needs stormo-sim in the program's folder."""
+
+import argparse
+import contextlib
+import http.client
+import itertools
+import json
+import os
+import pathlib
+import re
+import resource
+import signal
+import statistics
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+
+HERE = pathlib.Path(__file__).resolve().parent
+PAGE = HERE.parents[1] / "docs/benchmarks/README.md"
+# A killed node stays down this long: longer than an election, and than a gateway's wait for a lost write.
+DOWN_SECONDS = 4
+HEALTHY_SECONDS_MAX = 90
+
+
+def progress(text):
+    print(f"{time.strftime('%T')} {text}", file=sys.stderr, flush=True)
+
+
+def sized(full, quick):
+    return quick if options.quick else full
+
+
+def output(*command):
+    """Returns a command's standard output, and ends the script if the command fails."""
+    words = [str(word) for word in command]
+    result = subprocess.run(words, capture_output=True, text=True, check=False)
+    if result.returncode != 0:
+        raise SystemExit(f"{' '.join(words)} exited with {result.returncode}:\n{result.stdout}{result.stderr}")
+    return result.stdout
+
+
+def groups(pattern, text):
+    match = re.search(pattern, text)
+    if not match:
+        raise SystemExit(f"expected {pattern!r} in:\n{text}")
+    return match.groups()
+
+
+def number(value):
+    """Formats a measurement with three significant digits."""
+    rounded = float(f"{value:.3g}")
+    return f"{rounded:,.0f}" if rounded >= 100 else f"{rounded:g}"
+
+
+class Cluster:
+    """The processes of one `stormo up`."""
+
+    def __init__(self, data, supervisor):
+        self.data = data
+        self.supervisor = supervisor
+
+    @property
+    def state(self):
+        return json.loads((self.data / "up.json").read_text())
+
+    @property
+    def url(self):
+        return f"http://127.0.0.1:{self.state['gateway_ports'][0]}"
+
+    def pid(self, name):
+        return next(process["pid"] for process in self.state["processes"] if process["name"] == name)
+
+    def memory_mib(self, name):
+        (kib,) = groups(r"VmRSS:\s+(\d+)", pathlib.Path(f"/proc/{self.pid(name)}/status").read_text())
+        return int(kib) / 1024
+
+    def connect(self):
+        return http.client.HTTPConnection(self.url.removeprefix("http://"), timeout=30)
+
+    def run(self, *arguments):
+        return output(options.program, *arguments, "--data", self.data)
+
+    def wait_until(self, condition):
+        deadline = time.monotonic() + HEALTHY_SECONDS_MAX
+        while not condition():
+            if self.supervisor.poll() is not None or time.monotonic() > deadline:
+                raise SystemExit(f"the cluster is not healthy:\n{(self.data.parent / 'up.log').read_text()}")
+            time.sleep(0.3)
+
+    def is_healthy(self):
+        command = [options.program, "status", "--data", self.data]
+        return subprocess.run(command, capture_output=True, check=False).returncode == 0
+
+
+@contextlib.contextmanager
+def local_cluster(*flags, **environment):
+    with tempfile.TemporaryDirectory(prefix="stormo-figures-") as folder:
+        data, log = pathlib.Path(folder, "data"), pathlib.Path(folder, "up.log")
+        with log.open("w") as file:
+            command = [options.program, "up", "--http", "0", "--data", data, *map(str, flags)]
+            supervisor = subprocess.Popen(command, env=os.environ | environment, stdout=file, stderr=subprocess.STDOUT)
+        try:
+            cluster = Cluster(data, supervisor)
+            cluster.wait_until(lambda: " ready" in log.read_text())
+            yield cluster
+        finally:
+            supervisor.terminate()
+            supervisor.wait()
+
+
+def bench(cluster, workload, *flags):
+    """Returns the runs of one `stormo bench`."""
+    progress(f"  bench {workload} {' '.join(flags)}")
+    times = sized(["--duration", "4s"], ["--duration", "100ms", "--warm-up", "100ms", "--keys", "100"])
+    runs = json.loads(cluster.run("bench", *workload.split(), *flags, *times, "-o", "json"))["runs"]
+    for run in runs:
+        if run["errors"] or run.get("missing"):
+            raise SystemExit(f"operations of bench {workload} failed: {run}")
+    return runs
+
+
+def latency(run):
+    return [number(run["p50_us"] / 1000), number(run["p99_us"] / 1000)]
+
+
+def cpu_us(run, prefix):
+    """Returns the mean CPU time per operation of the processes whose names have a prefix."""
+    times = run["processor_us_per_operation"]
+    return number(statistics.fmean(us for name, us in times.items() if name.startswith(prefix)))
+
+
+def keys():
+    rows = [["operation", "in flight", "per second", "p50 ms", "p99 ms", "CPU µs per node"]]
+    with local_cluster("--apps", "none") as cluster:
+        for operation in ("put", "get", "cas"):
+            for run in bench(cluster, f"kv {operation}", "--concurrency", "1,32,256"):
+                rows.append([operation, run["concurrency"], number(run["per_second"]), *latency(run), cpu_us(run, "node")])
+    return [rows]
+
+
+def topics():
+    rows = [["operation", "in flight", "records per second", "p50 ms", "p99 ms"]]
+    flow = [["records per second", "publish to consumer, p50 ms", "p99 ms"]]
+    with local_cluster("--apps", "none") as cluster:
+        for run in bench(cluster, "topic flow", "--topic", "flow", "--rate", sized("2000,50000", "200")):
+            flow.append([number(run["rate"]), *latency(run["delivery"])])
+        for name, workload, flags in (
+            ("publish 1 record", "topic publish", ["--concurrency", "1,256"]),
+            ("publish 100 records", "topic publish", ["--batch", "100", "--concurrency", "32"]),
+            ("fetch 256 KiB", "topic consume", ["--concurrency", "1"]),
+        ):
+            for run in bench(cluster, workload, *flags):
+                rows.append([name, run["concurrency"], number(run["items_per_second"]), *latency(run)])
+    return [rows, flow]
+
+
+def gateway():
+    rows = [["request", "per second", "p50 ms", "p99 ms", "gateway CPU µs"]]
+    with local_cluster("--apps", "none") as cluster:
+        for method in ("get", "put"):
+            (run,) = bench(cluster, f"http {method}", "--concurrency", "64")
+            rows.append([method.upper(), number(run["per_second"]), *latency(run), cpu_us(run, "gateway")])
+    return [rows]
+
+
+class Client(threading.Thread):
+    """Sends one request after another, over 100 keys in turn, and records when each succeeds."""
+
+    def __init__(self, connection, request, stop):
+        super().__init__(daemon=True)
+        self.connection, self.request, self.stop = connection, request, stop
+        self.successes = []
+        self.failures = 0
+
+    def send(self, key):
+        method, path, body = self.request(key)
+        self.connection.request(method, path, body and json.dumps(body), {"Content-Type": "application/json"})
+        response = self.connection.getresponse()
+        response.read()
+        if response.status == 200:
+            self.successes.append(time.monotonic())
+        else:
+            self.failures += 1
+
+    def run(self):
+        for key in itertools.cycle(range(100)):
+            if self.stop.wait(0.002):
+                return
+            self.send(key)
+
+    def longest_pause_ms(self, start, end):
+        """Returns the longest time between two successes that overlaps an interval."""
+        pairs = itertools.pairwise(list(self.successes))
+        return 1000 * max(after - before for before, after in pairs if after > start and before < end)
+
+
+def failover():
+    requests = {
+        "PUT of a key": lambda key: ("PUT", f"/kv/failover/{key}", {"value": key}),
+        "GET of a key": lambda key: ("GET", f"/kv/failover/{key}", None),
+        "publish": lambda key: ("POST", "/topics/failover/records", {"records": [{"key": str(key), "value": key}]}),
+    }
+    stop, kills, pause = threading.Event(), [], f"{DOWN_SECONDS}s"
+    with local_cluster("--apps", "none", "--restart-pause", pause, "--restart-pause-max", pause) as cluster:
+        cluster.run("topic", "create", "failover", "--partitions", "6")
+        writer = Client(cluster.connect(), requests["PUT of a key"], stop)
+        for key in range(100):
+            writer.send(key)
+        clients = {name: [Client(cluster.connect(), request, stop) for _ in range(4)] for name, request in requests.items()}
+        everyone = list(itertools.chain(*clients.values()))
+        for client in everyone:
+            client.start()
+
+        def settle():
+            cluster.wait_until(cluster.is_healthy)
+            since = time.monotonic()
+            cluster.wait_until(lambda: all(client.successes and client.successes[-1] > since for client in everyone))
+
+        settle()
+        for index in range(sized(9, 1)):
+            node = f"node-{index % 3 + 1}"
+            progress(f"  kill {index + 1}: {node}")
+            kills.append(time.monotonic())
+            os.kill(cluster.pid(node), signal.SIGKILL)
+            time.sleep(DOWN_SECONDS)
+            settle()
+        stop.set()
+        for client in everyone:
+            client.join()
+    rows = [["request", "longest pause, median ms", "worst ms", "requests", "failed"]]
+    for name, group in clients.items():
+        pauses = [max(client.longest_pause_ms(at, at + DOWN_SECONDS) for client in group) for at in kills]
+        failed = sum(client.failures for client in group)
+        sent = failed + sum(len(client.successes) for client in group)
+        rows.append([name, number(statistics.median(pauses)), number(max(pauses)), f"{sent:,}", f"{failed:,}"])
+    return [rows]
+
+
+def streams():
+    idle, active = sized((10_000, 1_000), (100, 10))
+    limits = {"STORMO_GATEWAY_STREAMS_MAX": "15000", "STORMO_GATEWAY_CONNECTIONS_MAX": "15000"}
+    with local_cluster("--at-once", 5, **limits) as cluster:
+        text = output(HERE / "streams.py", cluster.url, "--idle", idle, "--active", active, "--seconds", sized(15, 2))
+    idle_kib, mib = groups(r"idle clients \((-?\d+) KiB each\), (\d+) with", text)
+    events, delay = groups(r"([\d,]+) a second, the latest (\d+) ms", text)
+    header = ["idle clients", "active clients", "KiB per idle client", "gateway MiB", "events per second", "worst delay ms"]
+    return [[header, [f"{idle:,}", f"{active:,}", idle_kib, mib, events, delay]]]
+
+
+def alerts():
+    floors, warm_up, seconds = sized((100_000, 45, 90), (1_000, 1, 2))
+    with local_cluster("--apps", "energy") as cluster:
+        text = output(HERE / "energy-latency.py", cluster.url, "--floors", floors, "--warm-up", warm_up, "--seconds", seconds)
+        memory = cluster.memory_mib("detector")
+    progress(text)
+    (rate,) = groups(r"(\d+) readings a second", text)
+    count, missing, p50, p99 = groups(r"(\d+) alerts, (\d+) missing: p50 (\d+) ms, p90 \d+ ms, p99 (\d+) ms", text)
+    header = ["meters", "readings per second", "alerts", "missing", "p50 ms", "p99 ms", "detector MiB"]
+    return [[header, [f"{floors:,}", number(int(rate)), count, missing, p50, p99, number(memory)]]]
+
+
+def fleet():
+    drones, seconds = sized((10_000, 180), (100, 3))
+    # Orders also arrive at ten times their rate: 50 per second.
+    with local_cluster("--apps", "fleet", "--flight-speed", 10, "--drones", drones, "--orders", 300) as cluster:
+        time.sleep(seconds)
+        connection = cluster.connect()
+        connection.request("GET", "/fleet/service-levels")
+        minutes = json.load(connection.getresponse())["items"]
+    # The last minute is incomplete. In the first one the fleet is being activated.
+    minute = minutes[sized(-2, -1)]
+    times = minute["assignment_ms"]
+    header = ["drones", "orders in the minute", "assigned", "p50 ms", "p99 ms"]
+    return [[header, [f"{drones:,}", f"{minute['placed']:,}", f"{minute['assigned']:,}", times["p50"], times["p99"]]]]
+
+
+def simulator():
+    rows = [["workload", "seeds", "histories per minute"]]
+    seeds = sized(300, 2)
+    for name, flags in (("keys", []), ("topics", ["--logs"]), ("consumer groups", ["--groups"])):
+        progress(f"  {name}")
+        text = output(options.program.with_name("stormo-sim"), "run", *flags, "--seeds", seeds)
+        (rate,) = groups(r"(\d+) histories per minute", text)
+        rows.append([name, seeds, number(int(rate))])
+    return [rows]
+
+
+def markdown(rows):
+    lines = [f"| {' | '.join(map(str, row))} |\n" for row in rows]
+    return lines[0] + "|---" * len(rows[0]) + "|\n" + "".join(lines[1:])
+
+
+def replace_in_page(table):
+    """Replaces the page's table that has the same header."""
+    header = table.partition("\n")[0]
+    text, count = re.subn(rf"(?m)^{re.escape(header)}\n(\|.*\n)+", lambda _: table, PAGE.read_text())
+    if count != 1:
+        raise SystemExit(f"{PAGE} has {count} tables with the header {header}")
+    PAGE.write_text(text)
+
+
+SECTIONS = {section.__name__: section for section in (keys, topics, gateway, failover, streams, alerts, fleet, simulator)}
+
+parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+parser.add_argument("program", type=lambda path: pathlib.Path(path).absolute())
+parser.add_argument("sections", nargs="*", metavar="SECTION", help=f"{', '.join(SECTIONS)}; default: all")
+mode = parser.add_mutually_exclusive_group()
+mode.add_argument("--update", action="store_true", help="also replace the tables in the page")
+mode.add_argument("--quick", action="store_true", help="use tiny sizes and durations, to test this script")
+options = parser.parse_intermixed_args()
+if unknown := [name for name in options.sections if name not in SECTIONS]:
+    parser.error(f"unknown section {unknown[0]}: expected {', '.join(SECTIONS)}")
+if not os.access(options.program, os.X_OK):
+    parser.error(f"{options.program} is not a program")
+
+# The gateway inherits the limit, and needs a descriptor per stream.
+_, descriptors = resource.getrlimit(resource.RLIMIT_NOFILE)
+resource.setrlimit(resource.RLIMIT_NOFILE, (descriptors, descriptors))
+# Unwinding stops the cluster.
+signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))
+chosen = options.sections or list(SECTIONS)
+for position, name in enumerate(chosen, 1):
+    progress(f"{name} ({position} of {len(chosen)})")
+    for table in map(markdown, SECTIONS[name]()):
+        print(table, flush=True)
+        if options.update:
+            replace_in_page(table)
