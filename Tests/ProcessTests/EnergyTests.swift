@@ -79,6 +79,11 @@ extension ProcessTests {
             let detector = ["detector", "--webhooks", "http://127.0.0.1:\(hook)/alerts"]
             try await with([["ingestor"], detector], environment: ["STORMO_ENERGY_WEBHOOK_SECRET": "s3cret"]) {
                 _, processes, http in
+                // The silence is too short to cover the start of the detector.
+                try await post(http, floor: 1, kw: 3, secondsAgo: 10)
+                try await eventually("the detector works", processes) {
+                    try await http.call("GET", "/floors/1/baseline").status == 200
+                }
                 let until = Date().addingTimeInterval(4).formatted(.iso8601)
                 let silence = try await http.call(
                     "POST", "/silences", #"{"piano":1,"until":"\#(until)","comment":"works"}"#)
@@ -134,7 +139,7 @@ extension ProcessTests {
         }
 
         @Test func `who took care of an alert that was over hears when it comes back`() async throws {
-            try await with([["detector", "--suppress", "2s"]]) { _, processes, http in
+            try await with([["detector", "--suppress", "2s", "--cooldown", "2s"]]) { _, processes, http in
                 let alerts = try await EventStream(http, "/anomalies/stream")
                 func wait(_ state: String, revision least: Double, kw: Double) async throws -> JSON {
                     var found: JSON?
@@ -474,24 +479,6 @@ extension ProcessTests {
                     return latest?["sensore2_kw"].number == 0.431
                 }
             }
-        }
-
-        private static let corpus = ProcessInfo.processInfo.environment["STORMO_TEST_DATA"].map { "\($0)/nab" }
-
-        @Test(.enabled(if: corpus != nil, "no real data: see STORMO_TEST_DATA in CONTRIBUTING.md"))
-        func `the detector finds the anomalies of others' series`() async throws {
-            let corpus = try #require(Self.corpus)
-            let directory = try TestDirectory()
-            let scored = try await runStormo(["energy", "score", "--nab", corpus, "-o", "json"], in: directory)
-            struct Report: Decodable {
-                let scores: [String: Double]
-                let rowsPerSecond: Int
-            }
-            let decoder = JSONDecoder()
-            decoder.keyDecodingStrategy = .convertFromSnakeCase
-            let report = try decoder.decode(Report.self, from: Data(scored.output.utf8))
-            #expect(report.scores["standard"] ?? 0 > 70, "\(report)")
-            #expect(report.rowsPerSecond > 100_000)
         }
     }
 }

@@ -7,7 +7,7 @@ import Wire
 
 extension ProcessTests {
     /// The HTTP contract, held against real gateways in front of a real cluster.
-    @Suite struct HTTPContractTests {
+    @Suite(SharedCluster()) struct HTTPContractTests {
         private static let adminToken = "the token of these tests"
 
         /// Two gateways in front of three nodes. Those not guarded are open to everyone on this machine; the callers
@@ -15,7 +15,7 @@ extension ProcessTests {
         private func withGateways(
             guarded: [Bool] = [false, true], _ body: (HTTPCaller, HTTPCaller, StormoClient) async throws -> Void
         ) async throws {
-            try await TestCluster.with { cluster, client in
+            try await SharedCluster.with { cluster, client in
                 let ports = try FreePorts.take(2)
                 let password = ["ADMIN_USER": "ada", "ADMIN_PASS": "correct horse battery"]
                 var gateways: [StormoProcess] = []
@@ -377,7 +377,7 @@ extension ProcessTests {
                 for port in [first.port, second.port] {
                     let caller = HTTPCaller(port: port, headers: ["Authorization": "Bearer \(token)"])
                     #expect(try await caller.call("GET", "/kv").status == 200)
-                    #expect(try await caller.call("PUT", "/kv/a", #"{"value":1}"#).status == 200)
+                    #expect(try await caller.call("PUT", "/kv/signed-in", #"{"value":1}"#).status == 200)
                     let forged = try await caller.call(
                         "GET", "/kv", headers: ["Authorization": "Bearer \(token.dropLast(4))AAAA"])
                     #expect(forged.status == 401, "\(forged)")

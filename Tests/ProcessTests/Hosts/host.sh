@@ -14,6 +14,9 @@ done
 mount -t tmpfs tmpfs /run
 # Manual pages need no index there.
 rm -f /var/lib/man-db/auto-update
+# The hosts reach no archive, and apt would read this machine's package lists for seconds at each installation.
+mkdir -p /var/lib/apt/lists
+mount -t tmpfs tmpfs /var/lib/apt/lists
 # Nothing of this machine's own installation.
 rm -rf /etc/stormo /var/lib/stormo /usr/bin/stormo /etc/default/stormo
 mkdir -p /run/sshd /run/systemd/system /etc/ssh/keys
