@@ -43,6 +43,8 @@ CAUGHT := .build/mutants-caught
 
 # Suites that start whole clusters, break them, and open pages.
 PROCESSES := '^ProcessTests\.'
+# With 1, `make test-long` runs every suite alone.
+LANES ?= 2
 
 SWIFT_MIN := 6.2
 PACKAGES := liblz4-dev libsqlite3-dev libssl-dev libjemalloc-dev libjs-leaflet libjs-chart.js tzdata ca-certificates
@@ -123,7 +125,7 @@ endif
 
 # These start the program that users run: the release build.
 test-long: tests
-	STORMO_BINARY=$(CURDIR)/$(RELEASE) $(TEST) --no-parallel --filter $(PROCESSES)
+	STORMO_BINARY=$(CURDIR)/$(RELEASE) Tests/run-lanes --lanes $(LANES) .build/release/stormoPackageTests.xctest $(PROCESSES)
 
 test-tools: test-packages
 	@.ci/packages $(TOOL_PACKAGES)
