@@ -49,25 +49,40 @@ func library(
         name: name, dependencies: dependencies, path: "Sources/\(path)", resources: resources, swiftSettings: settings)
 }
 
-/// The two targets of the application in `Sources/Agents/NAME`: its pure rules, and everything else.
-func application(_ name: String, uses: [Target.Dependency] = []) -> [Target] {
-    [
-        library("\(name)Rules", "Agents/\(name)/Rules", ["Wire", "JSON"]),
-        .target(
-            name: name,
-            dependencies: uses + [
-                "ApplicationKit", "CommandKit", "Gateway", "Settings", "CSV", "JSON", "Telemetry", "Wire",
-                "WireTransport",
-                "StormoClient", .target(name: "\(name)Rules"), arguments, httpTypes, hummingbirdCore, logging,
-                lifecycle,
-            ],
-            path: "Sources/Agents/\(name)", exclude: ["Rules"], resources: [.copy("Web")], swiftSettings: settings),
-    ]
+/// An application in `Sources/Agents/NAME`, with its tests in `Tests/NAMETests`.
+struct Application {
+    let name: String
+    /// Dependencies beyond those of every application.
+    var uses: [Target.Dependency] = []
 }
 
-let applications =
-    application("DroneDispatch", uses: [yams])
-    + application("EnergyGuard", uses: [nioCore, nioPosix, nioHTTP1, nioSSL])
+/// The applications of the program; `Sources/Stormo/Applications.swift` lists the same.
+let applications = [
+    Application(name: "DroneDispatch", uses: [yams]),
+    Application(name: "EnergyGuard", uses: [nioCore, nioPosix, nioHTTP1, nioSSL]),
+]
+/// Applications that are compiled and tested, and are not part of the program.
+let examples = [Application(name: "GuestBook")]
+let applicationModules = applications.map { Target.Dependency.target(name: $0.name) }
+
+/// The targets of an application: its pure rules, everything else, and its tests.
+func targets(of application: Application) -> [Target] {
+    let name = application.name
+    let common: [Target.Dependency] = [
+        .target(name: "\(name)Rules"), "ApplicationKit", "CommandKit", "Settings", "JSON", "Wire", "StormoClient",
+        arguments, logging,
+    ]
+    let own: [Target.Dependency] = [
+        "Gateway", "CSV", "Telemetry", "WireTransport", httpTypes, hummingbirdCore, lifecycle,
+    ]
+    return [
+        library("\(name)Rules", "Agents/\(name)/Rules", ["Wire", "JSON"]),
+        .target(
+            name: name, dependencies: common + own + application.uses, path: "Sources/Agents/\(name)",
+            exclude: ["Rules"], resources: [.copy("Web")], swiftSettings: settings),
+        tests("\(name)Tests", common + [.target(name: name), "ApplicationTestKit", "RealData", "SampleData"]),
+    ]
+}
 
 /// A target of tests, in the folder of its name.
 func tests(
@@ -102,7 +117,7 @@ let package = Package(
         .package(url: "https://github.com/jpsim/Yams.git", from: "6.2.0"),
         .package(url: "https://github.com/HdrHistogram/hdrhistogram-swift.git", from: "0.2.0"),
     ],
-    targets: applications + [
+    targets: (applications + examples).flatMap(targets(of:)) + [
         // Wire: bytes in, values out.
         .systemLibrary(name: "CLZ4", path: "Sources/Wire/CLZ4", pkgConfig: "liblz4", providers: [.apt(["liblz4-dev"])]),
         library("Wire", "Wire/Wire", ["CLZ4"]),
@@ -168,11 +183,10 @@ let package = Package(
         // The command: arguments, configuration, composition. The program is its main function.
         .target(
             name: "Stormo",
-            dependencies: [
+            dependencies: applicationModules + [
                 "JSON", "Wire", "Certificates", "WireTransport", "WireProbe", "StormoClient", "Membership", "NodeShell",
                 "NodeCore",
                 "NodeStorage", "Gateway", "Telemetry", "Diagnosis", "Settings", "ApplicationKit", "CommandKit",
-                "DroneDispatch", "EnergyGuard",
                 arguments,
                 logging, lifecycle, x509,
                 nioCore, nioPosix,
@@ -197,13 +211,16 @@ let package = Package(
 
         // The data that ships with the project is made; that of others is only read, where it is there.
         .target(
-            name: "SampleData", dependencies: ["DroneDispatchRules", "Wire"], path: "Tests/SampleData",
+            name: "SampleData", dependencies: ["Wire"], path: "Tests/SampleData",
             exclude: ["Command"],
             swiftSettings: settings),
         .executableTarget(
             name: "stormo-sample-data", dependencies: ["SampleData", arguments], path: "Tests/SampleData/Command",
             swiftSettings: settings),
         .target(name: "RealData", path: "Tests/RealData", swiftSettings: settings),
+        .target(
+            name: "ApplicationTestKit", dependencies: ["ApplicationKit", "StormoClient", "Wire", logging],
+            path: "Tests/ApplicationTestKit", swiftSettings: settings),
         .target(name: "TestKit", path: "Tests/TestKit", swiftSettings: settings),
 
         tests("WireTests", ["Wire"]),
@@ -222,20 +239,9 @@ let package = Package(
         tests(
             "GatewayTests",
             [
-                "JSON", "Gateway", "ApplicationKit", "Settings", "StormoClient", "NodeShell", "NodeCore", "Wire",
+                "JSON", "Gateway", "ApplicationKit", "GuestBook", "Settings", "StormoClient", "NodeShell", "NodeCore",
+                "Wire",
                 "WireTransport", "TestKit", httpTypes, hummingbirdCore, nioCore, nioEmbedded, logging, lifecycle,
-            ]),
-        tests(
-            "DroneDispatchTests",
-            [
-                "DroneDispatch", "DroneDispatchRules", "ApplicationKit", "Settings",
-                "StormoClient", "Wire", "RealData", "SampleData", logging,
-            ]),
-        tests(
-            "EnergyGuardTests",
-            [
-                "EnergyGuard", "EnergyGuardRules", "ApplicationKit", "Settings", "JSON",
-                "StormoClient", "Wire", "RealData", "SampleData", logging,
             ]),
         tests("SampleDataTests", ["SampleData"]),
         tests("JSONTests", ["JSON"]),
@@ -252,11 +258,11 @@ let package = Package(
             ]),
         tests(
             "ProcessTests",
-            [
+            applicationModules + [
                 "Stormo", "CommandKit", "StormoClient", "Simulation", "Settings", "Telemetry", "Wire", "Certificates",
                 "WireTransport",
                 "RealData",
-                "DroneDispatch", "DroneDispatchRules", nioCore, nioPosix, logging, x509,
+                nioCore, nioPosix, logging, x509,
             ], exclude: ["Hosts"]),
         tests("TidyTests", []),
     ]

@@ -1,3 +1,4 @@
+import ApplicationKit
 import DroneDispatch
 import DroneDispatchRules
 import RealData
@@ -61,6 +62,6 @@ struct CityFileTests {
         let city = try CityFile.city(bytes: bytes, path: "municipi.geojson")
         #expect(city.zones.count >= 15)
         #expect(city.zone(at: GeoPoint(latitude: 41.9028, longitude: 12.4964)) != nil)
-        #expect(FleetJSON.encode(ZonesConfig(city)).count < 400_000)
+        #expect(StoredJSON.encode(ZonesConfig(city)).count < 400_000)
     }
 }

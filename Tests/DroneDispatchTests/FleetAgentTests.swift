@@ -1,3 +1,5 @@
+import ApplicationKit
+import ApplicationTestKit
 import DroneDispatch
 import DroneDispatchRules
 import Logging

@@ -1,3 +1,4 @@
+import ApplicationKit
 import DroneDispatch
 import DroneDispatchRules
 import FoundationEssentials
@@ -31,7 +32,7 @@ struct FleetDocumentTests {
         let delivery = Delivery(
             id: "D", origin: origin, destination: destination, weightKg: 1.5, timestampMs: 1_769_847_330_250,
             zone: "centro")
-        let json = String(decoding: FleetJSON.encode(DeliveryDocument.shown(delivery)), as: UTF8.self)
+        let json = String(decoding: StoredJSON.encode(DeliveryDocument.shown(delivery)), as: UTF8.self)
         #expect(
             json == """
                 {"assigned_at":null,"delivered_at":null,"destination":{"lat":41.88,"lon":12.5},"drone_id":null,\
@@ -46,31 +47,31 @@ struct FleetDocumentTests {
         delivery = try delivery.applying(.assign(droneID: "d1", etaMs: 9_000), nowMs: 2_000, token: "abc")
         delivery = try delivery.applying(.pickUp, nowMs: 3_000)
         delivery = try delivery.applying(.fail(reason: "drone_lost"), nowMs: 4_000)
-        let bytes = FleetJSON.encode(DeliveryDocument(delivery))
-        #expect(try FleetJSON.decode(DeliveryDocument.self, from: bytes, key: "k").delivery == delivery)
-        let shown = FleetJSON.encode(DeliveryDocument.shown(delivery))
+        let bytes = StoredJSON.encode(DeliveryDocument(delivery))
+        #expect(try StoredJSON.decode(DeliveryDocument.self, from: bytes, key: "k").delivery == delivery)
+        let shown = StoredJSON.encode(DeliveryDocument.shown(delivery))
         #expect(try members(shown).contains("unpublished") == false)
         #expect(try members(bytes).contains("unpublished"))
-        #expect(try FleetJSON.decode(DeliveryDocument.self, from: shown, key: "k").delivery.marks.isEmpty)
+        #expect(try StoredJSON.decode(DeliveryDocument.self, from: shown, key: "k").delivery.marks.isEmpty)
     }
 
     @Test func aDroneHasTheFieldsOfTheContractAndComesBack() throws {
         let idle = Drone(
             id: "d00001", type: .medium, status: .idle, battery: 81.5, position: destination, heading: 90.5,
             isAtCharge: true, updatedAtMs: 5_000)
-        let bytes = FleetJSON.encode(DroneDocument(idle))
+        let bytes = StoredJSON.encode(DroneDocument(idle))
         #expect(
             try members(bytes) == [
                 "altitude", "at_charge", "battery", "delivery_id", "heading", "id", "position", "speed", "status",
                 "type", "updated_at",
             ])
-        #expect(try FleetJSON.decode(DroneDocument.self, from: bytes, key: "k").drone == idle)
+        #expect(try StoredJSON.decode(DroneDocument.self, from: bytes, key: "k").drone == idle)
         let busy = idle.assigned(
             Mission(
                 deliveryID: "D", origin: destination, destination: destination, weightKg: 2, stage: .toDestination),
             token: "t")
-        let busyBytes = FleetJSON.encode(DroneDocument(busy))
-        #expect(try FleetJSON.decode(DroneDocument.self, from: busyBytes, key: "k").drone == busy)
+        let busyBytes = StoredJSON.encode(DroneDocument(busy))
+        #expect(try StoredJSON.decode(DroneDocument.self, from: busyBytes, key: "k").drone == busy)
         #expect(String(decoding: busyBytes, as: UTF8.self).contains("\"delivery_id\":\"D\""))
     }
 
@@ -90,7 +91,7 @@ struct FleetDocumentTests {
     ])
     func aDocumentThatCannotBeReadSaysWhy(_ text: String, _ why: String) {
         #expect {
-            _ = try FleetJSON.decode(DroneDocument.self, from: Array(text.utf8), key: "drone:a")
+            _ = try StoredJSON.decode(DroneDocument.self, from: Array(text.utf8), key: "drone:a")
         } throws: { error in
             guard let error = error as? DocumentError else { return false }
             return error.key == "drone:a" && (why.isEmpty || error.problem.contains(why))
@@ -98,8 +99,8 @@ struct FleetDocumentTests {
     }
 
     @Test func theCityComesBackAndBadOnesAreRefused() throws {
-        let bytes = FleetJSON.encode(ZonesConfig(.rome))
-        let config = try FleetJSON.decode(ZonesConfig.self, from: bytes, key: "zones_config")
+        let bytes = StoredJSON.encode(ZonesConfig(.rome))
+        let config = try StoredJSON.decode(ZonesConfig.self, from: bytes, key: "zones_config")
         #expect(try config.city() == .rome)
         #expect(try members(bytes) == ["bounds", "charge_points", "no_fly", "zones"])
         #expect(

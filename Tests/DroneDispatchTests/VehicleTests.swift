@@ -1,3 +1,4 @@
+import ApplicationTestKit
 import DroneDispatch
 import DroneDispatchRules
 import StormoClient

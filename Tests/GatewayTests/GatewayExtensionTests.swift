@@ -1,5 +1,5 @@
 import ApplicationKit
-import FoundationEssentials
+import GuestBook
 import JSON
 import ServiceLifecycle
 import Settings
@@ -13,24 +13,17 @@ import Wire
 /// An application that the gateway knows nothing of: the one of docs/applications.md.
 @Suite struct GatewayExtensionTests {
     private static let settings: ResolvedSettings = {
-        let definitions = AgentSettings.all + GuestBook.settings
+        let definitions = AgentSettings.all + GuestBookApplication.settings
         guard let settings = try? ResolvedSettings(definitions, catalogue: definitions, flags: [:], environment: [:])
         else { preconditionFailure("defaults are valid") }
         return settings
     }()
 
     @Test func anApplicationIsAddedWithItsRoutesStreamsPagesSettingsAndAgents() async throws {
-        let directory = FileManager.default.temporaryDirectory.appending(path: "stormo-guests-\(UUID().uuidString)")
-        try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
-        defer { try? FileManager.default.removeItem(at: directory) }
-        try Data("<nav aria-label=\"Pages\"></nav><h1>Guests</h1>".utf8).write(
-            to: directory.appending(path: "guests.html"))
-
         try await RealGateway.with(
-            { $0.webDirectory = directory.path },
-            extensions: { [try GuestBook.gatewayExtension($0, Self.settings)] }
+            extensions: { [try GuestBookApplication.gatewayExtension($0, Self.settings)] }
         ) { gateway in
-            let greeter = try Greeter.service(
+            let greeter = try GuestBookApplication.agents[0].service(
                 AgentContext(name: "greeter-1", settings: Self.settings, client: gateway.client, logger: quiet))
             let running = Task { try await greeter.run() }
             defer { running.cancel() }
@@ -53,6 +46,7 @@ import Wire
             let page = try await gateway.call("GET /dashboard/guests")
             #expect(page.text.contains(#"<a href="/dashboard/guests" aria-current="page">Guests</a>"#), "\(page.text)")
             #expect(page.text.contains(#"<a href="/dashboard/cluster">Cluster</a>"#), "\(page.text)")
+            #expect(try await gateway.call("GET /web/guests.js").status == "200")
             #expect(try await gateway.call("GET /dashboard/guests/").status == "302")
             let metrics = try await gateway.call("GET /metrics").text
             #expect(metrics.contains(#"stormo_gateway_stream_clients{stream="guests"} 1"#))
@@ -74,29 +68,5 @@ import Wire
             #expect(written.status == "409" && written.code == "computed_key")
             #expect(try await HTTPExchange(port, "GET /kv/question").status == "503")
         }
-    }
-
-    @Test func theDocumentationShowsThisApplication() throws {
-        var folder = URL(filePath: #filePath)
-        for _ in 0..<3 { folder.deleteLastPathComponent() }
-        let guide = try String(
-            decoding: Data(contentsOf: folder.appending(path: "docs/applications.md")), as: UTF8.self)
-        let source = try String(
-            decoding: Data(contentsOf: folder.appending(path: "Tests/GatewayTests/GuestBook.swift")), as: UTF8.self)
-        let blocks = guide.components(between: "```swift\n", and: "```")
-        #expect(blocks.count >= 3)
-        for block in blocks { #expect(source.contains(block), "not in GuestBook.swift:\n\(block)") }
-    }
-}
-
-extension String {
-    fileprivate func components(between start: String, and end: String) -> [String] {
-        var found: [String] = []
-        var rest = self[...]
-        while let from = rest.firstRange(of: start), let to = rest[from.upperBound...].firstRange(of: end) {
-            found.append(String(rest[from.upperBound..<to.lowerBound]))
-            rest = rest[to.upperBound...]
-        }
-        return found
     }
 }

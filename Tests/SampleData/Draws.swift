@@ -1,4 +1,3 @@
-import DroneDispatchRules
 import Wire
 
 /// Random draws that are the same to the last bit on every machine.

@@ -18,7 +18,8 @@ import Testing
 
     @Test func `the state comes back as it was saved`() throws {
         #expect(try directory.state() == nil)
-        var state = UpState(cluster: "c", nodePorts: [1, 2], gatewayPorts: [3], supervisor: 42)
+        var state = UpState(cluster: "c", nodePorts: [1, 2], gatewayPorts: [3])
+        state.supervisor = 42
         state.processes = [UpState.Process(name: "node-1", pid: 43)]
         try directory.save(state)
         #expect(try directory.state() == state)
@@ -34,7 +35,9 @@ import Testing
     }
 
     @Test func `a state of another format is refused`() throws {
-        try directory.save(UpState(format: 99, cluster: "c", nodePorts: [], gatewayPorts: []))
+        var state = UpState(cluster: "c", nodePorts: [], gatewayPorts: [])
+        state.format = 99
+        try directory.save(state)
         #expect {
             try directory.state()
         } throws: {

@@ -17,10 +17,18 @@ where Name.RawValue == String {
     package subscript(_ name: Name) -> UInt64 {
         values.withLock { $0[name] ?? 0 }
     }
+}
 
-    /// All counters in the order of their names' declaration.
-    package var all: [(name: String, value: UInt64)] {
+/// The name of a counter that is exported as a metric.
+package protocol MetricCounter: CaseIterable, RawRepresentable<String>, Hashable, Sendable {
+    /// The metric's help text: one sentence.
+    var help: String { get }
+}
+
+extension AgentCounters where Name: MetricCounter {
+    /// Every counter as the statistic `PREFIX_NAME_total`, for ``AgentStatistics/add(_:)``.
+    package func statistics(prefix: String) -> [AgentStatistics.Statistic] {
         let values = values.withLock { $0 }
-        return Name.allCases.map { ($0.rawValue, values[$0] ?? 0) }
+        return Name.allCases.map { ("\(prefix)_\($0.rawValue)_total", Int(clamping: values[$0] ?? 0), $0.help) }
     }
 }

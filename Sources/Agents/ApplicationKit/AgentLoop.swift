@@ -3,21 +3,22 @@ import ServiceLifecycle
 package import StormoClient
 import Wire
 
-/// Tries an operation that may be repeated until the cluster answers it, with growing pauses. Throws
-/// `CancellationError`, or the client's error once it is closed.
-package func untilReachable<Value: Sendable>(
-    pausesMs: ClosedRange<UInt64>, _ logger: Logger, _ operation: () async throws(ClientError) -> Value
+/// Retries an idempotent operation with exponential backoff until it succeeds. Each failure is logged at `level` and
+/// reported to `onFailure`. Throws `CancellationError`, or the client's error once it is closed.
+package func untilReachable<Value: Sendable, Failure: Error>(
+    pausesMs: ClosedRange<UInt64>, _ logger: Logger, level: Logger.Level = .warning, onFailure: () -> Void = {},
+    _ operation: () async throws(Failure) -> Value
 ) async throws -> Value {
-    var pause = Backoff(pauseMs: pausesMs)
+    var backoff = Backoff(pauseMs: pausesMs)
     while true {
-        do throws(ClientError) {
+        do {
             return try await operation()
         } catch {
-            if case .closed = error { throw error }
-            let pauseMs = pause.nextMs()
-            logger.warning(
-                "the cluster does not answer; trying again",
-                metadata: ["error": "\(error)", "pause_ms": "\(pauseMs)"])
+            if error is CancellationError || error as? ClientError == .closed { throw error }
+            onFailure()
+            let pauseMs = backoff.nextMs()
+            logger.log(
+                level: level, "waiting for the cluster", metadata: ["error": "\(error)", "pause_ms": "\(pauseMs)"])
             try await Task.sleep(for: .milliseconds(pauseMs))
         }
     }
@@ -36,7 +37,7 @@ package func attempt(
 }
 
 /// Runs `work` at once and again `ms` milliseconds after each run has ended, until the task is cancelled or `work` throws.
-package func every(ms: UInt64, _ work: () async throws -> Void) async rethrows {
+package func every<Failure: Error>(ms: UInt64, _ work: () async throws(Failure) -> Void) async throws(Failure) {
     while !Task.isCancelled {
         try await work()
         try? await Task.sleep(for: .milliseconds(ms))

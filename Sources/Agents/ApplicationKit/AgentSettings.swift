@@ -10,7 +10,7 @@ package enum AgentSettings {
     /// How fast simulated and replayed time passes.
     package static let speed = Setting.number(
         .agent, "speed", default: 1, in: 0.01...1_000_000,
-        "How much faster than real time drones fly, meters report, orders arrive and files are replayed.")
+        "How much faster than real time simulations run and files are replayed.")
 
     /// In the order of the reference.
     package static let all: [SettingDefinition] = [name.definition, speed.definition]

@@ -2,7 +2,8 @@ import Synchronization
 
 /// What the parts of an agent count, for its metrics.
 package final class AgentStatistics: Sendable {
-    /// One number with its name, as in `detector_readings_total`, and a sentence that says what it is.
+    /// One number with its name and its help text. The metric is `stormo_NAME`: a counter if the name ends in `_total`,
+    /// otherwise a gauge.
     package typealias Statistic = (name: String, value: Int, help: String)
 
     private let sources = Mutex<[@Sendable () -> [Statistic]]>([])

@@ -32,4 +32,19 @@ extension Application {
     package static var commands: [any ParsableCommand.Type] { [] }
     /// An application has no benchmarks unless it lists some.
     package static var benchmarks: [any ParsableCommand.Type] { [] }
+
+    /// The folder `Web` of the target that declares the application; nil when it is not beside the program.
+    package static var webDirectory: String? {
+        let target = String(reflecting: self).prefix { $0 != "." }
+        return WebDirectory.besideExecutable(ofTarget: String(target))
+    }
+}
+
+extension GatewayExtension {
+    /// An extension with the pages of an application and their files.
+    package init(pagesOf application: any Application.Type) {
+        self.init()
+        pages = application.pages
+        webDirectory = application.webDirectory
+    }
 }

@@ -35,15 +35,13 @@ package enum DroneDispatchApplication: Application {
         }
         let history = FleetHistory(client: gateway.client, logger: gateway.logger)
         let baseMap = try BaseMap(path: try settings.optional(DroneDispatchSettings.baseMap))
-        var addition = GatewayExtension()
+        var addition = GatewayExtension(pagesOf: Self.self)
         addition.routes =
             DeliveryRoutes(gateway: gateway, fleet: fleet).routes + DroneRoutes(gateway: gateway, fleet: fleet).routes
             + VehicleRoutes(gateway: gateway, fleet: fleet).routes
             + HistoryRoutes(history: history, fleet: fleet).routes
             + FleetRoutes(fleet: fleet, statistics: statistics, stream: stream, baseMap: baseMap).routes
         addition.streams = [stream]
-        addition.pages = pages
-        addition.webDirectory = WebDirectory.besideExecutable(ofTarget: "DroneDispatch")
         addition.computedKeys = FleetComputedKeys(client: gateway.client, fleet: fleet)
         addition.metrics = { statistics.write(to: &$0) }
         addition.background = [{ await statistics.run() }, { await history.run() }]

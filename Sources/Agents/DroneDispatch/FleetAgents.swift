@@ -9,10 +9,12 @@ enum DispatcherAgent: Agent {
     static let settings = DroneDispatchSettings.rules + DroneDispatchSettings.dispatcher
 
     static func service(_ context: AgentContext) throws(ConfigurationError) -> any Service {
-        Dispatcher(
+        let dispatcher = Dispatcher(
             store: try FleetStore(context),
             configuration: try DispatcherConfiguration(context.settings, name: context.name),
             logger: context.logger)
+        context.statistics.add { dispatcher.statistics }
+        return dispatcher
     }
 }
 
@@ -23,10 +25,12 @@ enum DroneSimulatorAgent: Agent {
     static let settings = DroneDispatchSettings.rules + DroneDispatchSettings.droneSim
 
     static func service(_ context: AgentContext) throws(ConfigurationError) -> any Service {
-        DroneSimulator(
+        let simulator = DroneSimulator(
             store: try FleetStore(context),
             configuration: try SimulatorConfiguration(context.settings, name: context.name),
             logger: context.logger)
+        context.statistics.add { simulator.statistics }
+        return simulator
     }
 }
 
@@ -37,9 +41,11 @@ enum OrderGeneratorAgent: Agent {
     static let settings = DroneDispatchSettings.rules + DroneDispatchSettings.orderGen
 
     static func service(_ context: AgentContext) throws(ConfigurationError) -> any Service {
-        OrderGenerator(
+        let generator = OrderGenerator(
             store: try FleetStore(context),
             configuration: try OrderGeneratorConfiguration(context.settings, logger: context.logger),
             logger: context.logger)
+        context.statistics.add { generator.counters.statistics(prefix: "order_gen") }
+        return generator
     }
 }

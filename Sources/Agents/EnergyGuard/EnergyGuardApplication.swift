@@ -24,14 +24,12 @@ package enum EnergyGuardApplication: Application {
         }
         let alerts = AlertRoutes(
             energy: energy, stream: stream, broadcastToken: try settings.optional(EnergyGuardSettings.broadcastToken))
-        var addition = GatewayExtension()
+        var addition = GatewayExtension(pagesOf: Self.self)
         addition.routes =
             ReadingRoutes(gateway: gateway, energy: energy).routes
             + ThresholdRoutes(gateway: gateway, energy: energy).routes + alerts.routes
             + NotificationRoutes(gateway: gateway, energy: energy).routes + SilenceRoutes(energy: energy).routes
         addition.streams = [stream]
-        addition.pages = pages
-        addition.webDirectory = WebDirectory.besideExecutable(ofTarget: "EnergyGuard")
         addition.computedKeys = EnergyComputedKeys(energy: energy)
         return addition
     }

@@ -83,6 +83,11 @@ package struct ClientSession: Sendable {
         self.configuration = configuration
     }
 
+    /// The same for a command that has no other settings.
+    package init(_ flags: ClientFlags, name: String, nodes: [HostPort] = []) throws {
+        try self.init(CommandContext(flags), name: name, nodes: nodes)
+    }
+
     /// The user of this process and the host, as `ada@admin-1`.
     private static let person: String = {
         let user = getpwuid(getuid()).flatMap { $0.pointee.pw_name }.map { String(cString: $0) } ?? "\(getuid())"

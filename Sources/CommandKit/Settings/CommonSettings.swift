@@ -16,6 +16,7 @@ package enum CommonSettings {
         "Addresses of nodes through which the cluster is found. On a node: all initial members, itself included, the same "
             + "list on every node."
     ) { HostPort(given: $0) }
+    /// Takes precedence over ``secret``.
     package static let secretFile = Setting.path(
         .common, "secret-file",
         "File with the cluster secret, 16 to 1024 bytes, readable by its owner only.")
@@ -37,9 +38,11 @@ package enum CommonSettings {
     package static let insecure = Setting.toggle(
         .common, "insecure",
         "Listen beyond this host without TLS: whoever sees the network traffic reads keys, values and passwords.")
+    /// A running service reads it again on SIGHUP.
     package static let logLevel = Setting.choice(
         .common, "log-level", default: "info", of: Logger.Level.allCases.map(\.rawValue),
         "Lowest severity that is logged.")
+    /// In milliseconds.
     package static let shutdownGrace = Setting.duration(
         .common, "shutdown-grace", default: "10s", in: 100...600_000,
         "How long a process may take to stop before it is killed.")

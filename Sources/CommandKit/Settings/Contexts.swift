@@ -23,6 +23,7 @@ package struct Contexts: Sendable {
 
     private var currentPath: String { "\(path)/current" }
 
+    /// The path of a context's file, which need not exist.
     package func file(_ name: String) -> String { "\(path)/\(name).yaml" }
 
     /// All names, sorted.

@@ -11,6 +11,7 @@ package struct SettingFlags<Scope: SettingScope>: ParsableArguments, CustomRefle
 
     package init() {}
 
+    /// Reads the flags that ArgumentParser has parsed.
     package init(from decoder: any Decoder) throws {
         let container = try decoder.container(keyedBy: FlagKey.self)
         for definition in Self.flagged {
@@ -25,6 +26,7 @@ package struct SettingFlags<Scope: SettingScope>: ParsableArguments, CustomRefle
         }
     }
 
+    /// One flag or option for each definition.
     package var customMirror: Mirror {
         let children = Self.flagged.map { definition -> Mirror.Child in
             let help = ArgumentHelp(

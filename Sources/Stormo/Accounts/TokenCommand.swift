@@ -23,7 +23,7 @@ struct TokenCommand: AsyncParsableCommand {
         @OptionGroup var format: OutputOptions
 
         func run() async throws {
-            let session = try ClientSession(CommandContext(flags), name: "token")
+            let session = try ClientSession(flags, name: "token")
             let accounts = try await session.run { try await Accounts.load(from: $0) }
             let nowMs = SystemClock.wallMs
             let tokens = accounts.tokens.map {
@@ -63,7 +63,7 @@ struct TokenCommand: AsyncParsableCommand {
                 }
                 return ms
             }
-            let session = try ClientSession(CommandContext(flags), name: "token create \(name)")
+            let session = try ClientSession(flags, name: "token create \(name)")
             let (name, role) = (name, role)
             let token = try await session.changeAccounts { accounts throws(AccountError) in
                 try accounts.addToken(name, role: role, nowMs: SystemClock.wallMs, lifetimeMs: lifetimeMs)
@@ -80,7 +80,7 @@ struct TokenCommand: AsyncParsableCommand {
         @OptionGroup var format: OutputOptions
 
         func run() async throws {
-            let session = try ClientSession(CommandContext(flags), name: "token revoke \(name)")
+            let session = try ClientSession(flags, name: "token revoke \(name)")
             let name = name
             let isLast = try await session.changeAccounts { accounts throws(AccountError) in
                 try accounts.removeToken(name)

@@ -22,7 +22,7 @@ struct UserCommand: AsyncParsableCommand {
         @OptionGroup var format: OutputOptions
 
         func run() async throws {
-            let session = try ClientSession(CommandContext(flags), name: "user")
+            let session = try ClientSession(flags, name: "user")
             let accounts = try await session.run { try await Accounts.load(from: $0) }
             let users = accounts.users.map {
                 ListedUser(
@@ -52,7 +52,7 @@ struct UserCommand: AsyncParsableCommand {
         @OptionGroup var format: OutputOptions
 
         func run() async throws {
-            let session = try ClientSession(CommandContext(flags), name: "user add \(name) as \(role.name)")
+            let session = try ClientSession(flags, name: "user add \(name) as \(role.name)")
             let (name, role) = (name, role)
             let chosen = try password.read(for: name)
             try await session.changeAccounts { accounts throws(AccountError) in
@@ -74,7 +74,7 @@ struct UserCommand: AsyncParsableCommand {
         @OptionGroup var format: OutputOptions
 
         func run() async throws {
-            let session = try ClientSession(CommandContext(flags), name: "user passwd \(name)")
+            let session = try ClientSession(flags, name: "user passwd \(name)")
             let name = name
             let chosen = try password.read(for: name)
             try await session.changeAccounts { accounts throws(AccountError) in
@@ -95,7 +95,7 @@ struct UserCommand: AsyncParsableCommand {
         @OptionGroup var format: OutputOptions
 
         func run() async throws {
-            let session = try ClientSession(CommandContext(flags), name: "user role \(name) \(role.name)")
+            let session = try ClientSession(flags, name: "user role \(name) \(role.name)")
             let (name, role) = (name, role)
             try await session.changeAccounts { accounts throws(AccountError) in
                 try accounts.setRole(role, of: name)
@@ -112,7 +112,7 @@ struct UserCommand: AsyncParsableCommand {
         @OptionGroup var format: OutputOptions
 
         func run() async throws {
-            let session = try ClientSession(CommandContext(flags), name: "user remove \(name)")
+            let session = try ClientSession(flags, name: "user remove \(name)")
             let name = name
             let isLast = try await session.changeAccounts { accounts throws(AccountError) in
                 try accounts.remove(name)

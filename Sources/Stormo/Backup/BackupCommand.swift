@@ -35,7 +35,7 @@ struct BackupCommand: AsyncParsableCommand {
         @OptionGroup var format: OutputOptions
 
         func run() async throws {
-            let session = try ClientSession(CommandContext(flags), name: "backup")
+            let session = try ClientSession(flags, name: "backup")
             let folder = BackupFolder(path: directory)
             try folder.claim()
             let previous = full ? nil : try? folder.entry(named: nil)
@@ -135,7 +135,7 @@ struct BackupCommand: AsyncParsableCommand {
         @OptionGroup var format: OutputOptions
 
         func run() async throws {
-            let session = try ClientSession(CommandContext(flags), name: "backup")
+            let session = try ClientSession(flags, name: "backup")
             let entry = try BackupFolder(path: directory).entry(named: name)
             try await BackupCommand.verify(entry)
             let progress = BackupProgress()

@@ -1,3 +1,4 @@
+import ApplicationKit
 import ArgumentParser
 import CommandKit
 import Gateway
@@ -10,9 +11,9 @@ struct AttachedPagesCommand: ParsableCommand {
         shouldDisplay: false)
 
     func run() throws {
-        let directories = ["Gateway", "DroneDispatch", "EnergyGuard"].compactMap(
-            WebDirectory.besideExecutable(ofTarget:))
-        guard directories.count == 3 else {
+        let wanted = [WebDirectory.besideExecutable(ofTarget: "Gateway")] + Applications.all.map { $0.webDirectory }
+        let directories = wanted.compactMap(\.self)
+        guard directories.count == wanted.count else {
             throw ConfigurationError.refused("the folders with the pages are not beside this program; build it first")
         }
         guard let bytes = AttachedPages.bytes(of: directories, configuration: GatewayConfiguration()) else {

@@ -37,7 +37,7 @@ struct NodeDrainCommand: AsyncParsableCommand {
         guard let waitMs = Quantity.durationMs(wait, unit: "s"), waitMs > 0 else {
             throw ValidationError("--wait is a time, as in 10m")
         }
-        let session = try ClientSession(CommandContext(flags), name: "drain")
+        let session = try ClientSession(flags, name: "drain")
         let obstacles = try await session.run { client in
             let deadline = ContinuousClock.now + .milliseconds(Int64(clamping: waitMs))
             var line = LiveLine()

@@ -29,7 +29,7 @@ struct DebugCommand: AsyncParsableCommand {
         @OptionGroup var format: OutputOptions
 
         func run() async throws {
-            let session = try ClientSession(CommandContext(flags), name: "debug")
+            let session = try ClientSession(flags, name: "debug")
             let withKeys = withKeys
             let nowMs = SystemClock.wallMs
             let time = Timestamp.rfc3339(milliseconds: nowMs).prefix(19).filter { $0.isNumber || $0 == "T" }

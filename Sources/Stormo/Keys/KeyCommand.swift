@@ -37,7 +37,7 @@ struct KeyCommand: AsyncParsableCommand {
             }
             guard !raw || format.output == .table else { throw ValidationError("give --raw or --output, not both") }
             let key = try KeyCommand.key(key)
-            let session = try ClientSession(CommandContext(flags), name: "kv")
+            let session = try ClientSession(flags, name: "kv")
             guard let found = try await session.run({ try await $0.get(key, consistency: consistency) }) else {
                 throw Refused(description: "there is no key \"\(key)\"")
             }
@@ -93,7 +93,7 @@ struct KeyCommand: AsyncParsableCommand {
                 throw ValidationError(
                     "the value has \(bytes.count) bytes, at most \(WireLimits.valueBytesMax) are possible")
             }
-            let session = try ClientSession(CommandContext(flags), name: "kv")
+            let session = try ClientSession(flags, name: "kv")
             let change = RegisterChange.put(value: bytes, ttlMs: ttlMs, condition: condition)
             let answer = try await session.run { client in
                 try await client.write(key, change, consistency: change.isConditional ? .serial : consistency)
@@ -117,7 +117,7 @@ struct KeyCommand: AsyncParsableCommand {
         func run() async throws {
             let condition = try ifVersion.map { Condition.version(try KeyCommand.version($0)) } ?? .none
             let key = try KeyCommand.key(key)
-            let session = try ClientSession(CommandContext(flags), name: "kv")
+            let session = try ClientSession(flags, name: "kv")
             let answer = try await session.run { try await $0.delete(key, if: condition) }
             try KeyCommand.print(key, answer, format)
         }

@@ -32,7 +32,7 @@ extension KeyCommand {
 
         func run() async throws {
             let (ifAbsent, values) = (ifAbsent, values)
-            let session = try ClientSession(CommandContext(flags), name: "kv")
+            let session = try ClientSession(flags, name: "kv")
             let (report, failure) = try await session.run { client in
                 var lines = InputLines(lineBytesMax: ImportedKey.lineBytesMax)
                 var keys = KeyImport(format: values) { key in

@@ -30,7 +30,7 @@ extension KeyCommand {
             }
             let (prefix, limit, keysOnly) = (Array(prefix.utf8), limit ?? .max, keysOnly)
             let (reverse, format) = (reverse, format)
-            let session = try ClientSession(CommandContext(flags), name: "kv")
+            let session = try ClientSession(flags, name: "kv")
             try await session.run { client in
                 var list = PrintedList(format)
                 var left = limit

@@ -33,7 +33,7 @@ extension KeyCommand {
             }
             guard format.output != .json || limit != nil else { throw PrintedList.endless("--limit") }
             let (prefix, limit, format) = (Array(prefix.utf8), limit ?? .max, format)
-            let session = try ClientSession(CommandContext(flags), name: "kv")
+            let session = try ClientSession(flags, name: "kv")
             try await session.runUntilInterrupt { client in
                 var count = 0
                 var list = PrintedList(format)

@@ -19,7 +19,7 @@ struct MemberCommand: AsyncParsableCommand {
         @OptionGroup var format: OutputOptions
 
         func run() async throws {
-            let session = try ClientSession(CommandContext(flags), name: "member")
+            let session = try ClientSession(flags, name: "member")
             let report = try await session.run { client in
                 guard let cluster = client.cluster else {
                     throw ClientError.unreachable("no node has answered yet")
@@ -41,7 +41,7 @@ struct MemberCommand: AsyncParsableCommand {
 
         func run() async throws {
             let node = node
-            let session = try ClientSession(CommandContext(flags), name: "member")
+            let session = try ClientSession(flags, name: "member")
             try await session.run { try await $0.forgetMember(node) }
             format.print(["forgotten": node], lines: ["\(node) is removed"])
         }

@@ -23,7 +23,7 @@ struct RepairCommand: AsyncParsableCommand {
 
     func run() async throws {
         let (name, onlyStatus) = (node, status)
-        let session = try ClientSession(CommandContext(flags), name: "repair")
+        let session = try ClientSession(flags, name: "repair")
         let report = try await session.run { client in
             guard let cluster = client.cluster else {
                 throw ClientError.unreachable("no node has answered yet")

@@ -27,7 +27,7 @@ struct RingCommand: AsyncParsableCommand {
         @OptionGroup var format: OutputOptions
 
         func run() async throws {
-            let session = try ClientSession(CommandContext(flags), name: "ring")
+            let session = try ClientSession(flags, name: "ring")
             let report = try await session.run { try await RingReport.fetch(from: $0) }
             format.print(report, lines: report.lines)
         }
@@ -110,7 +110,7 @@ struct RingCommand: AsyncParsableCommand {
         func run(_ change: RingChange) async throws {
             if dryRun, wait { throw ValidationError("give --dry-run or --wait, not both") }
             let (dryRun, wait, output) = (dryRun, wait, format.output)
-            let session = try ClientSession(CommandContext(flags), name: "ring")
+            let session = try ClientSession(flags, name: "ring")
             let isAbort = if case .abort = change { true } else { false }
             let report = try await session.run { client in
                 // Before it begins: nodes that copy soon hold more than their share.

@@ -25,7 +25,7 @@ struct GroupCommand: AsyncParsableCommand {
         }
 
         func run() async throws {
-            let session = try ClientSession(CommandContext(flags), name: "group")
+            let session = try ClientSession(flags, name: "group")
             let groups = try await session.run { try await $0.groups() }
             let printed = groups.map { Printed(name: $0.name, topics: $0.topics, members: $0.members) }
             var table = TextTable([.init("GROUP"), .init("MEMBERS", right: true), .init("TOPICS")])
@@ -52,7 +52,7 @@ struct GroupCommand: AsyncParsableCommand {
 
         func run() async throws {
             let name = try GroupCommand.name(group)
-            let session = try ClientSession(CommandContext(flags), name: "group")
+            let session = try ClientSession(flags, name: "group")
             guard let found = try await session.run({ try await $0.group(name) }) else {
                 throw TopicCommand.Refused(description: "there is no group '\(name)'")
             }
@@ -90,7 +90,7 @@ struct GroupCommand: AsyncParsableCommand {
                 throw ValidationError(TopicPlace.problem("--to", to))
             }
             let partition = partition
-            let session = try ClientSession(CommandContext(flags), name: "group")
+            let session = try ClientSession(flags, name: "group")
             let positions = try await session.run {
                 try await $0.seek(group: name, topic: topic, partition: partition, to: place)
             }
@@ -118,7 +118,7 @@ struct GroupCommand: AsyncParsableCommand {
             let name = try GroupCommand.name(group)
             try TopicCommand.confirm(yes, "deletes all positions of group '\(name)'")
             let force = force
-            let session = try ClientSession(CommandContext(flags), name: "group")
+            let session = try ClientSession(flags, name: "group")
             if case .inUse(let members) = try await session.run({ try await $0.deleteGroup(name, isForced: force) }) {
                 throw TopicCommand.Refused(
                     description:

@@ -25,7 +25,7 @@ struct TopicCommand: AsyncParsableCommand {
         @OptionGroup var format: OutputOptions
 
         func run() async throws {
-            let session = try ClientSession(CommandContext(flags), name: "topic")
+            let session = try ClientSession(flags, name: "topic")
             let reports = try await session.run { client in
                 try await client.topics().map { TopicReport($0, in: client.cluster) }
             }
@@ -45,7 +45,7 @@ struct TopicCommand: AsyncParsableCommand {
 
         func run() async throws {
             let name = try TopicCommand.name(topic)
-            let session = try ClientSession(CommandContext(flags), name: "topic")
+            let session = try ClientSession(flags, name: "topic")
             let report = try await session.run { client in
                 TopicReport(try await TopicCommand.topic(name, by: client), in: client.cluster)
             }
@@ -64,7 +64,7 @@ struct TopicCommand: AsyncParsableCommand {
 
         func run() async throws {
             let name = try TopicCommand.name(topic)
-            let session = try ClientSession(CommandContext(flags), name: "topic")
+            let session = try ClientSession(flags, name: "topic")
             let result = try await session.run { try await $0.replayDeadLetters(name) }
             var lines = ["replayed \(Text.grouped(Double(result.replayed))) records"]
             if result.skipped > 0 {
@@ -149,7 +149,7 @@ struct TopicCommand: AsyncParsableCommand {
         func run() async throws {
             let name = try TopicCommand.name(topic)
             let wanted = try keeping.applied(to: TopicConfiguration())
-            let session = try ClientSession(CommandContext(flags), name: "topic")
+            let session = try ClientSession(flags, name: "topic")
             let report = try await session.run { client in
                 guard try await client.topic(name) == nil,
                     let made = try await client.topic(name, creating: wanted), made.configuration == wanted
@@ -180,7 +180,7 @@ struct TopicCommand: AsyncParsableCommand {
             // Refused before anything is asked, as far as it can be.
             _ = try keeping.applied(to: TopicConfiguration(replicationFactor: UInt16(WireLimits.ringMembersMax)))
             let keeping = keeping
-            let session = try ClientSession(CommandContext(flags), name: "topic")
+            let session = try ClientSession(flags, name: "topic")
             let report = try await session.run { client in
                 let present = try await TopicCommand.topic(name, by: client)
                 let wanted = try keeping.applied(to: present.configuration)
@@ -203,7 +203,7 @@ struct TopicCommand: AsyncParsableCommand {
         func run() async throws {
             let name = try TopicCommand.name(topic)
             try TopicCommand.confirm(yes, "deletes all records of topic '\(name)'")
-            let session = try ClientSession(CommandContext(flags), name: "topic")
+            let session = try ClientSession(flags, name: "topic")
             try await session.run { try await $0.deleteTopic(name) }
             format.print(["deleted": name], lines: ["\(name) is deleted"])
         }

@@ -37,7 +37,7 @@ extension TopicCommand {
         func run() async throws {
             let name = try TopicCommand.name(topic)
             let (partition, node, unclean) = (partition, node, unclean)
-            let session = try ClientSession(CommandContext(flags), name: "topic")
+            let session = try ClientSession(flags, name: "topic")
             let report = try await session.run { client in
                 guard let cluster = client.cluster, let node = try RepairCommand.nodes(of: cluster, named: node).first
                 else { throw ClientError.unreachable("no node has answered yet") }

@@ -61,7 +61,7 @@ extension TopicCommand {
             let nowMs = { @Sendable in SystemClock.wallMs }
             var reader = RecordInput(reading)
             for value in values { _ = try reader.record(value, nowMs: 0) }
-            let session = try ClientSession(CommandContext(flags), name: "topic")
+            let session = try ClientSession(flags, name: "topic")
             try await session.run { client in
                 // Reported before anything is read.
                 _ = try await TopicCommand.topic(name, by: client)
@@ -188,7 +188,7 @@ extension TopicCommand {
             guard format.output != .json || !follow || limit != nil else { throw PrintedList.endless("-n") }
             let (partition, group, follow, limit) = (partition, group, follow, limit ?? .max)
             let (format, output, columns) = (format, format.output, PrintedRecord.Columns(offsets: offsets, keys: keys))
-            let session = try ClientSession(CommandContext(flags), name: "topic")
+            let session = try ClientSession(flags, name: "topic")
             try await session.runUntilInterrupt { client in
                 let topic = try await TopicCommand.topic(name, by: client)
                 if let partition, partition >= UInt32(topic.partitions.count) {

@@ -35,7 +35,7 @@ struct TraceCommand: AsyncParsableCommand {
             }
             return trace
         }
-        let session = try ClientSession(CommandContext(flags), name: "trace")
+        let session = try ClientSession(flags, name: "trace")
         let (spans, topics, silent) = try await session.run { client in
             async let spans = client.fromNodes { client, node throws(ClientError) in
                 try await client.spans(of: trace ?? .none, at: node)

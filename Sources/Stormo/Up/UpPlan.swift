@@ -8,7 +8,7 @@ import WireTransport
 struct UpPlan: Sendable {
     /// A child to run.
     struct Child: Sendable, Hashable {
-        /// Its name: `node-1`, `gateway-1`, `dispatcher`.
+        /// Its name: `node-1`, `gateway-1`, or an agent's.
         let name: String
         /// Its place in the order of things.
         let tier: ChildTier

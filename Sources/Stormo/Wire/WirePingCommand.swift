@@ -33,7 +33,7 @@ struct WirePingCommand: AsyncParsableCommand {
         }
         guard !all || nodes.isEmpty else { throw ValidationError("give --all or names, not both") }
         let addresses = nodes.compactMap { try? HostPort($0) }
-        let session = try ClientSession(CommandContext(flags), name: "wire", nodes: addresses)
+        let session = try ClientSession(flags, name: "wire", nodes: addresses)
         if all { return try await matrix(session) }
         let targets = ProbeTargets(session)
         let found = try await targets.find(nodes)

@@ -15,10 +15,10 @@ struct WireSendCommand: AsyncParsableCommand {
             The fields are those of proto-spec/messages.md; what is left out is nothing, or the least number. Text stands for \
             bytes too; other bytes are given as {"hex":"00ff"}.
 
-              stormo wire send readRequest key=drone/7
+              stormo wire send readRequest key=user/7
               stormo wire send writeRequest key=a change.kind=put change.value=hello
-              stormo wire send readRequest '{"key":"drone/7","consistency":"local"}' --node n2
-              stormo wire send readRequest key=drone/7 --dry-run | stormo wire decode -
+              stormo wire send readRequest '{"key":"user/7","consistency":"local"}' --node n2
+              stormo wire send readRequest key=user/7 --dry-run | stormo wire decode -
             """)
 
     @Argument(help: "The message's name.") var message: String
@@ -48,7 +48,7 @@ struct WireSendCommand: AsyncParsableCommand {
             format.print(["frame": frame], lines: [frame])
             return
         }
-        let session = try ClientSession(CommandContext(flags), name: "wire")
+        let session = try ClientSession(flags, name: "wire")
         let targets = ProbeTargets(session)
         guard let target = try await targets.find(node.map { [$0] } ?? []).first else {
             throw ValidationError("the cluster has no nodes")

@@ -20,7 +20,7 @@ struct WireTapCommand: AsyncParsableCommand {
             Runs until an interrupt. The node spends at most `node.tap-cpu` of its time on it: under load some frames are not \
             looked at, and how many is printed. Each tap is recorded in the node's log.
 
-              stormo wire tap n1 --key 'drone:*' --slower 50ms
+              stormo wire tap n1 --key 'user:*' --slower 50ms
               stormo wire tap n1 --type writeRequest,writeAnswer --fields
               stormo wire tap n1 --write capture.pcap     # for Wireshark, decode and replay
 
@@ -40,7 +40,7 @@ struct WireTapCommand: AsyncParsableCommand {
         guard format.output != .json || count != nil else {
             throw PrintedList.endless("--count")
         }
-        let session = try ClientSession(CommandContext(flags), name: "wire")
+        let session = try ClientSession(flags, name: "wire")
         let filter = try await options.filter(session)
         let targets = ProbeTargets(session)
         guard let target = try await targets.find(node.map { [$0] } ?? []).first else {

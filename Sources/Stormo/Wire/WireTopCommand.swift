@@ -29,7 +29,7 @@ struct WireTopCommand: AsyncParsableCommand {
         // Four tables, each with a heading and an empty line behind it.
         let fitting = Terminal.rows(of: 1).map { min(8, max(1, ($0 - 9) / 4)) } ?? 8
         let lines = lines ?? fitting
-        let session = try ClientSession(CommandContext(flags), name: "wire")
+        let session = try ClientSession(flags, name: "wire")
         let targets = ProbeTargets(session)
         var probes: [ProbeConnection] = []
         for target in try await targets.find(nodes) {

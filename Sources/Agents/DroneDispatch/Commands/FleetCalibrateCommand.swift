@@ -1,3 +1,4 @@
+import ApplicationKit
 import ArgumentParser
 import CommandKit
 import DroneDispatchRules
@@ -44,7 +45,7 @@ struct FleetCalibrateCommand: ParsableCommand {
         }
         let others = EnergyFit.errorOnOthers(measured, airDensityKgPerM3: airDensity)
         let model = EnergyModelFile(fit, rotorAreaM2: rotorArea)
-        if let save { try Files.write(save, FleetJSON.encode(model) + Array("\n".utf8)) }
+        if let save { try Files.write(save, StoredJSON.encode(model) + Array("\n".utf8)) }
         func percent(_ share: Double) -> String { "\(Text.fixed(share * 100, digits: 1)) %" }
         let report = CalibrationReport(
             flights: measured.count, skipped: skipped, errorOfModel: before, errorOfFit: fit.error(measured),

@@ -2,6 +2,7 @@ import ArgumentParser
 import CommandKit
 import Settings
 import StormoClient
+import Synchronization
 import WireTransport
 
 /// `stormo slo`: service levels of the deliveries.
@@ -45,13 +46,13 @@ struct ServiceLevelCommand: AsyncParsableCommand {
             ]
             let session = try FleetSession(flags)
             let end = lastingMs.map { SystemClock.monotonicMs + $0 }
-            let last = LastReport()
+            let last = Mutex<ServiceLevelReport?>(nil)
             @Sendable func watch(_ fleet: FleetStore<StormoClient>) async throws {
                 var line = LiveLine(pause: .milliseconds(Self.pauseMs), isStamped: true)
                 defer { line.clear() }
                 while !Task.isCancelled {
                     let report = try await ServiceLevelReport(fleet)
-                    last.set(report)
+                    last.withLock { $0 = report }
                     let (assigned, delivered) = (report.assignmentMs.text, report.deliveryMs.text)
                     line.show(["assigned \(assigned)", "delivered \(delivered)"].joined(separator: LiveLine.separator))
                     if let end, SystemClock.monotonicMs >= end { return }
@@ -59,7 +60,7 @@ struct ServiceLevelCommand: AsyncParsableCommand {
                 }
             }
             do { try await session.runUntilInterrupt(watch) } catch is ClientSession.Interrupted {}
-            guard let report = last.value else { return }
+            guard let report = last.withLock({ $0 }) else { return }
             format.print(report, lines: report.lines)
             var isMissed = false
             for (name, target, durations) in targets {

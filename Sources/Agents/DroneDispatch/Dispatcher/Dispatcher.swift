@@ -37,36 +37,21 @@ package struct DispatcherConfiguration: Sendable {
 /// Several may run: one holds the lease and decides, the others keep their picture of the fleet up to date and take
 /// over within the lease. Safety does not rest on the lease: every decision is a compare-and-set on the version it was
 /// made on.
-package final class Dispatcher<Cluster: FleetCluster>: Service {
-    /// What a dispatcher counts.
-    package enum Count: String, CaseIterable, Sendable {
-        case assigned
-        case reassigned
-        case rolledBack = "rolled_back"
-        case advanced
-        case failed
-        case repaired
-        case statusOrders = "status_orders"
-        case refused
-        case clusterErrors = "cluster_errors"
-        case recordsDropped = "records_dropped"
-        case takeovers
-    }
-
+package final class Dispatcher<Cluster: ApplicationCluster>: Service {
     let store: FleetStore<Cluster>
     let configuration: DispatcherConfiguration
     let logger: Logger
     private let holder: LeaseHolder<Cluster>
     private let lease = Mutex<HeldLease?>(nil)
     private let state: Mutex<DispatcherState?> = Mutex(nil)
-    private let pause: Mutex<Backoff>
+    let backoff: SharedBackoff
     private let newest = Mutex(NewestIDs(capacity: FleetStore<Cluster>.indexedDeliveriesMax))
     let traces = Mutex(OrderTraces())
     private let outputs: AsyncStream<DispatcherState.Output>
     private let outputsWriter: AsyncStream<DispatcherState.Output>.Continuation
 
     /// What it has done so far.
-    package let counters = AgentCounters<Count>()
+    package let counters = AgentCounters<DispatcherCounter>()
 
     /// A dispatcher over a store; nothing happens before ``run()``.
     package init(store: FleetStore<Cluster>, configuration: DispatcherConfiguration, logger: Logger) {
@@ -76,7 +61,7 @@ package final class Dispatcher<Cluster: FleetCluster>: Service {
         holder = LeaseHolder(
             cluster: store.cluster, owner: configuration.name, ttlMs: configuration.leaseMs,
             driftMaxMs: configuration.clockDriftMaxMs)
-        pause = Mutex(Backoff(pauseMs: configuration.pauseMs))
+        backoff = SharedBackoff(pausesMs: configuration.pauseMs)
         // Not bounded here: the state gives out at most `limits.actionsMax` actions before one of them is finished.
         (outputs, outputsWriter) = AsyncStream.makeStream(bufferingPolicy: .unbounded)
     }
@@ -89,28 +74,29 @@ package final class Dispatcher<Cluster: FleetCluster>: Service {
 
     /// Works until the task is cancelled or the process is shut down; then gives the lease back.
     package func run() async {
-        await cancelWhenGracefulShutdown { await self.work() }
+        try? await untilEnded { try await self.work() }
         guard let held = lease.withLock({ $0.take() }) else { return }
         // A task of its own: this one may have been cancelled, and a lock not given back delays the next dispatcher.
         await Task { await holder.release(held) }.value
     }
 
-    private func work() async {
-        guard let city = await untilAnswered("the city", { try await self.store.zones() }) else { return }
-        _ = await untilAnswered("the topics") { try await self.store.cluster.ensureFleetTopics() }
+    private func work() async throws {
+        let city = try await store.waitUntilReady(pausesMs: configuration.pauseMs) { counters.add(.clusterErrors) }
         state.withLock {
             $0 = DispatcherState(settings: store.rules, city: city, limits: configuration.limits)
         }
         await withDiscardingTaskGroup { group in
             for topic in [FleetNames.deliveryRequests, FleetNames.droneUpdates, FleetNames.deliveryStatus] {
-                group.addTask { await self.follow(topic) }
+                group.addTask {
+                    await self.store.follow(topic, pausesMs: self.configuration.pauseMs) { self.take($0, topic: topic) }
+                }
             }
             group.addTask { await self.keepLease() }
             group.addTask { await self.store.followCity(from: city) { self.feed(.city($0)) } }
-            group.addTask { await self.every(self.configuration.roundMs) { self.feed(.round) } }
-            group.addTask { await self.every(self.configuration.housekeepingMs) { self.feed(.housekeeping) } }
+            group.addTask { await every(ms: self.configuration.roundMs) { self.feed(.round) } }
+            group.addTask { await every(ms: self.configuration.housekeepingMs) { self.feed(.housekeeping) } }
             group.addTask {
-                await self.every(self.configuration.rescanMs) { await self.rescan(isFirst: false) }
+                await every(ms: self.configuration.rescanMs) { await self.rescan(isFirst: false) }
             }
             group.addTask {
                 await withDiscardingTaskGroup { actions in
@@ -135,24 +121,7 @@ package final class Dispatcher<Cluster: FleetCluster>: Service {
         for output in wanted { outputsWriter.yield(output) }
     }
 
-    private func follow(_ topic: String) async {
-        while !Task.isCancelled {
-            do {
-                try await store.cluster.follow(topic, logger: logger) { records in
-                    for record in records { self.take(record.record, topic: topic) }
-                }
-            } catch is CancellationError {
-                return
-            } catch {
-                logger.warning("reading stopped", metadata: ["topic": "\(topic)", "reason": "\(error)"])
-            }
-            try? await Task.sleep(for: .milliseconds(nextPauseMs()))
-        }
-    }
-
     private func take(_ record: Record, topic: String) {
-        // What this process published it knew before.
-        if FleetEvent.header(FleetEvent.publisherHeader, of: record) == configuration.name { return }
         // Most of all events: thousands a second that change nothing here but where a drone is.
         if topic == FleetNames.droneUpdates,
             let moved = record.headers.first(where: { $0.name == FleetEvent.movedHeader }),
@@ -223,7 +192,7 @@ package final class Dispatcher<Cluster: FleetCluster>: Service {
     // MARK: The lease
 
     private func keepLease() async {
-        await every(max(100, configuration.leaseMs / 3)) {
+        await every(ms: max(100, configuration.leaseMs / 3)) {
             guard let held = self.lease.withLock({ $0 }) else { return await self.tryToLead() }
             do {
                 guard let renewed = try await self.holder.renew(held) else { return self.stopLeading("it was lost") }
@@ -270,35 +239,5 @@ package final class Dispatcher<Cluster: FleetCluster>: Service {
     /// The token to write into documents; nil when the lease has run out since the decision.
     var token: String? {
         lease.withLock { $0.flatMap { holder.isValid($0) ? $0.token.description : nil } }
-    }
-
-    // MARK: Waiting
-
-    private func every(_ milliseconds: UInt64, _ body: @Sendable () async -> Void) async {
-        while !Task.isCancelled {
-            await body()
-            try? await Task.sleep(for: .milliseconds(milliseconds))
-        }
-    }
-
-    func nextPauseMs() -> UInt64 { pause.withLock { $0.nextMs() } }
-
-    func succeeded() { pause.withLock { $0.reset() } }
-
-    private func untilAnswered<Value>(
-        _ what: String, _ ask: @Sendable () async throws -> Value
-    ) async -> Value? {
-        while !Task.isCancelled {
-            do {
-                let value = try await ask()
-                succeeded()
-                return value
-            } catch {
-                counters.add(.clusterErrors)
-                logger.warning("waiting for the cluster", metadata: ["for": "\(what)", "reason": "\(error)"])
-                try? await Task.sleep(for: .milliseconds(nextPauseMs()))
-            }
-        }
-        return nil
     }
 }

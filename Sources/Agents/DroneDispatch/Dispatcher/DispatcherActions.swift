@@ -34,7 +34,7 @@ extension Dispatcher {
             case .verifyDelivery(let id, _): try await verifyDelivery(id)
             case .stepDown(let token): stopLeading("another dispatcher leads under token \(token)")
             }
-            succeeded()
+            backoff.reset()
         } catch {
             await handle(error, of: output)
         }
@@ -49,12 +49,12 @@ extension Dispatcher {
             logger.debug("refused", metadata: ["action": "\(output)", "reason": "\(error)"])
         case .damaged:
             logger.warning("skipped an unreadable document", metadata: ["reason": "\(error)"])
-            try? await Task.sleep(for: .milliseconds(nextPauseMs()))
+            await backoff.pause()
         case .cluster:
             counters.add(.clusterErrors)
             logger.debug("not done", metadata: ["action": "\(output)", "reason": "\(error)"])
             // The documents stay held for the pause, so that the same action is not tried at once again.
-            try? await Task.sleep(for: .milliseconds(nextPauseMs()))
+            await backoff.pause()
         }
     }
 

@@ -1,3 +1,4 @@
+import ApplicationKit
 import DroneDispatchRules
 import Gateway
 import HTTPTypes

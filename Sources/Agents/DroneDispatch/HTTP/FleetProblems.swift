@@ -1,3 +1,4 @@
+import ApplicationKit
 import DroneDispatchRules
 package import Gateway
 import HTTPTypes

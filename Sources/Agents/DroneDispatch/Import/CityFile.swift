@@ -1,3 +1,4 @@
+package import ApplicationKit
 package import DroneDispatchRules
 import FoundationEssentials
 import JSON

@@ -1,3 +1,4 @@
+package import ApplicationKit
 package import DroneDispatchRules
 import FoundationEssentials
 
@@ -42,7 +43,7 @@ package struct EnergyModelFile: Codable, Sendable, Hashable {
             throw DocumentError(key: path, problem: "cannot be read: is it there, and may you read it?")
         }
         guard data.count <= Self.bytesMax else { throw DocumentError(key: path, problem: "it is no energy model") }
-        self = try FleetJSON.decode(Self.self, from: Array(data), key: path)
+        self = try StoredJSON.decode(Self.self, from: Array(data), key: path)
         let numbers = [climb, cruise, descent].flatMap { [$0.b1, $0.b0] }
         guard numbers.allSatisfy(\.isFinite), climb.b1 > 0, cruise.b1 > 0, descent.b1 > 0, rotorAreaM2 > 0 else {
             throw DocumentError(key: path, problem: "b1 and rotor_area_m2 must be above zero")

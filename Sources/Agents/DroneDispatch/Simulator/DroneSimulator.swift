@@ -49,22 +49,7 @@ package struct SimulatorConfiguration: Sendable {
 ///
 /// Several processes share the fleet by leases of its shares. A dispatcher's or an operator's write always wins a race:
 /// the tick is flown again from what they wrote.
-package final class DroneSimulator<Cluster: FleetCluster>: Service {
-    /// What a simulator counts.
-    package enum Count: String, CaseIterable, Sendable {
-        case registered
-        case ticks
-        case ticksLate = "ticks_late"
-        case moved
-        case raced
-        case withoutParcel = "without_parcel"
-        case gaveUp = "gave_up"
-        case emptied
-        case published
-        case clusterErrors = "cluster_errors"
-        case recordsDropped = "records_dropped"
-    }
-
+package final class DroneSimulator<Cluster: ApplicationCluster>: Service {
     private let store: FleetStore<Cluster>
     private let configuration: SimulatorConfiguration
     private let logger: Logger
@@ -72,13 +57,13 @@ package final class DroneSimulator<Cluster: FleetCluster>: Service {
     private let state: Mutex<SimulatorState?> = Mutex(nil)
     private let leases = Mutex<[Int: HeldLease]>([:])
     private let outbox: Mutex<EventOutbox>
-    private let pause: Mutex<Backoff>
+    private let backoff: SharedBackoff
     private let wakeUps: AsyncStream<Void>
     private let publisherBell: AsyncStream<Void>.Continuation
     private let monotonicMs: @Sendable () -> Int64
 
     /// What it has done so far.
-    package let counters = AgentCounters<Count>()
+    package let counters = AgentCounters<SimulatorCounter>()
 
     /// A simulator over a store; nothing happens before ``run()``.
     package init(
@@ -93,7 +78,7 @@ package final class DroneSimulator<Cluster: FleetCluster>: Service {
             cluster: store.cluster, owner: configuration.name, ttlMs: configuration.leaseMs,
             driftMaxMs: configuration.clockDriftMaxMs, monotonicMs: monotonicMs)
         outbox = Mutex(EventOutbox(capacity: configuration.outboxCapacity))
-        pause = Mutex(Backoff(pauseMs: configuration.pauseMs))
+        backoff = SharedBackoff(pausesMs: configuration.pauseMs)
         (wakeUps, publisherBell) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
     }
 
@@ -106,7 +91,7 @@ package final class DroneSimulator<Cluster: FleetCluster>: Service {
 
     /// Works until the task is cancelled or the process is shut down; then gives its shares back.
     package func run() async {
-        await cancelWhenGracefulShutdown { await self.work() }
+        try? await untilEnded { try await self.work() }
         let held = leases.withLock { leases in
             defer { leases = [:] }
             return leases
@@ -118,24 +103,23 @@ package final class DroneSimulator<Cluster: FleetCluster>: Service {
         }.value
     }
 
-    private func work() async {
-        guard let city = await untilAnswered("the city", { try await self.store.zones() }) else { return }
-        _ = await untilAnswered("topic \(FleetNames.droneUpdates)") {
-            try await self.store.cluster.ensureFleetTopics()
-        }
-        if let made = await untilAnswered("the fleet", { try await self.store.registerFleet(self.configuration.plan) })
-        {
-            counters.add(.registered, UInt64(made))
-            logger.info("fleet ready", metadata: ["registered": "\(made)"])
-        }
+    private func work() async throws {
+        let city = try await store.waitUntilReady(pausesMs: configuration.pauseMs) { counters.add(.clusterErrors) }
+        let made = try await untilReachable(
+            pausesMs: configuration.pauseMs, logger, onFailure: { counters.add(.clusterErrors) },
+            { try await store.registerFleet(configuration.plan) })
+        counters.add(.registered, UInt64(made))
+        logger.info("fleet ready", metadata: ["registered": "\(made)"])
         state.withLock {
             $0 = SimulatorState(
                 settings: store.rules, city: city, speedFactor: configuration.speedFactor, slots: configuration.slots)
         }
         await withDiscardingTaskGroup { group in
-            group.addTask { await self.follow() }
-            group.addTask { await self.every(max(100, self.configuration.leaseMs / 3)) { await self.keepShares() } }
-            group.addTask { await self.every(self.configuration.rescanMs) { await self.rescan(publishing: []) } }
+            group.addTask {
+                await self.store.follow(FleetNames.droneUpdates, pausesMs: self.configuration.pauseMs, self.take)
+            }
+            group.addTask { await every(ms: max(100, self.configuration.leaseMs / 3)) { await self.keepShares() } }
+            group.addTask { await every(ms: self.configuration.rescanMs) { await self.rescan(publishing: []) } }
             group.addTask { await self.publishWaiting() }
             group.addTask {
                 await self.store.followCity(from: city) { city in self.state.withLock { $0?.change(city: city) } }
@@ -209,7 +193,7 @@ package final class DroneSimulator<Cluster: FleetCluster>: Service {
                 case .applied(let written):
                     state.withLock { $0?.written(written, at: now) }
                     publish(move, version: written, document: document)
-                    succeeded()
+                    backoff.reset()
                     return true
                 case .refused(.some(let found)):
                     counters.add(.raced)
@@ -227,7 +211,7 @@ package final class DroneSimulator<Cluster: FleetCluster>: Service {
                 counters.add(.clusterErrors)
                 state.withLock { $0?.unknown(move.new.id, at: now) }
                 guard case .cluster(.unreachable) = error else { continue }
-                try? await Task.sleep(for: .milliseconds(nextPauseMs()))
+                await backoff.pause()
                 return false
             }
         }
@@ -260,11 +244,11 @@ package final class DroneSimulator<Cluster: FleetCluster>: Service {
                 let left = await publish(taken)
                 counters.add(.published, UInt64(taken.count - left.count))
                 if left.isEmpty {
-                    succeeded()
+                    backoff.reset()
                 } else {
                     counters.add(.clusterErrors)
                     outbox.withLock { $0.putBack(left) }
-                    try? await Task.sleep(for: .milliseconds(nextPauseMs()))
+                    await backoff.pause()
                 }
             }
         }
@@ -280,23 +264,7 @@ package final class DroneSimulator<Cluster: FleetCluster>: Service {
 
     // MARK: What others write
 
-    private func follow() async {
-        while !Task.isCancelled {
-            do {
-                try await store.cluster.follow(FleetNames.droneUpdates, logger: logger) { records in
-                    for record in records { self.take(record.record) }
-                }
-            } catch is CancellationError {
-                return
-            } catch {
-                logger.warning("reading stopped", metadata: ["reason": "\(error)"])
-            }
-            try? await Task.sleep(for: .milliseconds(nextPauseMs()))
-        }
-    }
-
     private func take(_ record: Record) {
-        if FleetEvent.header(FleetEvent.publisherHeader, of: record) == configuration.name { return }
         let id = String(decoding: record.key ?? [], as: UTF8.self)
         guard state.withLock({ $0?.owns(id) ?? false }) else { return }
         do {
@@ -324,7 +292,7 @@ package final class DroneSimulator<Cluster: FleetCluster>: Service {
             }
             for drone in drones where slots.contains(FleetShare.slot(of: drone.value.id, slots: configuration.slots)) {
                 let record = FleetEvent.record(
-                    droneID: drone.value.id, document: FleetJSON.encode(DroneDocument(drone.value)),
+                    droneID: drone.value.id, document: StoredJSON.encode(DroneDocument(drone.value)),
                     version: drone.version, publisher: configuration.name, nowMs: store.nowMs())
                 _ = outbox.withLock { $0.append(.init(record: record, isPositionOnly: true)) }
             }
@@ -393,35 +361,5 @@ package final class DroneSimulator<Cluster: FleetCluster>: Service {
         }
         guard !expired.isEmpty else { return }
         logger.warning("leases ran out", metadata: ["shares": "\(expired.count)"])
-    }
-
-    // MARK: Waiting
-
-    private func every(_ milliseconds: UInt64, _ body: @Sendable () async -> Void) async {
-        while !Task.isCancelled {
-            await body()
-            try? await Task.sleep(for: .milliseconds(milliseconds))
-        }
-    }
-
-    private func nextPauseMs() -> UInt64 { pause.withLock { $0.nextMs() } }
-
-    private func succeeded() { pause.withLock { $0.reset() } }
-
-    private func untilAnswered<Value>(
-        _ what: String, _ ask: @Sendable () async throws -> Value
-    ) async -> Value? {
-        while !Task.isCancelled {
-            do {
-                let value = try await ask()
-                succeeded()
-                return value
-            } catch {
-                counters.add(.clusterErrors)
-                logger.warning("waiting for the cluster", metadata: ["for": "\(what)", "reason": "\(error)"])
-                try? await Task.sleep(for: .milliseconds(nextPauseMs()))
-            }
-        }
-        return nil
     }
 }

@@ -40,14 +40,7 @@ package struct OrderGeneratorConfiguration: Sendable {
 }
 
 /// Places orders.
-package final class OrderGenerator<Cluster: FleetCluster>: Service {
-    /// What an order generator counts.
-    package enum Count: String, CaseIterable, Sendable {
-        case placed
-        case refused
-        case clusterErrors = "cluster_errors"
-    }
-
+package final class OrderGenerator<Cluster: ApplicationCluster>: Service {
     private let store: FleetStore<Cluster>
     private let configuration: OrderGeneratorConfiguration
     private let logger: Logger
@@ -55,7 +48,7 @@ package final class OrderGenerator<Cluster: FleetCluster>: Service {
     private let newCity = Mutex<City?>(nil)
 
     /// What it has done so far.
-    package let counters = AgentCounters<Count>()
+    package let counters = AgentCounters<OrderCounter>()
 
     /// A generator over a store; nothing happens before ``run()``.
     package init(store: FleetStore<Cluster>, configuration: OrderGeneratorConfiguration, logger: Logger) {
@@ -67,14 +60,14 @@ package final class OrderGenerator<Cluster: FleetCluster>: Service {
     /// Places orders until all are placed, the task is cancelled or the process is shut down. Throws ``OrderFileError`` when a file
     /// has none that the city takes.
     package func run() async throws {
-        try await cancelWhenGracefulShutdown { try await self.work() }
+        try await untilEnded { try await self.work() }
         logger.info("orders placed", metadata: ["count": "\(counters[.placed])"])
     }
 
-    private func work() async throws(OrderFileError) {
-        guard let city = await city() else { return }
+    private func work() async throws {
+        let city = try await store.waitUntilReady(pausesMs: configuration.pauseMs) { counters.add(.clusterErrors) }
         let source = try source(over: city)
-        let progress = await progress(of: source)
+        let progress = try await progress(of: source)
         let schedule = OrderSchedule(
             source, city: city, weights: configuration.weights,
             maxWeightKg: store.rules.heaviestPayloadKg, seed: configuration.seed, atOnce: configuration.atOnce)
@@ -86,13 +79,13 @@ package final class OrderGenerator<Cluster: FleetCluster>: Service {
     }
 
     /// Where a playback begins: where it was when somebody ended it. Nil for random orders.
-    private func progress(of source: OrderGeneratorConfiguration.Source) async -> ReplayProgress? {
+    private func progress(of source: OrderGeneratorConfiguration.Source) async throws -> ReplayProgress? {
         guard case .replay(let orders, _, _) = source else { return nil }
         let begun = ReplayProgress(of: orders)
         let key = FleetNames.orderReplay
-        let stored = await untilAnswered { () async throws(FleetStoreError) in try await store.get(key) }
-        let known = stored.flatMap(\.self).flatMap {
-            try? FleetJSON.decode(ReplayProgress.self, from: $0.value, key: key.description)
+        let stored = try await retrying { try await store.get(key) }
+        let known = stored.flatMap {
+            try? StoredJSON.decode(ReplayProgress.self, from: $0.value, key: key.description)
         }
         guard let known, known.recording == begun.recording else { return begun }
         logger.info("going on with the replay", metadata: ["after_s": "\(known.elapsedMs / 1_000)"])
@@ -103,7 +96,7 @@ package final class OrderGenerator<Cluster: FleetCluster>: Service {
     private func keep(_ progress: ReplayProgress?) async {
         let key = FleetNames.orderReplay
         if let progress {
-            _ = try? await store.cluster.put(key, FleetJSON.encode(progress), ttlMs: nil, consistency: .quorum)
+            try? await store.put(key, progress)
         } else {
             _ = try? await store.cluster.delete(key, if: .none)
         }
@@ -171,46 +164,28 @@ package final class OrderGenerator<Cluster: FleetCluster>: Service {
         let order = Delivery(
             id: id, origin: demand.origin, destination: demand.destination, weightKg: demand.weightKg,
             timestampMs: DeliveryID.timeMs(of: id) ?? store.nowMs(), zone: city.zone(at: demand.origin)?.id)
-        var pause = Backoff(pauseMs: configuration.pauseMs)
-        while !Task.isCancelled {
+        try? await retrying(level: .debug) {
             do throws(FleetStoreError) {
                 if let key {
                     guard try await store.createDelivery(demand, idempotencyKey: key).isNew else { return }
                 } else {
                     _ = try await store.insert(order)
                 }
-                return counters.add(.placed)
+                counters.add(.placed)
             } catch {
-                guard case .cluster(let reason) = error else {
-                    counters.add(.refused)
-                    return logger.warning("order refused", metadata: ["reason": "\(error)"])
-                }
-                counters.add(.clusterErrors)
-                logger.debug("order not placed yet", metadata: ["reason": "\(reason)"])
-                try? await Task.sleep(for: .milliseconds(pause.nextMs()))
+                if case .cluster(let reason) = error { throw reason }
+                counters.add(.refused)
+                logger.warning("order refused", metadata: ["reason": "\(error)"])
             }
         }
     }
 
-    private func city() async -> City? {
-        await untilAnswered { () async throws(FleetStoreError) in
-            let city = try await store.zones()
-            do throws(ClientError) { try await store.cluster.ensureFleetTopics() } catch { throw .cluster(error) }
-            return city
-        }
-    }
-
-    /// What the cluster answers, however long it is out of reach; nil when this is ended first.
-    private func untilAnswered<Answer>(_ ask: () async throws(FleetStoreError) -> Answer) async -> Answer? {
-        var pause = Backoff(pauseMs: configuration.pauseMs)
-        while !Task.isCancelled {
-            do throws(FleetStoreError) { return try await ask() } catch {
-                counters.add(.clusterErrors)
-                logger.warning("waiting for the cluster", metadata: ["reason": "\(error)"])
-                try? await Task.sleep(for: .milliseconds(pause.nextMs()))
-            }
-        }
-        return nil
+    private func retrying<Value: Sendable>(
+        level: Logger.Level = .warning, _ operation: () async throws -> Value
+    ) async throws -> Value {
+        try await untilReachable(
+            pausesMs: configuration.pauseMs, logger, level: level, onFailure: { counters.add(.clusterErrors) },
+            operation)
     }
 }
 

@@ -1,3 +1,4 @@
+package import ApplicationKit
 package import DroneDispatchRules
 import JSON
 import Wire
@@ -113,7 +114,7 @@ extension DeliveryDocument: Encodable {
 }
 
 // Both ways by hand: a dispatcher lists all that is open every few seconds.
-extension FleetJSON {
+extension StoredJSON {
     /// See ``DeliveryDocument/bytes``.
     package static func encode(_ document: DeliveryDocument) -> [UInt8] { document.bytes }
 

@@ -1,3 +1,4 @@
+package import ApplicationKit
 package import DroneDispatchRules
 import JSON
 import Wire
@@ -75,7 +76,7 @@ extension JSONWriter {
     }
 }
 
-extension FleetJSON {
+extension StoredJSON {
     /// See ``DroneDocument/bytes``.
     package static func encode(_ document: DroneDocument) -> [UInt8] { document.bytes }
 

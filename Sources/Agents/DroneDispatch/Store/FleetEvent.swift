@@ -1,3 +1,4 @@
+package import ApplicationKit
 package import DroneDispatchRules
 package import Wire
 
@@ -73,7 +74,7 @@ package enum FleetEvent: Sendable, Hashable {
     ) -> (topic: String, record: Record) {
         let topic = mark.revision == 1 ? FleetNames.deliveryRequests : FleetNames.deliveryStatus
         let record = record(
-            key: delivery.value.id, value: FleetJSON.encode(DeliveryDocument.shown(delivery.value)),
+            key: delivery.value.id, value: StoredJSON.encode(DeliveryDocument.shown(delivery.value)),
             eventID: "\(delivery.value.id):\(mark.revision)", version: delivery.version, publisher: publisher,
             nowMs: nowMs)
         return (topic, record)
@@ -105,10 +106,10 @@ package enum FleetEvent: Sendable, Hashable {
             throw DocumentError(key: key, problem: "the record on \(topic) has no version header")
         }
         if topic == FleetNames.droneUpdates {
-            let document = try FleetJSON.decode(DroneDocument.self, from: record.value, key: key)
+            let document = try StoredJSON.decode(DroneDocument.self, from: record.value, key: key)
             self = .drone(document.drone, version: version)
         } else {
-            let document = try FleetJSON.decode(DeliveryDocument.self, from: record.value, key: key)
+            let document = try StoredJSON.decode(DeliveryDocument.self, from: record.value, key: key)
             self = .delivery(document.delivery, version: version)
         }
     }

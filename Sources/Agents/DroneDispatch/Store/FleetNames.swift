@@ -1,3 +1,5 @@
+package import ApplicationKit
+package import StormoClient
 package import Wire
 
 /// Where the fleet keeps its documents and publishes its events.
@@ -48,4 +50,11 @@ package enum FleetNames {
     package static func idempotency(_ key: String) -> Key { Key(idempotencyPrefix + key) }
     /// The lock of one share of the fleet.
     package static func simulatorLock(slot: Int) -> String { "drone-sim-\(slot)" }
+}
+
+extension ApplicationCluster {
+    /// Makes the topics of the fleet that do not exist.
+    package func ensureFleetTopics() async throws(ClientError) {
+        for topic in FleetNames.topics { try await ensureTopic(topic.name, topic.configuration) }
+    }
 }

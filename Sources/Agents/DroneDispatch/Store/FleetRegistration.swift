@@ -1,3 +1,4 @@
+import ApplicationKit
 package import DroneDispatchRules
 import StormoClient
 import Wire
@@ -59,7 +60,7 @@ extension FleetStore {
         let key = FleetNames.dronesIndex
         var plan = plan
         let stored = try await get(key)
-        let index = stored.flatMap { try? FleetJSON.decode(DronesIndex.self, from: $0.value, key: key.description) }
+        let index = stored.flatMap { try? StoredJSON.decode(DronesIndex.self, from: $0.value, key: key.description) }
         if let begun = index?.registering {
             plan.drones = begun
         } else {
@@ -67,9 +68,9 @@ extension FleetStore {
             else { return 0 }
             let mark = DronesIndex(registering: plan.drones, ids: [])
             let condition = stored.map { Condition.version($0.version) } ?? .absent
-            let outcome = try await replace(key, condition, with: FleetJSON.encode(mark), value: mark) {
+            let outcome = try await replace(key, condition, with: StoredJSON.encode(mark), value: mark) {
                 found throws(DocumentError) in
-                try FleetJSON.decode(DronesIndex.self, from: found.value, key: key.description)
+                try StoredJSON.decode(DronesIndex.self, from: found.value, key: key.description)
             }
             switch outcome {
             case .applied: break
@@ -81,11 +82,7 @@ extension FleetStore {
         let drones = plan.make(city: try await zones(), nowMs: nowMs())
         let made = try await register(drones, concurrency: concurrency)
         let done = DronesIndex(registering: nil, ids: drones.prefix(Self.indexedDronesMax).map(\.id))
-        do {
-            try await cluster.put(key, FleetJSON.encode(done), ttlMs: nil, consistency: .quorum)
-        } catch {
-            throw .cluster(error)
-        }
+        try await put(key, done)
         return made
     }
 

@@ -1,3 +1,4 @@
+package import ApplicationKit
 package import DroneDispatchRules
 import JSON
 import Wire
@@ -62,7 +63,7 @@ package struct FleetSnapshot: Sendable, Hashable {
 }
 
 // Both ways by hand: it holds the whole fleet, every few seconds.
-extension FleetJSON {
+extension StoredJSON {
     /// A record's value.
     package static func encode(_ snapshot: FleetSnapshot) -> [UInt8] {
         var writer = JSONWriter(capacity: 256 + snapshot.drones.count * 72)

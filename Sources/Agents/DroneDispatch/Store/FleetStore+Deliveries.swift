@@ -1,3 +1,4 @@
+import ApplicationKit
 package import DroneDispatchRules
 import StormoClient
 import Wire

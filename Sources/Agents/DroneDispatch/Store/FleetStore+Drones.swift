@@ -1,3 +1,4 @@
+import ApplicationKit
 package import DroneDispatchRules
 import StormoClient
 import Wire
@@ -56,7 +57,7 @@ extension FleetStore {
     static func readDrone(_ id: String) -> @Sendable (VersionedValue) throws(DocumentError) -> Drone {
         { stored throws(DocumentError) in
             let key = FleetNames.dronePrefix + id
-            let drone = try FleetJSON.decode(DroneDocument.self, from: stored.value, key: key).drone
+            let drone = try StoredJSON.decode(DroneDocument.self, from: stored.value, key: key).drone
             guard drone.id == id else { throw DocumentError(key: key, problem: "its id is \(drone.id)") }
             return drone
         }
@@ -68,7 +69,7 @@ extension FleetStore {
     package func replaceDrone(
         _ old: Versioned<Drone>, with next: Drone
     ) async throws(FleetStoreError) -> (outcome: Replacement<Drone>, document: [UInt8]) {
-        let document = FleetJSON.encode(DroneDocument(next))
+        let document = StoredJSON.encode(DroneDocument(next))
         let outcome = try await replace(
             FleetNames.drone(next.id), .version(old.version), with: document, value: next,
             read: Self.readDrone(next.id))
@@ -90,7 +91,7 @@ extension FleetStore {
                 return nil
             }
             next.updatedAtMs = nowMs()
-            let bytes = FleetJSON.encode(DroneDocument(next))
+            let bytes = StoredJSON.encode(DroneDocument(next))
             document = bytes
             return (next, bytes, nil)
         }
@@ -114,7 +115,7 @@ extension FleetStore {
     /// Stores a drone that does not exist yet; refused when it does.
     package func registerDrone(_ drone: Drone) async throws(FleetStoreError) -> Replacement<Drone> {
         try await replace(
-            FleetNames.drone(drone.id), .absent, with: FleetJSON.encode(DroneDocument(drone)), value: drone,
+            FleetNames.drone(drone.id), .absent, with: StoredJSON.encode(DroneDocument(drone)), value: drone,
             read: Self.readDrone(drone.id))
     }
 

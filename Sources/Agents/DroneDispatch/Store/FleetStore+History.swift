@@ -1,3 +1,4 @@
+import ApplicationKit
 import DroneDispatchRules
 import StormoClient
 package import Wire
@@ -47,13 +48,13 @@ package enum FleetHistoryRecord: Sendable, Hashable {
     /// Reads a record; nil for one of somebody else.
     package init?(_ record: Record) {
         if record.key == Self.lateKey {
-            guard let late = try? FleetJSON.decode(LateReports.self, from: record.value, key: "") else { return nil }
+            guard let late = try? StoredJSON.decode(LateReports.self, from: record.value, key: "") else { return nil }
             self = .late(late)
         } else if record.key == Self.cityKey {
-            guard let city = try? FleetJSON.decode(ZonesConfig.self, from: record.value, key: "") else { return nil }
+            guard let city = try? StoredJSON.decode(ZonesConfig.self, from: record.value, key: "") else { return nil }
             self = .city(city, atMs: Int64(record.timestampMs))
         } else {
-            guard let snapshot = try? FleetJSON.decode(FleetSnapshot.self, from: record.value, key: "") else {
+            guard let snapshot = try? StoredJSON.decode(FleetSnapshot.self, from: record.value, key: "") else {
                 return nil
             }
             self = .snapshot(snapshot)
@@ -64,11 +65,11 @@ package enum FleetHistoryRecord: Sendable, Hashable {
     fileprivate func record(nowMs: Int64) -> Record {
         switch self {
         case .snapshot(let snapshot):
-            Record(key: nil, value: FleetJSON.encode(snapshot), timestampMs: UInt64(max(0, snapshot.atMs)))
+            Record(key: nil, value: StoredJSON.encode(snapshot), timestampMs: UInt64(max(0, snapshot.atMs)))
         case .city(let city, let atMs):
-            Record(key: Self.cityKey, value: FleetJSON.encode(city), timestampMs: UInt64(max(0, atMs)))
+            Record(key: Self.cityKey, value: StoredJSON.encode(city), timestampMs: UInt64(max(0, atMs)))
         case .late(let late):
-            Record(key: Self.lateKey, value: FleetJSON.encode(late), timestampMs: UInt64(max(0, nowMs)))
+            Record(key: Self.lateKey, value: StoredJSON.encode(late), timestampMs: UInt64(max(0, nowMs)))
         }
     }
 }

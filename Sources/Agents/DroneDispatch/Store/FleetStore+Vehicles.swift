@@ -1,3 +1,4 @@
+import ApplicationKit
 package import DroneDispatchRules
 import StormoClient
 import Wire
@@ -56,7 +57,7 @@ extension FleetStore {
         vehicle.updatedAtMs = nowMs()
         switch try await registerDrone(vehicle) {
         case .applied(let stored):
-            await publishDrone(stored, document: FleetJSON.encode(DroneDocument(stored.value)))
+            await publishDrone(stored, document: StoredJSON.encode(DroneDocument(stored.value)))
             return (stored, true)
         case .refused(.some(let found)):
             let (stored, document) = try await updateDrone(found) { present throws(FleetStoreError) in

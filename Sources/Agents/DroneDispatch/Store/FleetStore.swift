@@ -1,3 +1,4 @@
+package import ApplicationKit
 package import DroneDispatchRules
 package import Logging
 package import StormoClient
@@ -92,7 +93,7 @@ package enum FleetStoreError: Error, Sendable, Hashable, CustomStringConvertible
 /// Every change is a compare-and-set on the version that was read. A change of a delivery carries a mark in the
 /// document until its event is published: whoever finds a mark publishes (``publishMarks(of:)``), so an event is reported
 /// at least once, and its `event-id` header distinguishes a second copy from a second event.
-package struct FleetStore<Cluster: FleetCluster>: Sendable {
+package struct FleetStore<Cluster: ApplicationCluster>: Sendable {
     /// The cluster the documents are in.
     package let cluster: Cluster
     /// The rules' numbers.
@@ -148,43 +149,56 @@ package struct FleetStore<Cluster: FleetCluster>: Sendable {
 
     /// The stored city; when there is none the default is stored, the same for every caller, however many ask at once.
     package func zones() async throws(FleetStoreError) -> City {
-        let proposed = FleetJSON.encode(ZonesConfig(defaultCity))
-        if let stored = try await get(FleetNames.zonesConfig) {
-            do throws(FleetStoreError) {
-                let found = try city(stored.value)
-                remembered.good = found
-                return found
-            } catch {
-                // Drones fly on over the last good one, and so orders are taken over it.
-                guard case .damaged = error, let good = remembered.good else { throw error }
-                return good
+        let stored: KeyUpdate
+        do {
+            stored = try await cluster.update(FleetNames.zonesConfig) {
+                $0 == nil ? .set(StoredJSON.encode(ZonesConfig(defaultCity))) : .keep
+            }
+        } catch { throw .cluster(error) }
+        guard let bytes = stored.value?.value else { throw .contended("zones_config") }
+        do {
+            let found = stored.isChanged ? defaultCity : try city(bytes)
+            remembered.good = found
+            return found
+        } catch {
+            // Drones fly on over the last good one, and so orders are taken over it.
+            guard let good = remembered.good else { throw error }
+            return good
+        }
+    }
+
+    /// Waits until the city can be read and the fleet's topics exist, and returns the city. Every agent starts with it.
+    func waitUntilReady(pausesMs: ClosedRange<UInt64>, onFailure: () -> Void) async throws -> City {
+        try await untilReachable(pausesMs: pausesMs, logger, onFailure: onFailure) {
+            let city = try await zones()
+            try await cluster.ensureFleetTopics()
+            return city
+        }
+    }
+
+    /// Passes each new record of a topic to `handle`, except those of this store's publisher, until the task is cancelled.
+    func follow(_ topic: String, pausesMs: ClosedRange<UInt64>, _ handle: @escaping @Sendable (Record) -> Void) async {
+        try? await untilReachable(pausesMs: pausesMs, logger) {
+            try await cluster.follow(topic, logger: logger) { records in
+                for entry in records where FleetEvent.header(FleetEvent.publisherHeader, of: entry.record) != publisher
+                {
+                    handle(entry.record)
+                }
             }
         }
-        let outcome = try await replace(FleetNames.zonesConfig, .absent, with: proposed, value: proposed) {
-            stored throws(DocumentError) in stored.value
-        }
-        let city: City
-        switch outcome {
-        case .applied: city = defaultCity
-        case .refused(.some(let found)): city = try self.city(found.value)
-        case .refused(nil): throw .contended("zones_config")
-        }
-        remembered.good = city
-        return city
     }
 
     /// Hands over the city whenever it has changed, until the task is cancelled. One that cannot be used is reported, and the
     /// last good one stays in force.
     func followCity(from city: City, _ change: (City) -> Void) async {
         var present = city
-        while !Task.isCancelled {
-            try? await Task.sleep(for: .milliseconds(settings.cityRememberedMs))
+        await every(ms: UInt64(settings.cityRememberedMs)) {
             do throws(FleetStoreError) {
                 guard let stored = try await get(FleetNames.zonesConfig), remembered.isNew(stored.version) else {
-                    continue
+                    return
                 }
                 let found = try self.city(stored.value)
-                guard found != present else { continue }
+                guard found != present else { return }
                 present = found
                 logger.notice(
                     "the city has changed",
@@ -199,16 +213,13 @@ package struct FleetStore<Cluster: FleetCluster>: Sendable {
     /// Replaces the city; everybody follows within a second or two.
     package func change(city: City) async throws(FleetStoreError) {
         if let problem = city.problem { throw .invalid([.init("city", problem)]) }
-        do {
-            try await cluster.put(
-                FleetNames.zonesConfig, FleetJSON.encode(ZonesConfig(city)), ttlMs: nil, consistency: .quorum)
-        } catch { throw .cluster(error) }
+        try await put(FleetNames.zonesConfig, ZonesConfig(city))
     }
 
     /// Reads a city as it is stored; throws for one that cannot be used.
     package func city(_ bytes: [UInt8]) throws(FleetStoreError) -> City {
         do {
-            return try FleetJSON.decode(ZonesConfig.self, from: bytes, key: "zones_config").city()
+            return try StoredJSON.decode(ZonesConfig.self, from: bytes, key: "zones_config").city()
         } catch {
             throw .damaged(error)
         }
@@ -219,6 +230,15 @@ package struct FleetStore<Cluster: FleetCluster>: Sendable {
     func get(_ key: Key) async throws(FleetStoreError) -> VersionedValue? {
         do {
             return try await cluster.get(key, consistency: .quorum)
+        } catch {
+            throw .cluster(error)
+        }
+    }
+
+    /// Stores a document, whatever the key holds.
+    func put(_ key: Key, _ document: some Encodable) async throws(FleetStoreError) {
+        do {
+            try await cluster.put(key, StoredJSON.encode(document), ttlMs: nil, consistency: .quorum)
         } catch {
             throw .cluster(error)
         }

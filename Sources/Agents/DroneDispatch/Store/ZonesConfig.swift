@@ -1,3 +1,4 @@
+package import ApplicationKit
 package import DroneDispatchRules
 
 /// The city as it is stored under `zones_config` and answered by `GET /zones`. Polygons are `[longitude, latitude]`

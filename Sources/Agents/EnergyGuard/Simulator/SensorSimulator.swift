@@ -174,35 +174,29 @@ package final class SensorSimulator: Service, Sendable {
     }
 
     private func publish() async throws {
-        var pause = Backoff(pauseMs: store.settings.pausesMs)
-        var wakeUps = news.stream.makeAsyncIterator()
-        while true {
-            let (batch, droppedBefore, hasEnded) = state.withLock { state in
-                (state.buffer.first(store.settings.publishBatchMax), state.buffer.dropped, state.hasEnded)
-            }
-            if batch.isEmpty {
-                if hasEnded { return }
-                guard await wakeUps.next() != nil else { throw CancellationError() }
-                continue
-            }
-            do throws(ClientError) {
-                // What live readings follow is the past, and not something to watch.
-                try await store.publish(batch, isReplay: !configuration.goesOnLive)
-                pause.reset()
-                state.withLock { state in
-                    state.buffer.remove(batch, droppedBefore: droppedBefore)
-                    state.counters.published += batch.count
-                }
-            } catch {
-                // A reading published twice does no harm: it has the same time, and everyone drops it.
-                if case .closed = error { throw error }
-                state.withLock { $0.counters.retries += 1 }
-                let pauseMs = pause.nextMs()
-                logger.warning(
-                    "readings could not be published; trying again",
-                    metadata: ["error": "\(error)", "pause_ms": "\(pauseMs)"])
-                try await Task.sleep(for: .milliseconds(pauseMs))
-            }
+        for await _ in news.stream {
+            // A reading published twice does no harm: it has the same time, and everyone drops it.
+            while try await untilReachable(
+                pausesMs: store.settings.pausesMs, logger, onFailure: { state.withLock { $0.counters.retries += 1 } },
+                publishBatch)
+            {}
+            if state.withLock({ $0.hasEnded && $0.buffer.first(1).isEmpty }) { return }
         }
+        throw CancellationError()
+    }
+
+    /// Publishes the oldest readings of the buffer. Returns false when it is empty.
+    private func publishBatch() async throws -> Bool {
+        let (batch, droppedBefore) = state.withLock {
+            ($0.buffer.first(store.settings.publishBatchMax), $0.buffer.dropped)
+        }
+        guard !batch.isEmpty else { return false }
+        // What live readings follow is the past, and not something to watch.
+        try await store.publish(batch, isReplay: !configuration.goesOnLive)
+        state.withLock { state in
+            state.buffer.remove(batch, droppedBefore: droppedBefore)
+            state.counters.published += batch.count
+        }
+        return true
     }
 }

@@ -1,3 +1,4 @@
+import ApplicationKit
 package import EnergyGuardRules
 import JSON
 
@@ -17,7 +18,7 @@ package enum EnergyInputError: Error, Equatable, CustomStringConvertible {
     }
 }
 
-/// JSON in and out, in one place.
+/// JSON whose failures are ``EnergyInputError``s.
 enum EnergyJSON {
     /// Bytes of a document; members in alphabetical order, so that equal documents are equal bytes.
     static func encode(_ value: some Encodable) throws -> [UInt8] {
@@ -26,15 +27,7 @@ enum EnergyJSON {
 
     /// A document from bytes. Throws ``EnergyInputError/malformed(_:)`` for what is no JSON.
     static func decode<Value: Decodable>(_ type: Value.Type, _ bytes: [UInt8]) throws(EnergyInputError) -> Value {
-        do {
-            return try JSONDocument.decode(type, from: bytes)
-        } catch let error as EnergyInputError {
-            throw error
-        } catch let error as DecodingError {
-            throw .malformed(JSONDocument.problem(error))
-        } catch {
-            throw .malformed("\(error)")
-        }
+        do { return try StoredJSON.decode(type, from: bytes, key: "") } catch { throw .malformed(error.problem) }
     }
 
     /// A value from bytes. Throws ``EnergyInputError/malformed(_:)`` for what is no JSON.

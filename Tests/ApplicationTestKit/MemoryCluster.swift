@@ -1,11 +1,11 @@
-import DroneDispatch
-import Logging
-import StormoClient
+import ApplicationKit
+package import Logging
+package import StormoClient
 import Synchronization
-import Wire
+package import Wire
 
 /// A cluster in memory: registers, locks and topics as one process sees them, with faults on demand.
-final class MemoryCluster: FleetCluster {
+package final class MemoryCluster: ApplicationCluster {
     private struct State {
         var cells: [Key: Cell] = [:]
         var nextVersion: UInt64 = 1
@@ -19,7 +19,7 @@ final class MemoryCluster: FleetCluster {
     }
 
     /// What is asked of the cluster, for faults to choose by.
-    enum Operation: Sendable, Hashable {
+    package enum Operation: Sendable, Hashable {
         case get(String)
         case write(String)
         case scan(String)
@@ -27,7 +27,7 @@ final class MemoryCluster: FleetCluster {
     }
 
     /// How an operation goes wrong.
-    enum Fault: Sendable {
+    package enum Fault: Sendable {
         /// Not done.
         case fails(ClientError)
         /// Done, and the answer lost.
@@ -36,22 +36,24 @@ final class MemoryCluster: FleetCluster {
 
     private let state = Mutex(State())
 
+    package init() {}
+
     /// Sets or clears what goes wrong.
-    func setFault(_ fault: (@Sendable (Operation) -> Fault?)?) {
+    package func setFault(_ fault: (@Sendable (Operation) -> Fault?)?) {
         state.withLock { $0.fault = fault }
     }
 
     /// Lets the holder of a lock wait for the answer to a renewal.
-    func delayRenewals(of lock: String, ms: Int) { state.withLock { $0.renewalDelaysMs[lock] = ms } }
+    package func delayRenewals(of lock: String, ms: Int) { state.withLock { $0.renewalDelaysMs[lock] = ms } }
 
     /// Lets the next write of a key with this prefix wait until ``letGo()``.
-    func holdNextWrite(of prefix: String) { state.withLock { $0.heldPrefix = prefix } }
+    package func holdNextWrite(of prefix: String) { state.withLock { $0.heldPrefix = prefix } }
 
     /// Whether a write waits.
-    var isHolding: Bool { state.withLock { $0.isHolding } }
+    package var isHolding: Bool { state.withLock { $0.isHolding } }
 
     /// Lets the write that waits go on.
-    func letGo() { state.withLock { $0.isHolding = false } }
+    package func letGo() { state.withLock { $0.isHolding = false } }
 
     private func waitWhileHeld(_ key: Key) async {
         let isHeld = state.withLock { state in
@@ -63,10 +65,10 @@ final class MemoryCluster: FleetCluster {
     }
 
     /// All records of a topic.
-    func records(_ topic: String) -> [Record] { state.withLock { $0.topics[topic] ?? [] } }
+    package func records(_ topic: String) -> [Record] { state.withLock { $0.topics[topic] ?? [] } }
 
     /// Keys that hold a value now, in order.
-    func keys(prefix: String) -> [String] {
+    package func keys(prefix: String) -> [String] {
         state.withLock { state in
             state.cells.filter { if case .value = $0.value.content { true } else { false } }
                 .map(\.key.description).filter { $0.hasPrefix(prefix) }.sorted()
@@ -81,25 +83,25 @@ final class MemoryCluster: FleetCluster {
         }
     }
 
-    func get(_ key: Key, consistency: Consistency) async throws(ClientError) -> VersionedValue? {
+    package func get(_ key: Key, consistency: Consistency) async throws(ClientError) -> VersionedValue? {
         _ = try fault(.get(key.description))
         return state.withLock { VersionedValue($0.cells[key]) }
     }
 
     @discardableResult
-    func put(
+    package func put(
         _ key: Key, _ value: [UInt8], ttlMs: UInt64?, consistency: Consistency
     ) async throws(ClientError) -> WriteAnswer {
         try await change(key, .value(value), if: .none)
     }
 
-    func compareAndSet(
+    package func compareAndSet(
         _ key: Key, _ value: [UInt8], if condition: Condition, ttlMs: UInt64?
     ) async throws(ClientError) -> WriteAnswer {
         try await change(key, .value(value), if: condition)
     }
 
-    func delete(_ key: Key, if condition: Condition) async throws(ClientError) -> WriteAnswer {
+    package func delete(_ key: Key, if condition: Condition) async throws(ClientError) -> WriteAnswer {
         try await change(key, .tombstone, if: condition)
     }
 
@@ -130,7 +132,7 @@ final class MemoryCluster: FleetCluster {
         return answer
     }
 
-    func scan(
+    package func scan(
         prefix: [UInt8], after: [UInt8], limit: Int, keysOnly: Bool, isDescending: Bool
     ) async throws(ClientError) -> ScanAnswer {
         _ = try fault(.scan(String(decoding: prefix, as: UTF8.self)))
@@ -148,7 +150,7 @@ final class MemoryCluster: FleetCluster {
         }
     }
 
-    func publishEach(_ topic: String, _ records: [Record]) async -> PublishOutcome {
+    package func publishEach(_ topic: String, _ records: [Record]) async -> PublishOutcome {
         let losesAnswer: Bool
         do throws(ClientError) { losesAnswer = try fault(.publish(topic)) } catch {
             return PublishOutcome(count: records.count, error: error)
@@ -170,11 +172,11 @@ final class MemoryCluster: FleetCluster {
         return PublishOutcome(places: positions)
     }
 
-    func acquire(_ name: String, owner: String, ttlMs: UInt64) async throws(ClientError) -> WriteAnswer {
+    package func acquire(_ name: String, owner: String, ttlMs: UInt64) async throws(ClientError) -> WriteAnswer {
         try await change(StormoClient.lockKey(name), .value(Array(owner.utf8)), if: .absent)
     }
 
-    func renew(_ name: String, token: Ballot, ttlMs: UInt64) async throws(ClientError) -> WriteAnswer {
+    package func renew(_ name: String, token: Ballot, ttlMs: UInt64) async throws(ClientError) -> WriteAnswer {
         let key = StormoClient.lockKey(name)
         _ = try fault(.write(key.description))
         let delayMs = state.withLock { $0.renewalDelaysMs[name] ?? 0 }
@@ -185,62 +187,26 @@ final class MemoryCluster: FleetCluster {
         }
     }
 
-    func traced<Result, Failure: Error>(
+    package func traced<Result, Failure: Error>(
         _ name: String, in context: TraceContext?, detail: String, _ work: () async throws(Failure) -> Result
     ) async throws(Failure) -> Result { try await work() }
 
-    func release(_ name: String, token: Ballot) async throws(ClientError) -> WriteAnswer {
+    package func release(_ name: String, token: Ballot) async throws(ClientError) -> WriteAnswer {
         try await change(StormoClient.lockKey(name), .tombstone, if: .version(token))
     }
 
     /// Takes a lock from whoever holds it, as its expiry would.
-    func expireLock(_ name: String) {
+    package func expireLock(_ name: String) {
         state.withLock { $0.cells[StormoClient.lockKey(name)] = nil }
     }
 
-    func ensureTopic(_ name: String, _ configuration: TopicConfiguration) async throws(ClientError) {}
+    package func ensureTopic(_ name: String, _ configuration: TopicConfiguration) async throws(ClientError) {}
 
-    func follow(
+    package func follow(
         _ topic: String, logger: Logger, _ handle: @escaping @Sendable ([PositionedRecord]) async throws -> Void
     ) async throws {
         let (records, writer) = AsyncStream<PositionedRecord>.makeStream()
         state.withLock { $0.followers[topic, default: []].append(writer) }
         for await record in records { try await handle([record]) }
     }
-}
-
-/// A store over a cluster in memory with a clock of its own, one millisecond further at each look.
-func memoryStore(
-    _ cluster: MemoryCluster, publisher: String = "test", clock: TestClock = TestClock()
-) -> FleetStore<MemoryCluster> {
-    FleetStore(
-        cluster: cluster, publisher: publisher, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() },
-        nowMs: { clock.next() })
-}
-
-/// A clock that moves when it is looked at.
-final class TestClock: Sendable {
-    private let ms: Mutex<Int64>
-
-    init(_ ms: Int64 = 1_770_000_000_000) { self.ms = Mutex(ms) }
-
-    func next() -> Int64 {
-        ms.withLock { ms in
-            ms += 1
-            return ms
-        }
-    }
-
-    func advance(_ by: Int64) { ms.withLock { $0 += by } }
-}
-
-/// Waits until something holds; false after `seconds`.
-func eventually(within seconds: Double = 20, _ condition: () async throws -> Bool) async rethrows -> Bool {
-    let clock = ContinuousClock()
-    let end = clock.now + .seconds(seconds)
-    while clock.now < end {
-        if try await condition() { return true }
-        try? await Task.sleep(for: .milliseconds(5))
-    }
-    return try await condition()
 }

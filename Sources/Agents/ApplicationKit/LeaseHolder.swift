@@ -14,7 +14,7 @@ package struct HeldLease: Sendable, Hashable {
 
 /// Takes and renews locks, counting each lease from before its request by the monotonic clock, and ending it by the clock
 /// drift before the cluster may pass it on.
-package struct LeaseHolder<Cluster: FleetCluster>: Sendable {
+package struct LeaseHolder<Cluster: ApplicationCluster>: Sendable {
     private let cluster: Cluster
     private let owner: String
     private let ttlMs: UInt64

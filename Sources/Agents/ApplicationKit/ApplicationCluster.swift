@@ -2,8 +2,8 @@ package import Logging
 package import StormoClient
 package import Wire
 
-/// What the fleet's programs use of a cluster. ``StormoClient`` is the one of production; tests have one in memory.
-package protocol FleetCluster: KeyStore {
+/// The operations of a cluster that applications use. ``StormoClient`` implements them in production, and `MemoryCluster` in tests.
+package protocol ApplicationCluster: KeyStore {
     /// Sets a key whatever it holds.
     @discardableResult
     func put(
@@ -37,20 +37,15 @@ package protocol FleetCluster: KeyStore {
     ) async throws(Failure) -> Result
 }
 
-extension FleetCluster {
+extension ApplicationCluster {
     /// Appends records to a topic. Throws when any of them is not there, or may not be.
     @discardableResult
-    func publish(_ topic: String, _ records: [Record]) async throws(ClientError) -> [RecordPosition] {
+    package func publish(_ topic: String, _ records: [Record]) async throws(ClientError) -> [RecordPosition] {
         try await publishEach(topic, records).positions()
     }
 
-    /// Makes the topics of the fleet that do not exist.
-    package func ensureFleetTopics() async throws(ClientError) {
-        for topic in FleetNames.topics { try await ensureTopic(topic.name, topic.configuration) }
-    }
-
     /// What follows `prefix` in the names of all keys that begin with it.
-    func names(behind prefix: String) async throws(ClientError) -> [String] {
+    package func names(behind prefix: String) async throws(ClientError) -> [String] {
         var names: [String] = []
         var after: [UInt8]? = []
         while let from = after {
@@ -64,13 +59,13 @@ extension FleetCluster {
     }
 }
 
-extension StormoClient: FleetCluster {
-    /// See `FleetCluster`.
+extension StormoClient: ApplicationCluster {
+    /// See `ApplicationCluster`.
     package func ensureTopic(_ name: String, _ configuration: TopicConfiguration) async throws(ClientError) {
         _ = try await topic(name, creating: configuration)
     }
 
-    /// See `FleetCluster`: reads from the end on, without a group.
+    /// See `ApplicationCluster`: reads from the end on, without a group.
     package func follow(
         _ topic: String, logger: Logger, _ handle: @escaping @Sendable ([PositionedRecord]) async throws -> Void
     ) async throws {
@@ -78,28 +73,4 @@ extension StormoClient: FleetCluster {
             try await handle(records)
         }
     }
-}
-
-/// A value read from the cluster and the version a compare-and-set on it must name.
-package struct Versioned<Value: Sendable>: Sendable {
-    /// The value.
-    package var value: Value
-    /// Its version.
-    package var version: Ballot
-
-    package init(_ value: Value, version: Ballot) {
-        self.value = value
-        self.version = version
-    }
-}
-
-extension Versioned: Equatable where Value: Equatable {}
-extension Versioned: Hashable where Value: Hashable {}
-
-/// What became of a replacement by compare-and-set.
-package enum Replacement<Value: Sendable>: Sendable {
-    /// It was made.
-    case applied(Versioned<Value>)
-    /// Somebody else was first; this is what is there, nil when nothing is.
-    case refused(Versioned<Value>?)
 }

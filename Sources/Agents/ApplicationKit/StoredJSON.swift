@@ -1,0 +1,49 @@
+import JSON
+
+/// A stored document that is not what its key promises.
+package struct DocumentError: Error, Sendable, Hashable, CustomStringConvertible {
+    /// The document's key.
+    package var key: String
+    /// What is wrong with it.
+    package var problem: String
+    /// Whether it is a file and not a document in the cluster; `key` is its path then.
+    package var isFile: Bool
+
+    package init(key: String, problem: String, isFile: Bool = false) {
+        self.key = key
+        self.problem = problem
+        self.isFile = isFile
+    }
+
+    /// One line for people.
+    package var description: String {
+        isFile
+            ? "\(key): \(problem)" : "the document \(key) cannot be read: \(problem); correct it, or delete its key"
+    }
+}
+
+/// The JSON documents that applications store in keys and records.
+package enum StoredJSON {
+    /// The document as JSON in UTF-8, members in the order of their names, so that equal documents are equal bytes.
+    /// - Precondition: all its numbers are finite.
+    package static func encode(_ document: some Encodable) -> [UInt8] {
+        // Documents hold finite numbers and text only; an encoder that fails on those is broken, not the input.
+        guard let bytes = try? JSONDocument.encode(document) else {
+            preconditionFailure("a \(type(of: document)) holds a number that JSON has no text for")
+        }
+        return bytes
+    }
+
+    /// Reads a document back; `key` is named in the error.
+    package static func decode<Document: Decodable>(
+        _ type: Document.Type, from bytes: [UInt8], key: @autoclosure () -> String
+    ) throws(DocumentError) -> Document {
+        do {
+            return try JSONDocument.decode(type, from: bytes)
+        } catch let error as DecodingError {
+            throw DocumentError(key: key(), problem: JSONDocument.problem(error))
+        } catch {
+            throw DocumentError(key: key(), problem: "\(error)")
+        }
+    }
+}
