@@ -34,9 +34,6 @@ let lifecycle = Target.Dependency.product(name: "ServiceLifecycle", package: "sw
 let hummingbirdCore = Target.Dependency.product(name: "HummingbirdCore", package: "hummingbird")
 let httpTypes = Target.Dependency.product(name: "HTTPTypes", package: "swift-http-types")
 let nioSSL = Target.Dependency.product(name: "NIOSSL", package: "swift-nio-ssl")
-let x509 = Target.Dependency.product(name: "X509", package: "swift-certificates")
-let asn1 = Target.Dependency.product(name: "SwiftASN1", package: "swift-asn1")
-let crypto = Target.Dependency.product(name: "Crypto", package: "swift-crypto")
 let arguments = Target.Dependency.product(name: "ArgumentParser", package: "swift-argument-parser")
 let yams = Target.Dependency.product(name: "Yams", package: "Yams")
 
@@ -104,9 +101,6 @@ let package = Package(
     dependencies: [
         .package(url: "https://github.com/apple/swift-nio.git", from: "2.101.0"),
         .package(url: "https://github.com/apple/swift-nio-ssl.git", from: "2.37.0"),
-        .package(url: "https://github.com/apple/swift-certificates.git", from: "1.21.0"),
-        .package(url: "https://github.com/apple/swift-asn1.git", from: "1.7.0"),
-        .package(url: "https://github.com/apple/swift-crypto.git", from: "4.5.0"),
         .package(url: "https://github.com/apple/swift-log.git", from: "1.14.0"),
         .package(url: "https://github.com/apple/swift-collections.git", from: "1.3.0"),
         .package(url: "https://github.com/apple/swift-argument-parser.git", from: "1.5.0"),
@@ -123,10 +117,10 @@ let package = Package(
         library("Wire", "Wire/Wire", ["CLZ4"]),
         .systemLibrary(
             name: "COpenSSL", path: "Sources/Wire/COpenSSL", pkgConfig: "libcrypto", providers: [.apt(["libssl-dev"])]),
-        library("Certificates", "Wire/Certificates", ["Wire", x509, asn1, crypto]),
+        library("Certificates", "Wire/Certificates", ["Wire", "COpenSSL"]),
         library(
             "WireTransport", "Wire/WireTransport",
-            ["Wire", "Certificates", "COpenSSL", nioCore, nioPosix, nioSSL, x509, asn1, logging, deque]),
+            ["Wire", "Certificates", "COpenSSL", nioCore, nioPosix, nioSSL, logging, deque]),
         library("WireProbe", "Wire/WireProbe", ["Wire", "WireTransport", "JSON", nioCore, nioPosix]),
         library(
             "StormoClient", "Wire/StormoClient",
@@ -188,7 +182,7 @@ let package = Package(
                 "NodeCore",
                 "NodeStorage", "Gateway", "Telemetry", "Diagnosis", "Settings", "ApplicationKit", "CommandKit",
                 arguments,
-                logging, lifecycle, x509,
+                logging, lifecycle,
                 nioCore, nioPosix,
                 .product(name: "Histogram", package: "hdrhistogram-swift"),
             ],
@@ -262,7 +256,7 @@ let package = Package(
                 "Stormo", "CommandKit", "StormoClient", "Simulation", "Settings", "Telemetry", "Wire", "Certificates",
                 "WireTransport",
                 "RealData",
-                nioCore, nioPosix, logging, x509,
+                nioCore, nioPosix, logging,
             ], exclude: ["Hosts"]),
         tests("TidyTests", []),
     ]

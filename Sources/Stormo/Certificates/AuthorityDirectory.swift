@@ -2,7 +2,6 @@ import Certificates
 import CommandKit
 import Settings
 import WireTransport
-import X509
 
 /// The directory of a cluster's certificate authority. `ca.crt` has the authorities that are trusted, `ca.key` signs, and
 /// `next.key` is there while the next authority is trusted already and does not sign yet.
@@ -49,7 +48,7 @@ struct AuthorityDirectory: Sendable {
         }
         let trusted = try CertificateFile.read(trustedPath)
         let key = try key(keyPath)
-        guard let own = trusted.first(where: { $0.publicKey == key.publicKey }) else {
+        guard let own = trusted.first(where: { $0.matches(key) }) else {
             throw CertificateProblem.otherKey(certificate: trustedPath, key: keyPath)
         }
         return (CertificateAuthority(.init(certificate: own, key: key)), [own] + trusted.filter { $0 != own })
@@ -60,7 +59,7 @@ struct AuthorityDirectory: Sendable {
         let (signing, trusted) = try authority()
         if Files.exists(nextKeyPath) {
             let next = try key(nextKeyPath)
-            guard trusted.contains(where: { $0.publicKey == next.publicKey }) else {
+            guard trusted.contains(where: { $0.matches(next) }) else {
                 throw CertificateProblem.otherKey(certificate: trustedPath, key: nextKeyPath)
             }
             Files.rename(nextKeyPath, to: keyPath)
@@ -77,7 +76,7 @@ struct AuthorityDirectory: Sendable {
         return .trusted
     }
 
-    private func key(_ path: String) throws -> Certificate.PrivateKey {
+    private func key(_ path: String) throws -> PrivateKey {
         try PEMFile(try CertificateFile.text(path), path: path).privateKey()
     }
 

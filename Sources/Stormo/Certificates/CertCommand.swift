@@ -4,7 +4,6 @@ import CommandKit
 import Settings
 import Wire
 import WireTransport
-import X509
 
 /// `stormo cert`: certificates for TLS between the hosts of a cluster.
 struct CertCommand: ParsableCommand {
@@ -55,7 +54,7 @@ struct CertCommand: ParsableCommand {
         func run() throws {
             let directory = authority.directory
             let made = try directory.make(name: name, days: days, nowMs: Int64(SystemClock.wallMs))
-            let expires = Certificate.text(made.notValidAfter)
+            let expires = made.expiryText
             format.print(
                 ["directory": directory.path, "name": made.name, "expires": expires],
                 lines: [

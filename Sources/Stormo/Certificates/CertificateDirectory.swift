@@ -1,7 +1,6 @@
 import Certificates
 import CommandKit
 import WireTransport
-import X509
 
 /// A directory as `--tls` takes it: a certificate, its key, and the authorities that others' may be of.
 struct CertificateDirectory: Sendable {

@@ -3,7 +3,6 @@ import Logging
 import ServiceLifecycle
 import Settings
 import WireTransport
-import X509
 
 /// Replaces a process's credentials when their files change, so that certificates and secrets are renewed without a restart.
 struct CredentialRenewal: Service {
@@ -53,7 +52,7 @@ struct CredentialRenewal: Service {
         credentials.replace(with: new)
         var metadata: Logger.Metadata = [:]
         if let certificate = new.tls?.certificate {
-            metadata["certificate"] = "valid until \(Certificate.text(certificate.notValidAfter))"
+            metadata["certificate"] = "valid until \(certificate.expiryText)"
         }
         logger.notice("new credentials hold for connections from now on", metadata: metadata)
     }

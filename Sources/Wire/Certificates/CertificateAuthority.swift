@@ -1,7 +1,4 @@
-import Crypto
-import FoundationEssentials
-import SwiftASN1
-package import X509
+import COpenSSL
 
 /// A cluster's own certificate authority: it issues the certificates by which nodes, gateways, agents and commands know each
 /// other.
@@ -9,15 +6,15 @@ package struct CertificateAuthority: Sendable {
     /// A certificate with its key.
     package struct Issued: Sendable {
         package let certificate: Certificate
-        package let key: Certificate.PrivateKey
+        package let key: PrivateKey
 
-        package init(certificate: Certificate, key: Certificate.PrivateKey) {
+        package init(certificate: Certificate, key: PrivateKey) {
             self.certificate = certificate
             self.key = key
         }
 
         /// The key as PEM text.
-        package var keyPEM: String { get throws { try key.serializeAsPEM().pemString + "\n" } }
+        package var keyPEM: String { get throws { try key.pem } }
     }
 
     /// What is known of a certificate's holder.
@@ -47,62 +44,87 @@ package struct CertificateAuthority: Sendable {
     package let own: Issued
 
     /// Clocks of hosts may differ: a certificate is valid from this long before it was made, in seconds.
-    private static let backdatedSeconds: Double = 3_600
+    private static let backdatedSeconds: Int64 = 3_600
 
     /// An authority whose certificate and key are at hand.
     package init(_ own: Issued) { self.own = own }
 
-    /// A new one.
+    /// Creates an authority with a new key.
     package init(name: String, days: Int, nowMs: Int64) throws {
-        let key = P256.Signing.PrivateKey()
-        let subject = try DistinguishedName { CommonName(name) }
         own = try Self.sign(
-            key, subject: subject, issuer: subject, by: Certificate.PrivateKey(key), days: days, nowMs: nowMs
-        ) {
-            Critical(BasicConstraints.isCertificateAuthority(maxPathLength: 0))
-            Critical(KeyUsage(keyCertSign: true, cRLSign: true))
-            SubjectKeyIdentifier(hash: Certificate.PrivateKey(key).publicKey)
-        }
+            name: name, by: nil, days: days, nowMs: nowMs,
+            extensions: [
+                (NID_basic_constraints, "critical,CA:TRUE,pathlen:0"), (NID_key_usage, "critical,keyCertSign,cRLSign"),
+                (NID_subject_key_identifier, "hash"),
+            ])
     }
 
     /// Issues a certificate with a new key. It does not outlive the authority: nobody would accept it then.
     package func issue(to holder: Holder, days: Int, nowMs: Int64) throws -> Issued {
-        let names = holder.hosts.map { host in
-            IPAddress.bytes(host).map { GeneralName.ipAddress(ASN1OctetString(contentBytes: $0[...])) }
-                ?? .dnsName(host)
+        var extensions = [(NID_basic_constraints, "critical,CA:FALSE"), (NID_key_usage, "critical,digitalSignature")]
+        // While one authority replaces another, both have the same name.
+        if own.certificate.object.withPointer({ X509_get0_subject_key_id($0) != nil }) {
+            extensions.append((NID_authority_key_identifier, "keyid:always"))
         }
-        return try Self.sign(
-            P256.Signing.PrivateKey(), subject: try DistinguishedName { CommonName(holder.name) },
-            issuer: own.certificate.subject, by: own.key, days: days, nowMs: nowMs,
-            endingBy: own.certificate.notValidAfter
-        ) {
-            Critical(BasicConstraints.notCertificateAuthority)
-            Critical(KeyUsage(digitalSignature: true))
-            // While one authority replaces another, both have the same name.
-            AuthorityKeyIdentifier(
-                keyIdentifier: SubjectKeyIdentifier(hash: own.certificate.publicKey).keyIdentifier)
-            if names.isEmpty {
-                try ExtendedKeyUsage([.clientAuth])
-            } else {
-                try ExtendedKeyUsage([.serverAuth, .clientAuth])
-                SubjectAlternativeNames(names)
-            }
+        // `Holder` admits no character that has a meaning in this list.
+        let names = holder.hosts.map { IPAddress.bytes($0) == nil ? "DNS:\($0)" : "IP:\($0)" }
+        extensions.append((NID_ext_key_usage, names.isEmpty ? "clientAuth" : "serverAuth,clientAuth"))
+        if !names.isEmpty { extensions.append((NID_subject_alt_name, names.joined(separator: ","))) }
+        return try Self.sign(name: holder.name, by: own, days: days, nowMs: nowMs, extensions: extensions)
+    }
+
+    /// Makes a key and its certificate, self-signed if `issuer` is nil. Extensions are in the syntax of x509v3_config(5).
+    private static func sign(
+        name: String, by issuer: Issued?, days: Int, nowMs: Int64, extensions: [(Int32, String)]
+    ) throws -> Issued {
+        let key = try PrivateKey()
+        let draft = try OpenSSLObject(X509_new(), free: X509_free)
+        let signer = issuer?.certificate.object ?? draft
+        let end = min(nowMs / 1_000 + Int64(days) * 86_400, (issuer?.certificate.expiryMs ?? .max) / 1_000)
+        let der = try draft.withPointer { draft in
+            try check(X509_set_version(draft, Int(X509_VERSION_3)))
+            try setRandomSerialNumber(of: draft)
+            try setSubject(of: draft, commonName: name)
+            try check(key.object.withPointer { X509_set_pubkey(draft, $0) })
+            guard ASN1_TIME_set(X509_getm_notBefore(draft), time_t(nowMs / 1_000 - backdatedSeconds)) != nil,
+                ASN1_TIME_set(X509_getm_notAfter(draft), time_t(end)) != nil
+            else { throw OpenSSLError() }
+            try signer.withPointer { try complete(draft, issuer: $0, extensions: extensions) }
+            try check((issuer?.key ?? key).object.withPointer { X509_sign(draft, $0, EVP_sha256()) })
+            var bytes: UnsafeMutablePointer<UInt8>?
+            let count = i2d_X509(draft, &bytes)
+            defer { CRYPTO_free(bytes, nil, 0) }
+            try check(count)
+            return Array(UnsafeBufferPointer(start: bytes, count: Int(count)))
+        }
+        guard let certificate = Certificate(der: der) else { throw OpenSSLError() }
+        return Issued(certificate: certificate, key: key)
+    }
+
+    /// RFC 5280 allows positive numbers of up to 20 bytes.
+    private static func setRandomSerialNumber(of draft: OpaquePointer) throws {
+        try OpenSSLObject(BN_new(), free: BN_free).withPointer { number in
+            try check(BN_rand(number, 159, BN_RAND_TOP_ONE, BN_RAND_BOTTOM_ANY))
+            guard BN_to_ASN1_INTEGER(number, X509_get_serialNumber(draft)) != nil else { throw OpenSSLError() }
         }
     }
 
-    private static func sign(
-        _ key: P256.Signing.PrivateKey, subject: DistinguishedName, issuer: DistinguishedName,
-        by issuerKey: Certificate.PrivateKey, days: Int, nowMs: Int64, endingBy last: Date = .distantFuture,
-        @ExtensionsBuilder extensions: () throws -> Result<Certificate.Extensions, any Error>
-    ) throws -> Issued {
-        let now = Date(timeIntervalSince1970: Double(nowMs) / 1_000)
-        let own = Certificate.PrivateKey(key)
-        let certificate = try Certificate(
-            version: .v3, serialNumber: Certificate.SerialNumber(), publicKey: own.publicKey,
-            notValidBefore: now.addingTimeInterval(-backdatedSeconds),
-            notValidAfter: min(now.addingTimeInterval(Double(days) * 86_400), last), issuer: issuer, subject: subject,
-            signatureAlgorithm: .ecdsaWithSHA256, extensions: try Certificate.Extensions(builder: extensions),
-            issuerPrivateKey: issuerKey)
-        return Issued(certificate: certificate, key: own)
+    private static func setSubject(of draft: OpaquePointer, commonName: String) throws {
+        try OpenSSLObject(X509_NAME_new(), free: X509_NAME_free).withPointer { name in
+            // With the string type given, OpenSSL does not limit the name to 64 characters.
+            try check(X509_NAME_add_entry_by_NID(name, NID_commonName, V_ASN1_UTF8STRING, commonName, -1, -1, 0))
+            try check(X509_set_subject_name(draft, name))
+        }
+    }
+
+    /// Sets the parts that depend on the issuer's certificate.
+    private static func complete(_ draft: OpaquePointer, issuer: OpaquePointer, extensions: [(Int32, String)]) throws {
+        try check(X509_set_issuer_name(draft, X509_get_subject_name(issuer)))
+        var context = X509V3_CTX()
+        X509V3_set_ctx(&context, issuer, draft, nil, nil, 0)
+        for (kind, value) in extensions {
+            let made = try OpenSSLObject(X509V3_EXT_nconf_nid(nil, &context, kind, value), free: X509_EXTENSION_free)
+            try check(made.withPointer { X509_add_ext(draft, $0, -1) })
+        }
     }
 }

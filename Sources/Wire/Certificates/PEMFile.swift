@@ -1,6 +1,4 @@
 import FoundationEssentials
-import SwiftASN1
-package import X509
 
 /// A file of PEM blocks (RFC 7468), read as leniently as OpenSSL reads it: lines of any length and ending, a byte order mark, text
 /// between the blocks, and blocks of other kinds beside the wanted ones.
@@ -15,9 +13,6 @@ package struct PEMFile {
                 || lines.contains { $0.hasPrefix("Proc-Type:") && $0.hasSuffix("ENCRYPTED") }
         }
     }
-
-    private static let supportedKeys =
-        "RSA of 2048 bits or more, Ed25519, or EC on the named curve P-256, P-384 or P-521"
 
     private let path: String
     private var blocks: [Block] = []
@@ -53,9 +48,9 @@ package struct PEMFile {
         var certificates: [Certificate] = []
         for block in blocks where block.label == "CERTIFICATE" {
             let bytes = try decode(block)
-            guard let certificate = try? Certificate(derEncoded: bytes) else {
+            guard let certificate = Certificate(der: bytes) else {
                 throw problem(
-                    "its certificate number \(certificates.count + 1) is damaged, or its key is not \(Self.supportedKeys)"
+                    "its certificate number \(certificates.count + 1) is damaged, or its key is not \(PrivateKey.supportedKinds)"
                 )
             }
             certificates.append(certificate)
@@ -65,7 +60,7 @@ package struct PEMFile {
     }
 
     /// The only private key. Throws when there is none or several, or when it is encrypted or of an unsupported kind.
-    package func privateKey() throws(CertificateProblem) -> Certificate.PrivateKey {
+    package func privateKey() throws(CertificateProblem) -> PrivateKey {
         let keys = blocks.filter { $0.label.hasSuffix("PRIVATE KEY") }
         guard let block = keys.first else { throw missing("private key", converter: "pkey") }
         guard keys.count == 1 else { throw problem("it holds \(keys.count) private keys, expected one") }
@@ -75,9 +70,8 @@ package struct PEMFile {
         guard block.label != "OPENSSH PRIVATE KEY" else {
             throw problem("the key is in the format of OpenSSH: convert a copy with `ssh-keygen -p -m PKCS8 -f FILE`")
         }
-        let document = PEMDocument(type: block.label, derBytes: try decode(block))
-        guard let key = try? Certificate.PrivateKey(pemDocument: document) else {
-            throw problem("the key is damaged, or is not \(Self.supportedKeys)")
+        guard let key = PrivateKey(der: try decode(block)) else {
+            throw problem("the key is damaged, or is not \(PrivateKey.supportedKinds)")
         }
         return key
     }

@@ -1,7 +1,6 @@
 import COpenSSL
 
-/// SHA-256 and codes made with it, by the system's OpenSSL. (A package of cryptography brings a library of its own,
-/// which takes longer to compile than all of Stormo.)
+/// SHA-256 and codes made with it, by the system's OpenSSL.
 package enum Digests {
     /// How long both are, in bytes.
     package static let byteCount = Int(SHA256_DIGEST_LENGTH)

@@ -1,7 +1,5 @@
 package import Certificates
 package import NIOSSL
-import SwiftASN1
-package import X509
 
 /// The certificate of this process with its key, and by whom those of others must be issued.
 package struct TLSIdentity: Sendable {
@@ -38,7 +36,7 @@ package struct TLSIdentity: Sendable {
     {
         let chain = try Certificate.read(file.text, file: file.path)
         let key = try PEMFile(keyFile.text, path: keyFile.path).privateKey()
-        switch chain.firstIndex(where: { $0.publicKey == key.publicKey }) {
+        switch chain.firstIndex(where: { $0.matches(key) }) {
         case 0: break
         case nil: throw .otherKey(certificate: file.path, key: keyFile.path)
         default:
@@ -51,11 +49,11 @@ package struct TLSIdentity: Sendable {
         verifier = PeerVerifier(authorities: authorities)
         do {
             let own = try chain.map {
-                NIOSSLCertificateSource.certificate(try NIOSSLCertificate(bytes: Array($0.derBytes), format: .der))
+                NIOSSLCertificateSource.certificate(try NIOSSLCertificate(bytes: $0.der, format: .der))
             }
             let ownKey = NIOSSLPrivateKeySource.privateKey(
-                try NIOSSLPrivateKey(bytes: Array(try key.serializeAsPEM().pemString.utf8), format: .pem))
-            let roots = try authorities.map { try NIOSSLCertificate(bytes: Array($0.derBytes), format: .der) }
+                try NIOSSLPrivateKey(bytes: Array(try key.pem.utf8), format: .pem))
+            let roots = try authorities.map { try NIOSSLCertificate(bytes: $0.der, format: .der) }
             var client = TLSConfiguration.makeClientConfiguration()
             client.minimumTLSVersion = .tlsv13
             client.verifySignatureAlgorithms = Self.signatureAlgorithms
@@ -82,7 +80,7 @@ package struct TLSIdentity: Sendable {
 
     /// When others stop accepting it, in milliseconds since 1970: at the end of its time, or of its authority's.
     package var expiryMs: Int64 {
-        let issuers = verifier.authorities.filter { $0.subject == chain[chain.count - 1].issuer }
+        let issuers = verifier.authorities.filter(chain[chain.count - 1].namesAsIssuer)
         let authorityMs = issuers.map(\.expiryMs).max() ?? .max
         return min(chain.map(\.expiryMs).min() ?? .max, authorityMs)
     }
@@ -98,15 +96,4 @@ package struct TLSIdentity: Sendable {
     package static let keyFile = "stormo.key"
     /// The certificates of the authorities.
     package static let authoritiesFile = "ca.crt"
-}
-
-extension Certificate {
-    /// As others read it.
-    package var derBytes: [UInt8] {
-        get throws {
-            var serializer = DER.Serializer()
-            try serializer.serialize(self)
-            return serializer.serializedBytes
-        }
-    }
 }

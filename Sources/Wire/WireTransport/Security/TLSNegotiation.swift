@@ -1,10 +1,8 @@
 import Certificates
 import NIOCore
 import NIOSSL
-import SwiftASN1
 import Synchronization
 import Wire
-import X509
 
 /// Why TLS did not begin.
 private enum TLSFailure: Error, Hashable {
@@ -125,11 +123,11 @@ final class TLSNegotiation: ChannelInboundHandler {
     private func verification(host: String?) -> NIOSSLCustomVerificationCallback {
         { [verifier = identity.verifier, verdict] certificates, promise in
             promise.completeWithTask {
-                let problem: String?
-                do {
-                    let chain = try certificates.map { try Certificate(derEncoded: $0.toDERBytes()) }
-                    problem = await verifier.refusal(of: chain, host: host, atMs: Int64(SystemClock.wallMs))
-                } catch { problem = "cannot be read (\(error))" }
+                let chain = certificates.compactMap { (try? $0.toDERBytes()).flatMap(Certificate.init(der:)) }
+                let problem =
+                    chain.count == certificates.count
+                    ? await verifier.refusal(of: chain, host: host, atMs: Int64(SystemClock.wallMs))
+                    : "cannot be read (it is damaged, or its key or signature is of an unsupported kind)"
                 verdict.set(problem)
                 return problem == nil || host == nil ? .certificateVerified : .failed
             }
