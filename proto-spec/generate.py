@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
-"""Writes what follows from messages.json into the files that use it, between the lines that say `generated` and `end of
-generated`. Run it after every change of messages.json; `--check` only reports what is not up to date.
+"""Writes what follows from messages.json: the files `*.generated.swift`, and in other files what stands between the lines that
+say `generated` and `end of generated`.
+Run it after every change of messages.json; `--check` only reports what is not up to date.
 
     python3 generate.py [--check]
 """
@@ -9,8 +10,11 @@ import pathlib
 import re
 import sys
 
+import swift_codecs
+
 HERE = pathlib.Path(__file__).parent
 SOURCES = HERE.parent / "Sources" / "Wire"
+GENERATED = SOURCES / "Wire/Messages/Generated"
 TABLE = json.loads((HERE / "messages.json").read_text())
 MESSAGES = [message for group in TABLE["groups"] for message in group["messages"]]
 BODIES = {body["name"]: body for body in TABLE["bodies"]}
@@ -194,7 +198,7 @@ def swift_table():
     """The table as text, for what is decoded by it. Without the words for people."""
     def bare(value):
         if isinstance(value, dict):
-            return {key: bare(item) for key, item in value.items() if key not in ("about", "title")}
+            return {key: bare(item) for key, item in value.items() if key not in ("about", "title", "swift")}
         return [bare(item) for item in value] if isinstance(value, list) else value
 
     lines = ["    static let text = #\"\"\""]
@@ -233,7 +237,7 @@ def lua(value):
         return json.dumps(value, ensure_ascii=False)
     if isinstance(value, list):
         return "{" + ", ".join(lua(item) for item in value) + "}"
-    return "{" + ", ".join(f"{lua_key(key)} = {lua(item)}" for key, item in value.items() if key not in ("about", "body", "from", "between")) + "}"
+    return "{" + ", ".join(f"{lua_key(key)} = {lua(item)}" for key, item in value.items() if key not in ("about", "body", "from", "between", "swift")) + "}"
 
 
 def lua_table():
@@ -278,17 +282,24 @@ def renewed(text, opening, closing, regions, path):
 
 
 def main(arguments):
-    stale = []
     missing = [str(path) for path, *_ in FILES if not path.exists()]
     if missing:
         raise SystemExit("this renews the sources beside it, and they are not here: " + ", ".join(missing))
-    for path, opening, closing, regions in FILES:
-        text = path.read_text()
-        new = renewed(text, opening, closing, regions, path)
-        if new != text:
-            stale.append(str(path.relative_to(HERE.parent)))
-            if arguments != ["--check"]:
-                path.write_text(new)
+    # None stands for a generated file that the table no longer has.
+    texts = dict.fromkeys(GENERATED.glob("*.generated.swift"))
+    texts |= {GENERATED / name: text for name, text in swift_codecs.files(TABLE).items()}
+    texts |= {path: renewed(path.read_text(), *rest, path) for path, *rest in FILES}
+    stale = []
+    for path, text in texts.items():
+        if path.exists() and path.read_text() == text:
+            continue
+        stale.append(str(path.relative_to(HERE.parent)))
+        if arguments == ["--check"]:
+            continue
+        if text is None:
+            path.unlink()
+        else:
+            path.write_text(text)
     if arguments == ["--check"] and stale:
         raise SystemExit("not up to date with messages.json: " + ", ".join(stale) + "; run python3 proto-spec/generate.py")
     print("up to date" if not stale else "renewed: " + ", ".join(stale))

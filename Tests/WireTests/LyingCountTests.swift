@@ -19,7 +19,7 @@ import Testing
         // What comes before the count, the field's name, its limit, and the least bytes of an element.
         let cases: [(MessageType, before: [UInt8], field: String, max: Int, least: Int)] = [
             (.clusterState, little(UInt16(0)) + zeros + [0], "members", 65_536, 24),
-            (.stats, [], "statistics", 65_536, 10),
+            (.stats, [], "items", 65_536, 10),
             (.peers, zeros + zeros, "peers", 65_536, 18),
             (.scanAnswer, [], "items", 1_000, 29),
             (.replicaPage, [], "items", 1_000, 45),
@@ -56,13 +56,13 @@ import Testing
     @Test func textsAndBytes() {
         #expect(
             refusal(.describeTopics, little(UInt16(256)) + [UInt8](repeating: 97, count: 256))
-                == .overLimit(field: "topic", found: 256, max: 255))
+                == .overLimit(field: "name", found: 256, max: 255))
         #expect(
             refusal(.describeTopics, little(UInt16(255)) + [97])
-                == .truncated(field: "topic", needed: 255, available: 1))
+                == .truncated(field: "name", needed: 255, available: 1))
         #expect(
             refusal(.describeTopics, little(UInt16(2)) + [0xC3, 0x28])
-                == .invalid(field: "topic", found: "bytes that are not UTF-8", expected: "UTF-8 text"))
+                == .invalid(field: "name", found: "bytes that are not UTF-8", expected: "UTF-8 text"))
         #expect(
             refusal(.error, little(UInt16(1)) + little(UInt16(1_025)))
                 == .overLimit(field: "detail", found: 1_025, max: 1_024))
@@ -80,7 +80,7 @@ import Testing
                 == .truncated(field: "value", needed: 1 << 20, available: 0))
         #expect(
             refusal(.scanAnswer, little(UInt32(0)) + [1] + little(UInt32(513)))
-                == .overLimit(field: "resume", found: 513, max: 512))
+                == .overLimit(field: "resume after", found: 513, max: 512))
     }
 
     @Test func numbersOutOfRange() {
@@ -104,7 +104,7 @@ import Testing
         let fetch = little(UInt64(1)) + little(UInt32(0)) + little(UInt64(0)) + little(UInt32(0))
         #expect(
             refusal(.fetch, fetch + little(UInt32(30_001)))
-                == .overLimit(field: "wait in ms", found: 30_001, max: 30_000))
+                == .overLimit(field: "wait ms", found: 30_001, max: 30_000))
         #expect(refusal(.error, little(UInt16(23)) + little(UInt16(0))) != nil)
         #expect(refusal(.watchRequest, [0, 0, 0] + little(WireLimits.watchWaitMsMax)) == nil)
         #expect(refusal(.watchRequest, [0, 0, 0] + little(WireLimits.watchWaitMsMax + 1)) != nil)

@@ -1,11 +1,6 @@
 // The protocol's own types in its encodings, shared by all messages.
 
 extension ByteWriter {
-    mutating func clusterID(_ value: ClusterID) {
-        integer(value.high)
-        integer(value.low)
-    }
-
     /// Appends a ballot: time, then node.
     public mutating func ballot(_ value: Ballot) {
         integer(value.time.rawValue)
@@ -13,9 +8,12 @@ extension ByteWriter {
     }
 
     /// Appends a key behind its length.
-    public mutating func key(_ value: Key) {
-        integer(UInt16(value.bytes.count))
-        raw(value.bytes)
+    public mutating func key(_ value: Key) { keyPrefix(value.bytes) }
+
+    /// Appends the start of a key, which may be empty, after its 16-bit length.
+    mutating func keyPrefix(_ value: [UInt8]) {
+        integer(UInt16(value.count))
+        raw(value)
     }
 
     /// Appends a cell.
@@ -36,17 +34,30 @@ extension ByteWriter {
         ballot(value.ballot)
         cell(value.cell)
     }
-
-    mutating func partition(_ value: PartitionID) {
-        integer(value.topic.rawValue)
-        integer(value.index)
-    }
 }
 
 extension ByteReader {
-    mutating func clusterID() throws(WireError) -> ClusterID {
-        let high: UInt64 = try integer("cluster id")
-        return ClusterID(high: high, low: try integer("cluster id"))
+    /// An integer of at least `min`, and at most `max`.
+    mutating func integer<T: FixedWidthInteger>(_ field: StaticString, min: T, max: T = .max) throws(WireError) -> T {
+        let value: T = try integer(field)
+        guard value >= min, value <= max else {
+            let expected = max == .max ? "at least \(min)" : "\(min) to \(max)"
+            throw .invalid(field: "\(field)", found: "\(value)", expected: expected)
+        }
+        return value
+    }
+
+    /// A size or a count that has only a limit.
+    mutating func integer(_ field: StaticString, max: UInt32) throws(WireError) -> UInt32 {
+        let value: UInt32 = try integer(field)
+        guard value <= max else { throw .overLimit(field: "\(field)", found: Int(value), max: Int(max)) }
+        return value
+    }
+
+    /// An integer for which 0 stands for none.
+    mutating func nonzeroInteger(_ field: StaticString) throws(WireError) -> UInt64? {
+        let value: UInt64 = try integer(field)
+        return value == 0 ? nil : value
     }
 
     /// A value of an enumeration by its number.
@@ -67,18 +78,23 @@ extension ByteReader {
 
     /// A key of 1 to 512 bytes.
     public mutating func key(_ field: StaticString = "key") throws(WireError) -> Key {
+        try Key(try keyPrefix(field)).validated()
+    }
+
+    /// The start of a key: 0 to 512 bytes.
+    mutating func keyPrefix(_ field: StaticString) throws(WireError) -> [UInt8] {
         let count = Int(try integer(field, as: UInt16.self))
         guard count <= WireLimits.keyBytesMax else {
             throw .overLimit(field: "\(field)", found: count, max: WireLimits.keyBytesMax)
         }
-        return try Key(try raw(field, count: count)).validated()
+        return try raw(field, count: count)
     }
 
     /// A cell.
     public mutating func cell() throws(WireError) -> Cell {
         let version = try ballot("version")
         let base = try optional("base") { reader throws(WireError) in try reader.ballot("base") }
-        let expiry: UInt64 = try integer("expiry")
+        let expiryMs = try nonzeroInteger("expiry")
         let kind: UInt8 = try integer("content")
         let content: Cell.Content
         switch kind {
@@ -86,17 +102,12 @@ extension ByteReader {
         case 1: content = .value(try blob("value", max: WireLimits.valueBytesMax))
         default: throw .invalid(field: "content", found: "\(kind)", expected: "0 (tombstone) or 1 (value)")
         }
-        return Cell(version: version, base: base, content: content, expiryMs: expiry == 0 ? nil : expiry)
+        return Cell(version: version, base: base, content: content, expiryMs: expiryMs)
     }
 
     /// An accepted cell.
     public mutating func accepted() throws(WireError) -> AcceptedCell {
         let ballot = try ballot("accepted ballot")
         return AcceptedCell(ballot: ballot, cell: try cell())
-    }
-
-    mutating func partition() throws(WireError) -> PartitionID {
-        let topic = TopicID(try integer("topic id"))
-        return PartitionID(topic: topic, index: try integer("partition"))
     }
 }

@@ -92,7 +92,7 @@ public struct FrameEncoder: Sendable {
         for _ in 0..<4 { output.integer(UInt64(0)) }
         if let trace {
             flags.insert(.traced)
-            output.traceID(trace.trace)
+            trace.trace.encode(into: &output)
             output.integer(trace.span)
             output.bool(trace.isSampled)
         }
@@ -183,7 +183,7 @@ public enum FrameDecoder {
 
         var header = FrameHeader(type: type, flags: flags, requestID: requestID, time: time, epoch: epoch)
         if flags.contains(.traced) {
-            let trace = try reader.traceID()
+            let trace = try TraceID(from: &reader)
             let span: UInt64 = try reader.integer("span")
             header.trace = TraceContext(
                 trace: trace, span: span, isSampled: try reader.integer("trace flags", as: UInt8.self) & 1 == 1)

@@ -96,7 +96,7 @@ public struct Ring: Sendable, Equatable {
 
     /// Appends the ring to a message or a journal record.
     public func encode(into writer: inout ByteWriter) {
-        writer.clusterID(clusterID)
+        clusterID.encode(into: &writer)
         writer.integer(epoch.rawValue)
         layout.encode(into: &writer)
         writer.optional(next) { $1.encode(into: &$0) }
@@ -105,7 +105,7 @@ public struct Ring: Sendable, Equatable {
 
     /// Reads a ring.
     public init(from reader: inout ByteReader) throws(WireError) {
-        let clusterID = try reader.clusterID()
+        let clusterID = try ClusterID(from: &reader)
         let epoch = Epoch(try reader.integer("epoch"))
         let layout = try RingLayout(from: &reader)
         let next = try reader.optional("next layout") { reader throws(WireError) in try RingLayout(from: &reader) }

@@ -42,14 +42,4 @@ public struct TokenRange: Hashable, Sendable, CustomStringConvertible {
 
     /// Both ends, in hexadecimal digits.
     public var description: String { "(\(Hex.fixed(after)), \(Hex.fixed(through))]" }
-
-    func encode(into writer: inout ByteWriter) {
-        writer.integer(after)
-        writer.integer(through)
-    }
-
-    init(from reader: inout ByteReader) throws(WireError) {
-        after = try reader.integer("range after")
-        through = try reader.integer("range through")
-    }
 }

@@ -1,0 +1,218 @@
+// Generated from proto-spec/messages.json by proto-spec/generate.py. Do not edit.
+
+/// Ships batches to a follower; without batches it is a heartbeat that reports the high watermark.
+public struct Append: Hashable, Sendable {
+    public var partition: PartitionID
+    public var epoch: LogEpoch
+    /// Where the log of the primary stands before the first batch: the end offset of the batch before it.
+    public var previousEnd: Offset
+    /// The epoch of the batch before it; 0 at the start of the log.
+    public var previousEpoch: LogEpoch
+    /// What the primary has committed.
+    public var highWatermark: Offset
+    /// First offset that the primary has left.
+    public var firstOffset: Offset
+    /// What the primary knows of producers whose batches are below its first offset: for a follower that begins
+    /// there.
+    public var producers: [ProducerPosition]
+    public var batches: [RecordBatch]
+
+    public init(
+        partition: PartitionID, epoch: LogEpoch, previousEnd: Offset, previousEpoch: LogEpoch,
+        highWatermark: Offset, firstOffset: Offset, producers: [ProducerPosition] = [], batches: [RecordBatch]
+    ) {
+        self.partition = partition
+        self.epoch = epoch
+        self.previousEnd = previousEnd
+        self.previousEpoch = previousEpoch
+        self.highWatermark = highWatermark
+        self.firstOffset = firstOffset
+        self.producers = producers
+        self.batches = batches
+    }
+
+    func encode(into writer: inout ByteWriter) {
+        partition.encode(into: &writer)
+        writer.integer(epoch)
+        writer.integer(previousEnd)
+        writer.integer(previousEpoch)
+        writer.integer(highWatermark)
+        writer.integer(firstOffset)
+        writer.list(producers) { $1.encode(into: &$0) }
+        writer.list(batches) { $1.encode(into: &$0) }
+    }
+
+    init(from reader: inout ByteReader) throws(WireError) {
+        partition = try PartitionID(from: &reader)
+        epoch = try reader.integer("epoch")
+        previousEnd = try reader.integer("previous end")
+        previousEpoch = try reader.integer("previous epoch")
+        highWatermark = try reader.integer("high watermark")
+        firstOffset = try reader.integer("first offset")
+        producers = try reader.list("producers", max: 10_000, minBytes: 36) { reader throws(WireError) in
+            try ProducerPosition(from: &reader)
+        }
+        batches = try reader.list("batches", max: 65_536, minBytes: 61) { reader throws(WireError) in
+            try RecordBatch(from: &reader)
+        }
+    }
+}
+
+/// The last batch that a producer has in a partition: what distinguishes its next one from a duplicate.
+public struct ProducerPosition: Hashable, Sendable {
+    /// Which producer; never 0.
+    public var producerID: UInt64
+    /// The producer's number of the batch's first record.
+    public var sequence: UInt64
+    public var count: UInt32
+    /// Its offset.
+    public var baseOffset: Offset
+    /// When it was appended, in milliseconds since 1970.
+    public var appendedMs: UInt64
+
+    public init(producerID: UInt64, sequence: UInt64, count: UInt32, baseOffset: Offset, appendedMs: UInt64) {
+        self.producerID = producerID
+        self.sequence = sequence
+        self.count = count
+        self.baseOffset = baseOffset
+        self.appendedMs = appendedMs
+    }
+
+    /// Appends the fields in the protocol's encoding.
+    public func encode(into writer: inout ByteWriter) {
+        writer.integer(producerID)
+        writer.integer(sequence)
+        writer.integer(count)
+        writer.integer(baseOffset)
+        writer.integer(appendedMs)
+    }
+
+    /// Reads the fields, and throws for one that is out of bounds.
+    public init(from reader: inout ByteReader) throws(WireError) {
+        producerID = try reader.integer("producer id", min: 1)
+        sequence = try reader.integer("sequence")
+        count = try reader.integer("count")
+        baseOffset = try reader.integer("base offset")
+        appendedMs = try reader.integer("appended ms")
+    }
+}
+
+/// A follower's response to an `append`. One-way, like that.
+public struct Appended: Hashable, Sendable {
+    public var partition: PartitionID
+    /// The epoch of the request, or the higher one that this replica knows: then the sender is no primary any more.
+    public var epoch: LogEpoch
+    /// The replica's present log.
+    public var logID: LogID
+    /// Whether the batch before the shipped ones stands in this log too.
+    public var matched: Bool
+    /// Matched: the durable end of what is known to agree with the primary's log. Not matched: where the primary
+    /// should try next, which is not above the end of this log.
+    public var end: Offset
+
+    public init(partition: PartitionID, epoch: LogEpoch, logID: LogID, matched: Bool, end: Offset) {
+        self.partition = partition
+        self.epoch = epoch
+        self.logID = logID
+        self.matched = matched
+        self.end = end
+    }
+
+    func encode(into writer: inout ByteWriter) {
+        partition.encode(into: &writer)
+        writer.integer(epoch)
+        writer.integer(logID)
+        writer.bool(matched)
+        writer.integer(end)
+    }
+
+    init(from reader: inout ByteReader) throws(WireError) {
+        partition = try PartitionID(from: &reader)
+        epoch = try reader.integer("epoch")
+        logID = try reader.integer("log id")
+        matched = try reader.bool("matched")
+        end = try reader.integer("end")
+    }
+}
+
+/// The configuration of the partition has changed: the receiver reads it. One-way.
+public struct Reconfigured: Hashable, Sendable {
+    public var partition: PartitionID
+
+    public init(partition: PartitionID) {
+        self.partition = partition
+    }
+
+    func encode(into writer: inout ByteWriter) {
+        partition.encode(into: &writer)
+    }
+
+    init(from reader: inout ByteReader) throws(WireError) {
+        partition = try PartitionID(from: &reader)
+    }
+}
+
+/// Asks a member of the in-sync set where its log ends. One-way; needs the feature `rollback`.
+public struct LogQuery: Hashable, Sendable {
+    public var partition: PartitionID
+    /// Repeated in the response, so that the candidate ignores responses to earlier queries.
+    public var round: UInt64
+
+    public init(partition: PartitionID, round: UInt64) {
+        self.partition = partition
+        self.round = round
+    }
+
+    func encode(into writer: inout ByteWriter) {
+        partition.encode(into: &writer)
+        writer.integer(round)
+    }
+
+    init(from reader: inout ByteReader) throws(WireError) {
+        partition = try PartitionID(from: &reader)
+        round = try reader.integer("round")
+    }
+}
+
+/// Where a replica's log ends. One-way, like `logQuery`.
+public struct LogState: Hashable, Sendable {
+    public var partition: PartitionID
+    public var round: UInt64
+    /// The replica's present log.
+    public var logID: LogID
+    /// The epoch of the last batch; 0 when the log has none.
+    public var lastEpoch: LogEpoch
+    /// The offset after the last batch.
+    public var end: Offset
+    /// False while the replica is read-only, damaged or shutting down.
+    public var canLead: Bool
+
+    public init(
+        partition: PartitionID, round: UInt64, logID: LogID, lastEpoch: LogEpoch, end: Offset, canLead: Bool
+    ) {
+        self.partition = partition
+        self.round = round
+        self.logID = logID
+        self.lastEpoch = lastEpoch
+        self.end = end
+        self.canLead = canLead
+    }
+
+    func encode(into writer: inout ByteWriter) {
+        partition.encode(into: &writer)
+        writer.integer(round)
+        writer.integer(logID)
+        writer.integer(lastEpoch)
+        writer.integer(end)
+        writer.bool(canLead)
+    }
+
+    init(from reader: inout ByteReader) throws(WireError) {
+        partition = try PartitionID(from: &reader)
+        round = try reader.integer("round")
+        logID = try reader.integer("log id")
+        lastEpoch = try reader.integer("last epoch")
+        end = try reader.integer("end")
+        canLead = try reader.bool("can lead")
+    }
+}

@@ -1,0 +1,454 @@
+// Generated from proto-spec/messages.json by proto-spec/generate.py. Do not edit.
+
+/// The content of a frame.
+public enum Message: Hashable, Sendable {
+    /// Opens a connection.
+    case hello(Hello)
+    /// Says what was agreed, who listens, and over which nonce the other side must prove itself.
+    case challenge(Challenge)
+    /// The connecting side proves that it knows the secret (handshake.md).
+    case proof(SecretProof)
+    /// The listening side proves it too; the connection is open.
+    case welcome(SecretProof)
+    /// Answers any request that is refused (errors.md).
+    case error(ErrorMessage)
+    /// Asks for the ring and the members.
+    case clusterRequest
+    /// The cluster as the answering node sees it.
+    case clusterState(ClusterState)
+    /// Asks for the node's statistics.
+    case statsRequest
+    /// Counters and gauges of a node, by name, in a fixed order.
+    case stats(NodeStatistics)
+    /// Asks how the node finds the others.
+    case peersRequest
+    /// The other nodes as a node finds them: whether its requests reach them, and what time it is there.
+    case peers(PeerReport)
+    /// Reads a key.
+    case readRequest(ReadRequest)
+    /// What a read found.
+    case readAnswer(ReadAnswer)
+    /// Changes a key.
+    case writeRequest(WriteRequest)
+    /// What became of a write.
+    case writeAnswer(WriteAnswer)
+    /// Lists keys.
+    case scanRequest(ScanRequest)
+    /// A page of a scan.
+    case scanAnswer(ScanAnswer)
+    /// Follows keys.
+    case watchRequest(WatchRequest)
+    /// What has changed.
+    case watchAnswer(WatchAnswer)
+    /// Creates a topic unless it exists.
+    case createTopic(CreateTopic)
+    /// Describes topics.
+    case describeTopics(DescribeTopics)
+    /// Topics, in the order of their names.
+    case topics(Topics)
+    /// Deletes a topic.
+    case deleteTopic(DescribeTopics)
+    /// The topic is deleted.
+    case deleted
+    /// Appends a batch.
+    case produce(Produce)
+    /// The batch is on disk on every in-sync replica.
+    case produced(Produced)
+    /// Reads records from an offset.
+    case fetch(Fetch)
+    /// Batches from a primary.
+    case fetched(Fetched)
+    /// Finds a place in a partition.
+    case offsetRequest(OffsetRequest)
+    /// Where something is in a partition.
+    case offsetAnswer(OffsetAnswer)
+    /// Changes a topic, which must exist; its partitions can only become more.
+    case alterTopic(CreateTopic)
+    /// Makes a node the primary of a partition.
+    case electPrimary(ElectPrimary)
+    /// The node will be the primary.
+    case elected(Elected)
+    /// Asks a node to pass a `produce`, `fetch`, `offsetRequest` or `describeTopics` to another node, which the
+    /// client cannot reach, and to return its answer.
+    case forward(Forward)
+    /// Phase 1 of Paxos: asks a replica to refuse accepts below a ballot.
+    case prepare(Prepare)
+    /// A replica's state of one key, in response to a `prepare` or, as `replicaState`, to a `replicaRead`.
+    case promise(ReplicaState)
+    /// Phase 2 of Paxos: asks a replica to store a cell under a ballot.
+    case accept(Accept)
+    /// A replica's yes to an accept.
+    case accepted(AcceptedReply)
+    /// A replica's no to a prepare or an accept.
+    case refused(RefusedReply)
+    /// Asks a replica for its own copy.
+    case replicaRead(ReadRequest)
+    /// The replica's own copy.
+    case replicaState(ReplicaState)
+    /// Asks a replica for its own page of keys.
+    case replicaScan(ScanRequest)
+    /// A replica's own page of a scan, tombstones and expired cells included.
+    case replicaPage(ReplicaPage)
+    /// Notifies a replica of an interest in a prefix, which lapses unless it is reported again.
+    case subscribe(Subscribe)
+    /// A replica's answer to an interest.
+    case subscribed(Subscribed)
+    /// Keys for which the replica has accepted something, to those with an interest.
+    case changedKeys(ChangedKeys)
+    /// Ships batches to a follower; without batches it is a heartbeat that reports the high watermark.
+    case append(Append)
+    /// A follower's response to an `append`.
+    case appended(Appended)
+    /// The configuration of the partition has changed: the receiver reads it.
+    case reconfigured(Reconfigured)
+    /// Asks a member of the in-sync set where its log ends.
+    case logQuery(LogQuery)
+    /// Where a replica's log ends.
+    case logState(LogState)
+    /// Proposes the first ring.
+    case bootstrapRequest(BootstrapRequest)
+    /// An initial member's durable vote.
+    case bootstrapVote(BootstrapVote)
+    /// The whole body is a membership message (membership.md).
+    case gossip([UInt8])
+    /// Asks for the ring.
+    case ringRequest
+    /// The ring in force.
+    case ringState(RingState)
+    /// The sender holds everything that the next layout gives it.
+    case rangesTransferred(RangesTransferred)
+    /// Changes the ring.
+    case changeRing(ChangeRing)
+    /// What a change of the ring does.
+    case ringPlan(RingPlan)
+    /// Forgets a member that is dead or has left and is not in the ring; `invalid` when nobody is called so,
+    /// `ringRefused` when it lives or is in the ring.
+    case forgetMember(ForgetMember)
+    /// The request was carried out.
+    case done
+    /// Asks for the registers of a range.
+    case rangeRequest(RangeRequest)
+    /// A page of a replica's registers with their promises.
+    case rangePage(RangePage)
+    /// Asks for a Merkle tree (hashing.md).
+    case treeRequest(TreeRequest)
+    /// The leaves of a tree.
+    case tree(Tree)
+    /// Cells that may be dropped for good.
+    case collect(Collect)
+    /// Says for each item of a `collect` whether the replica agrees.
+    case collected(Collected)
+    /// Begins a repair, or asks how far it is.
+    case repairRequest(RepairRequest)
+    /// How far a node's comparison with the other replicas is.
+    case repairStatus(RepairStatus)
+    /// The first request on a bulk connection with the feature `rollback`; sent one-way when the sender has a new
+    /// mark.
+    case marks(Marks)
+    /// Is answered at once.
+    case ping
+    /// Answers a `ping`.
+    case pong
+    /// Lets the node ping all others.
+    case reachRequest(ReachRequest)
+    /// How long the other nodes took to answer a ping.
+    case reach(Reach)
+    /// Asks what runs there.
+    case aboutRequest
+    /// What runs on a node.
+    case about(About)
+    /// Asks for the latest events, as the log has them from `info` on.
+    case eventsRequest(EventsRequest)
+    /// What a node's log says that operators should read.
+    case events(Events)
+    /// Asks for the statistics of the last hour.
+    case historyRequest(HistoryRequest)
+    /// Statistics of a node, sampled regularly.
+    case history(History)
+    /// Shows frames of the node as they pass.
+    case tapRequest(TapRequest)
+    /// Frames that have passed.
+    case tapped(Tapped)
+    /// Counts what passes: by message type, peer, key and topic.
+    case countRequest(CountRequest)
+    /// What has passed since the last answer, by message type, peer, key and topic.
+    case counts(Counts)
+    /// Asks for what the node has recorded of a trace.
+    case traceRequest(TraceRequest)
+    /// Recorded parts of traces.
+    case spans(Spans)
+
+    /// Its number on the wire.
+    public var type: MessageType {
+        switch self {
+        case .hello: .hello
+        case .challenge: .challenge
+        case .proof: .proof
+        case .welcome: .welcome
+        case .error: .error
+        case .clusterRequest: .clusterRequest
+        case .clusterState: .clusterState
+        case .statsRequest: .statsRequest
+        case .stats: .stats
+        case .peersRequest: .peersRequest
+        case .peers: .peers
+        case .readRequest: .readRequest
+        case .readAnswer: .readAnswer
+        case .writeRequest: .writeRequest
+        case .writeAnswer: .writeAnswer
+        case .scanRequest: .scanRequest
+        case .scanAnswer: .scanAnswer
+        case .watchRequest: .watchRequest
+        case .watchAnswer: .watchAnswer
+        case .createTopic: .createTopic
+        case .describeTopics: .describeTopics
+        case .topics: .topics
+        case .deleteTopic: .deleteTopic
+        case .deleted: .deleted
+        case .produce: .produce
+        case .produced: .produced
+        case .fetch: .fetch
+        case .fetched: .fetched
+        case .offsetRequest: .offsetRequest
+        case .offsetAnswer: .offsetAnswer
+        case .alterTopic: .alterTopic
+        case .electPrimary: .electPrimary
+        case .elected: .elected
+        case .forward: .forward
+        case .prepare: .prepare
+        case .promise: .promise
+        case .accept: .accept
+        case .accepted: .accepted
+        case .refused: .refused
+        case .replicaRead: .replicaRead
+        case .replicaState: .replicaState
+        case .replicaScan: .replicaScan
+        case .replicaPage: .replicaPage
+        case .subscribe: .subscribe
+        case .subscribed: .subscribed
+        case .changedKeys: .changedKeys
+        case .append: .append
+        case .appended: .appended
+        case .reconfigured: .reconfigured
+        case .logQuery: .logQuery
+        case .logState: .logState
+        case .bootstrapRequest: .bootstrapRequest
+        case .bootstrapVote: .bootstrapVote
+        case .gossip: .gossip
+        case .ringRequest: .ringRequest
+        case .ringState: .ringState
+        case .rangesTransferred: .rangesTransferred
+        case .changeRing: .changeRing
+        case .ringPlan: .ringPlan
+        case .forgetMember: .forgetMember
+        case .done: .done
+        case .rangeRequest: .rangeRequest
+        case .rangePage: .rangePage
+        case .treeRequest: .treeRequest
+        case .tree: .tree
+        case .collect: .collect
+        case .collected: .collected
+        case .repairRequest: .repairRequest
+        case .repairStatus: .repairStatus
+        case .marks: .marks
+        case .ping: .ping
+        case .pong: .pong
+        case .reachRequest: .reachRequest
+        case .reach: .reach
+        case .aboutRequest: .aboutRequest
+        case .about: .about
+        case .eventsRequest: .eventsRequest
+        case .events: .events
+        case .historyRequest: .historyRequest
+        case .history: .history
+        case .tapRequest: .tapRequest
+        case .tapped: .tapped
+        case .countRequest: .countRequest
+        case .counts: .counts
+        case .traceRequest: .traceRequest
+        case .spans: .spans
+        }
+    }
+
+    func encode(into writer: inout ByteWriter) {
+        switch self {
+        case .hello(let body): body.encode(into: &writer)
+        case .challenge(let body): body.encode(into: &writer)
+        case .proof(let body): body.encode(into: &writer)
+        case .welcome(let body): body.encode(into: &writer)
+        case .error(let body): body.encode(into: &writer)
+        case .clusterRequest: break
+        case .clusterState(let body): body.encode(into: &writer)
+        case .statsRequest: break
+        case .stats(let body): body.encode(into: &writer)
+        case .peersRequest: break
+        case .peers(let body): body.encode(into: &writer)
+        case .readRequest(let body): body.encode(into: &writer)
+        case .readAnswer(let body): body.encode(into: &writer)
+        case .writeRequest(let body): body.encode(into: &writer)
+        case .writeAnswer(let body): body.encode(into: &writer)
+        case .scanRequest(let body): body.encode(into: &writer)
+        case .scanAnswer(let body): body.encode(into: &writer)
+        case .watchRequest(let body): body.encode(into: &writer)
+        case .watchAnswer(let body): body.encode(into: &writer)
+        case .createTopic(let body): body.encode(into: &writer)
+        case .describeTopics(let body): body.encode(into: &writer)
+        case .topics(let body): body.encode(into: &writer)
+        case .deleteTopic(let body): body.encode(into: &writer)
+        case .deleted: break
+        case .produce(let body): body.encode(into: &writer)
+        case .produced(let body): body.encode(into: &writer)
+        case .fetch(let body): body.encode(into: &writer)
+        case .fetched(let body): body.encode(into: &writer)
+        case .offsetRequest(let body): body.encode(into: &writer)
+        case .offsetAnswer(let body): body.encode(into: &writer)
+        case .alterTopic(let body): body.encode(into: &writer)
+        case .electPrimary(let body): body.encode(into: &writer)
+        case .elected(let body): body.encode(into: &writer)
+        case .forward(let body): body.encode(into: &writer)
+        case .prepare(let body): body.encode(into: &writer)
+        case .promise(let body): body.encode(into: &writer)
+        case .accept(let body): body.encode(into: &writer)
+        case .accepted(let body): body.encode(into: &writer)
+        case .refused(let body): body.encode(into: &writer)
+        case .replicaRead(let body): body.encode(into: &writer)
+        case .replicaState(let body): body.encode(into: &writer)
+        case .replicaScan(let body): body.encode(into: &writer)
+        case .replicaPage(let body): body.encode(into: &writer)
+        case .subscribe(let body): body.encode(into: &writer)
+        case .subscribed(let body): body.encode(into: &writer)
+        case .changedKeys(let body): body.encode(into: &writer)
+        case .append(let body): body.encode(into: &writer)
+        case .appended(let body): body.encode(into: &writer)
+        case .reconfigured(let body): body.encode(into: &writer)
+        case .logQuery(let body): body.encode(into: &writer)
+        case .logState(let body): body.encode(into: &writer)
+        case .bootstrapRequest(let body): body.encode(into: &writer)
+        case .bootstrapVote(let body): body.encode(into: &writer)
+        case .gossip(let bytes): writer.raw(bytes)
+        case .ringRequest: break
+        case .ringState(let body): body.encode(into: &writer)
+        case .rangesTransferred(let body): body.encode(into: &writer)
+        case .changeRing(let body): body.encode(into: &writer)
+        case .ringPlan(let body): body.encode(into: &writer)
+        case .forgetMember(let body): body.encode(into: &writer)
+        case .done: break
+        case .rangeRequest(let body): body.encode(into: &writer)
+        case .rangePage(let body): body.encode(into: &writer)
+        case .treeRequest(let body): body.encode(into: &writer)
+        case .tree(let body): body.encode(into: &writer)
+        case .collect(let body): body.encode(into: &writer)
+        case .collected(let body): body.encode(into: &writer)
+        case .repairRequest(let body): body.encode(into: &writer)
+        case .repairStatus(let body): body.encode(into: &writer)
+        case .marks(let body): body.encode(into: &writer)
+        case .ping: break
+        case .pong: break
+        case .reachRequest(let body): body.encode(into: &writer)
+        case .reach(let body): body.encode(into: &writer)
+        case .aboutRequest: break
+        case .about(let body): body.encode(into: &writer)
+        case .eventsRequest(let body): body.encode(into: &writer)
+        case .events(let body): body.encode(into: &writer)
+        case .historyRequest(let body): body.encode(into: &writer)
+        case .history(let body): body.encode(into: &writer)
+        case .tapRequest(let body): body.encode(into: &writer)
+        case .tapped(let body): body.encode(into: &writer)
+        case .countRequest(let body): body.encode(into: &writer)
+        case .counts(let body): body.encode(into: &writer)
+        case .traceRequest(let body): body.encode(into: &writer)
+        case .spans(let body): body.encode(into: &writer)
+        }
+    }
+
+    init(_ type: MessageType, from reader: inout ByteReader) throws(WireError) {
+        switch type {
+        case .hello: self = .hello(try Hello(from: &reader))
+        case .challenge: self = .challenge(try Challenge(from: &reader))
+        case .proof: self = .proof(try SecretProof(from: &reader))
+        case .welcome: self = .welcome(try SecretProof(from: &reader))
+        case .error: self = .error(try ErrorMessage(from: &reader))
+        case .clusterRequest: self = .clusterRequest
+        case .clusterState: self = .clusterState(try ClusterState(from: &reader))
+        case .statsRequest: self = .statsRequest
+        case .stats: self = .stats(try NodeStatistics(from: &reader))
+        case .peersRequest: self = .peersRequest
+        case .peers: self = .peers(try PeerReport(from: &reader))
+        case .readRequest: self = .readRequest(try ReadRequest(from: &reader))
+        case .readAnswer: self = .readAnswer(try ReadAnswer(from: &reader))
+        case .writeRequest: self = .writeRequest(try WriteRequest(from: &reader))
+        case .writeAnswer: self = .writeAnswer(try WriteAnswer(from: &reader))
+        case .scanRequest: self = .scanRequest(try ScanRequest(from: &reader))
+        case .scanAnswer: self = .scanAnswer(try ScanAnswer(from: &reader))
+        case .watchRequest: self = .watchRequest(try WatchRequest(from: &reader))
+        case .watchAnswer: self = .watchAnswer(try WatchAnswer(from: &reader))
+        case .createTopic: self = .createTopic(try CreateTopic(from: &reader))
+        case .describeTopics: self = .describeTopics(try DescribeTopics(from: &reader))
+        case .topics: self = .topics(try Topics(from: &reader))
+        case .deleteTopic: self = .deleteTopic(try DescribeTopics(from: &reader))
+        case .deleted: self = .deleted
+        case .produce: self = .produce(try Produce(from: &reader))
+        case .produced: self = .produced(try Produced(from: &reader))
+        case .fetch: self = .fetch(try Fetch(from: &reader))
+        case .fetched: self = .fetched(try Fetched(from: &reader))
+        case .offsetRequest: self = .offsetRequest(try OffsetRequest(from: &reader))
+        case .offsetAnswer: self = .offsetAnswer(try OffsetAnswer(from: &reader))
+        case .alterTopic: self = .alterTopic(try CreateTopic(from: &reader))
+        case .electPrimary: self = .electPrimary(try ElectPrimary(from: &reader))
+        case .elected: self = .elected(try Elected(from: &reader))
+        case .forward: self = .forward(try Forward(from: &reader))
+        case .prepare: self = .prepare(try Prepare(from: &reader))
+        case .promise: self = .promise(try ReplicaState(from: &reader))
+        case .accept: self = .accept(try Accept(from: &reader))
+        case .accepted: self = .accepted(try AcceptedReply(from: &reader))
+        case .refused: self = .refused(try RefusedReply(from: &reader))
+        case .replicaRead: self = .replicaRead(try ReadRequest(from: &reader))
+        case .replicaState: self = .replicaState(try ReplicaState(from: &reader))
+        case .replicaScan: self = .replicaScan(try ScanRequest(from: &reader))
+        case .replicaPage: self = .replicaPage(try ReplicaPage(from: &reader))
+        case .subscribe: self = .subscribe(try Subscribe(from: &reader))
+        case .subscribed: self = .subscribed(try Subscribed(from: &reader))
+        case .changedKeys: self = .changedKeys(try ChangedKeys(from: &reader))
+        case .append: self = .append(try Append(from: &reader))
+        case .appended: self = .appended(try Appended(from: &reader))
+        case .reconfigured: self = .reconfigured(try Reconfigured(from: &reader))
+        case .logQuery: self = .logQuery(try LogQuery(from: &reader))
+        case .logState: self = .logState(try LogState(from: &reader))
+        case .bootstrapRequest: self = .bootstrapRequest(try BootstrapRequest(from: &reader))
+        case .bootstrapVote: self = .bootstrapVote(try BootstrapVote(from: &reader))
+        case .gossip: self = .gossip(reader.rest())
+        case .ringRequest: self = .ringRequest
+        case .ringState: self = .ringState(try RingState(from: &reader))
+        case .rangesTransferred: self = .rangesTransferred(try RangesTransferred(from: &reader))
+        case .changeRing: self = .changeRing(try ChangeRing(from: &reader))
+        case .ringPlan: self = .ringPlan(try RingPlan(from: &reader))
+        case .forgetMember: self = .forgetMember(try ForgetMember(from: &reader))
+        case .done: self = .done
+        case .rangeRequest: self = .rangeRequest(try RangeRequest(from: &reader))
+        case .rangePage: self = .rangePage(try RangePage(from: &reader))
+        case .treeRequest: self = .treeRequest(try TreeRequest(from: &reader))
+        case .tree: self = .tree(try Tree(from: &reader))
+        case .collect: self = .collect(try Collect(from: &reader))
+        case .collected: self = .collected(try Collected(from: &reader))
+        case .repairRequest: self = .repairRequest(try RepairRequest(from: &reader))
+        case .repairStatus: self = .repairStatus(try RepairStatus(from: &reader))
+        case .marks: self = .marks(try Marks(from: &reader))
+        case .ping: self = .ping
+        case .pong: self = .pong
+        case .reachRequest: self = .reachRequest(try ReachRequest(from: &reader))
+        case .reach: self = .reach(try Reach(from: &reader))
+        case .aboutRequest: self = .aboutRequest
+        case .about: self = .about(try About(from: &reader))
+        case .eventsRequest: self = .eventsRequest(try EventsRequest(from: &reader))
+        case .events: self = .events(try Events(from: &reader))
+        case .historyRequest: self = .historyRequest(try HistoryRequest(from: &reader))
+        case .history: self = .history(try History(from: &reader))
+        case .tapRequest: self = .tapRequest(try TapRequest(from: &reader))
+        case .tapped: self = .tapped(try Tapped(from: &reader))
+        case .countRequest: self = .countRequest(try CountRequest(from: &reader))
+        case .counts: self = .counts(try Counts(from: &reader))
+        case .traceRequest: self = .traceRequest(try TraceRequest(from: &reader))
+        case .spans: self = .spans(try Spans(from: &reader))
+        }
+    }
+}

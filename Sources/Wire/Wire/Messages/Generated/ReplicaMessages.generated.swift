@@ -1,0 +1,221 @@
+// Generated from proto-spec/messages.json by proto-spec/generate.py. Do not edit.
+
+/// Phase 1 of Paxos: asks a replica to refuse accepts below a ballot.
+public struct Prepare: Hashable, Sendable {
+    public var key: Key
+    public var ballot: Ballot
+
+    public init(key: Key, ballot: Ballot) {
+        self.key = key
+        self.ballot = ballot
+    }
+
+    func encode(into writer: inout ByteWriter) {
+        writer.key(key)
+        writer.ballot(ballot)
+    }
+
+    init(from reader: inout ByteReader) throws(WireError) {
+        key = try reader.key("key")
+        ballot = try reader.ballot("ballot")
+    }
+}
+
+/// A replica's state of one key, in response to a `prepare` or, as `replicaState`, to a `replicaRead`.
+public struct ReplicaState: Hashable, Sendable {
+    /// What it has accepted last.
+    public var accepted: AcceptedCell?
+    /// Its promise; only reported to reads that ask a quorum for the highest ballot.
+    public var promised: Ballot
+
+    public init(accepted: AcceptedCell?, promised: Ballot) {
+        self.accepted = accepted
+        self.promised = promised
+    }
+
+    func encode(into writer: inout ByteWriter) {
+        writer.optional(accepted) { $0.accepted($1) }
+        writer.ballot(promised)
+    }
+
+    init(from reader: inout ByteReader) throws(WireError) {
+        accepted = try reader.optional("accepted") { reader throws(WireError) in
+            try reader.accepted()
+        }
+        promised = try reader.ballot("promised")
+    }
+}
+
+/// Phase 2 of Paxos: asks a replica to store a cell under a ballot.
+public struct Accept: Hashable, Sendable {
+    public var key: Key
+    public var ballot: Ballot
+    public var cell: Cell
+    /// A later ballot that the replica is asked to promise along with its acceptance, for the proposer's next
+    /// change.
+    public var next: Ballot?
+
+    public init(key: Key, ballot: Ballot, cell: Cell, next: Ballot?) {
+        self.key = key
+        self.ballot = ballot
+        self.cell = cell
+        self.next = next
+    }
+
+    func encode(into writer: inout ByteWriter) {
+        writer.key(key)
+        writer.ballot(ballot)
+        writer.cell(cell)
+        writer.optional(next) { $0.ballot($1) }
+    }
+
+    init(from reader: inout ByteReader) throws(WireError) {
+        key = try reader.key("key")
+        ballot = try reader.ballot("ballot")
+        cell = try reader.cell()
+        next = try reader.optional("next") { reader throws(WireError) in
+            try reader.ballot("next")
+        }
+    }
+}
+
+/// A replica's yes to an accept.
+public struct AcceptedReply: Hashable, Sendable {
+    /// Whether the next ballot that was asked for is promised. Never so for a duplicate.
+    public var nextPromised: Bool
+
+    public init(nextPromised: Bool) {
+        self.nextPromised = nextPromised
+    }
+
+    func encode(into writer: inout ByteWriter) {
+        writer.bool(nextPromised)
+    }
+
+    init(from reader: inout ByteReader) throws(WireError) {
+        nextPromised = try reader.bool("next promised")
+    }
+}
+
+/// A replica's no to a prepare or an accept.
+public struct RefusedReply: Hashable, Sendable {
+    public var promised: Ballot
+    /// Under which ballot it has accepted last; zero for never.
+    public var acceptedBallot: Ballot
+
+    public init(promised: Ballot, acceptedBallot: Ballot) {
+        self.promised = promised
+        self.acceptedBallot = acceptedBallot
+    }
+
+    func encode(into writer: inout ByteWriter) {
+        writer.ballot(promised)
+        writer.ballot(acceptedBallot)
+    }
+
+    init(from reader: inout ByteReader) throws(WireError) {
+        promised = try reader.ballot("promised")
+        acceptedBallot = try reader.ballot("accepted ballot")
+    }
+}
+
+/// A replica's own page of a scan, tombstones and expired cells included.
+public struct ReplicaPage: Hashable, Sendable {
+    public var items: [Item]
+    /// Whether there are keys of the prefix behind the last item.
+    public var hasMore: Bool
+
+    public init(items: [Item], hasMore: Bool) {
+        self.items = items
+        self.hasMore = hasMore
+    }
+
+    func encode(into writer: inout ByteWriter) {
+        writer.list(items) { $1.encode(into: &$0) }
+        writer.bool(hasMore)
+    }
+
+    init(from reader: inout ByteReader) throws(WireError) {
+        items = try reader.list("items", max: 1_000, minBytes: 45) { reader throws(WireError) in
+            try ReplicaPage.Item(from: &reader)
+        }
+        hasMore = try reader.bool("has more")
+    }
+}
+
+extension ReplicaPage {
+    /// A key and what this replica has accepted for it.
+    public struct Item: Hashable, Sendable {
+        public var key: Key
+        public var accepted: AcceptedCell
+
+        public init(key: Key, accepted: AcceptedCell) {
+            self.key = key
+            self.accepted = accepted
+        }
+
+        func encode(into writer: inout ByteWriter) {
+            writer.key(key)
+            writer.accepted(accepted)
+        }
+
+        init(from reader: inout ByteReader) throws(WireError) {
+            key = try reader.key("key")
+            accepted = try reader.accepted()
+        }
+    }
+}
+
+/// Notifies a replica of an interest in a prefix, which lapses unless it is reported again.
+public struct Subscribe: Hashable, Sendable {
+    public var prefix: [UInt8]
+
+    public init(prefix: [UInt8]) {
+        self.prefix = prefix
+    }
+
+    func encode(into writer: inout ByteWriter) {
+        writer.keyPrefix(prefix)
+    }
+
+    init(from reader: inout ByteReader) throws(WireError) {
+        prefix = try reader.keyPrefix("prefix")
+    }
+}
+
+/// A replica's answer to an interest.
+public struct Subscribed: Hashable, Sendable {
+    /// Whether it had the interest already: if not, changes may have gone by untold.
+    public var wasKnown: Bool
+
+    public init(wasKnown: Bool) {
+        self.wasKnown = wasKnown
+    }
+
+    func encode(into writer: inout ByteWriter) {
+        writer.bool(wasKnown)
+    }
+
+    init(from reader: inout ByteReader) throws(WireError) {
+        wasKnown = try reader.bool("was known")
+    }
+}
+
+/// Keys for which the replica has accepted something, to those with an interest. One-way.
+public struct ChangedKeys: Hashable, Sendable {
+    public var keys: [Key]
+
+    public init(keys: [Key]) {
+        self.keys = keys
+    }
+
+    func encode(into writer: inout ByteWriter) {
+        writer.list(keys) { $0.key($1) }
+    }
+
+    init(from reader: inout ByteReader) throws(WireError) {
+        keys = try reader.list("keys", max: 1_000, minBytes: 3) { reader throws(WireError) in
+            try reader.key("keys")
+        }
+    }
+}

@@ -1,0 +1,240 @@
+// Generated from proto-spec/messages.json by proto-spec/generate.py. Do not edit.
+
+/// Proposes the first ring. It follows from the initial members alone, so all of them propose the same one.
+public struct BootstrapRequest: Hashable, Sendable {
+    public var ring: Ring
+
+    public init(ring: Ring) {
+        self.ring = ring
+    }
+
+    func encode(into writer: inout ByteWriter) {
+        ring.encode(into: &writer)
+    }
+
+    init(from reader: inout ByteReader) throws(WireError) {
+        ring = try Ring(from: &reader)
+    }
+}
+
+/// An initial member's durable vote. One-way, like `bootstrapRequest`.
+public struct BootstrapVote: Hashable, Sendable {
+    /// Whether it voted for the proposed ring; false when it has voted for another or has a ring already.
+    public var agreed: Bool
+    /// The ring it has in force, when there is one.
+    public var ring: Ring?
+
+    public init(agreed: Bool, ring: Ring?) {
+        self.agreed = agreed
+        self.ring = ring
+    }
+
+    func encode(into writer: inout ByteWriter) {
+        writer.bool(agreed)
+        writer.optional(ring) { $1.encode(into: &$0) }
+    }
+
+    init(from reader: inout ByteReader) throws(WireError) {
+        agreed = try reader.bool("agreed")
+        ring = try reader.optional("ring") { reader throws(WireError) in
+            try Ring(from: &reader)
+        }
+    }
+}
+
+/// The ring in force. This and `ringRequest` are sent one-way too: a node that sees a lower epoch in a frame
+/// reports its ring, one that sees a higher epoch asks for it.
+public struct RingState: Hashable, Sendable {
+    /// The ring in force; none before the bootstrap.
+    public var ring: Ring?
+
+    public init(ring: Ring?) {
+        self.ring = ring
+    }
+
+    func encode(into writer: inout ByteWriter) {
+        writer.optional(ring) { $1.encode(into: &$0) }
+    }
+
+    init(from reader: inout ByteReader) throws(WireError) {
+        ring = try reader.optional("ring") { reader throws(WireError) in
+            try Ring(from: &reader)
+        }
+    }
+}
+
+/// The sender holds everything that the next layout gives it. One-way.
+public struct RangesTransferred: Hashable, Sendable {
+    /// The joint epoch.
+    public var epoch: Epoch
+
+    public init(epoch: Epoch) {
+        self.epoch = epoch
+    }
+
+    func encode(into writer: inout ByteWriter) {
+        writer.integer(epoch.rawValue)
+    }
+
+    init(from reader: inout ByteReader) throws(WireError) {
+        epoch = Epoch(try reader.integer("epoch"))
+    }
+}
+
+/// Changes the ring. Refused with `ringBusy` while another change is under way, and with `ringRefused` when it
+/// cannot be done safely or makes no sense.
+public struct ChangeRing: Hashable, Sendable {
+    public var change: RingChange
+    /// Only report what it would do.
+    public var dryRun: Bool
+
+    public init(change: RingChange, dryRun: Bool) {
+        self.change = change
+        self.dryRun = dryRun
+    }
+
+    func encode(into writer: inout ByteWriter) {
+        change.encode(into: &writer)
+        writer.bool(dryRun)
+    }
+
+    init(from reader: inout ByteReader) throws(WireError) {
+        change = try RingChange(from: &reader)
+        dryRun = try reader.bool("dry run")
+    }
+}
+
+/// What a change of the ring does. Unless it was a dry run, the change has begun.
+public struct RingPlan: Hashable, Sendable {
+    /// The epoch in force; when the change has begun, the joint one.
+    public var epoch: Epoch
+    /// Copies in force afterwards.
+    public var replicas: UInt16
+    /// Every member, before or after.
+    public var shares: [Share]
+    /// Ranges without enough living replicas, at most 65,536; a change with any is refused.
+    public var dangers: [Danger]
+
+    public init(epoch: Epoch, replicas: UInt16, shares: [Share], dangers: [Danger]) {
+        self.epoch = epoch
+        self.replicas = replicas
+        self.shares = shares
+        self.dangers = dangers
+    }
+
+    func encode(into writer: inout ByteWriter) {
+        writer.integer(epoch.rawValue)
+        writer.integer(replicas)
+        writer.list(shares) { $1.encode(into: &$0) }
+        writer.list(dangers) { $1.encode(into: &$0) }
+    }
+
+    init(from reader: inout ByteReader) throws(WireError) {
+        epoch = Epoch(try reader.integer("epoch"))
+        replicas = try reader.integer("replicas")
+        shares = try reader.list("shares", max: 128, minBytes: 22) { reader throws(WireError) in
+            try RingPlan.Share(from: &reader)
+        }
+        dangers = try reader.list("dangers", max: 65_536, minBytes: 22) { reader throws(WireError) in
+            try RingPlan.Danger(from: &reader)
+        }
+    }
+}
+
+extension RingPlan {
+    /// What a node gains and loses in a change of the ring.
+    public struct Share: Hashable, Sendable {
+        public var node: NodeID
+        public var name: String
+        /// The part of all keys that it holds a copy of before the change, in millionths.
+        public var before: UInt32
+        /// The same after the change.
+        public var after: UInt32
+        /// The part of all keys that it has to copy, in millionths.
+        public var copies: UInt32
+
+        public init(node: NodeID, name: String, before: UInt32, after: UInt32, copies: UInt32) {
+            self.node = node
+            self.name = name
+            self.before = before
+            self.after = after
+            self.copies = copies
+        }
+
+        func encode(into writer: inout ByteWriter) {
+            writer.integer(node.rawValue)
+            writer.text(name)
+            writer.integer(before)
+            writer.integer(after)
+            writer.integer(copies)
+        }
+
+        init(from reader: inout ByteReader) throws(WireError) {
+            node = NodeID(try reader.integer("node"))
+            name = try reader.text("name", max: 255)
+            before = try reader.integer("before")
+            after = try reader.integer("after")
+            copies = try reader.integer("copies")
+        }
+    }
+}
+
+extension RingPlan {
+    /// A range of the ring that could not keep a quorum while the ring changes.
+    public struct Danger: Hashable, Sendable {
+        public var range: TokenRange
+        /// Its replicas that are alive.
+        public var alive: [NodeID]
+        public var needed: UInt16
+
+        public init(range: TokenRange, alive: [NodeID], needed: UInt16) {
+            self.range = range
+            self.alive = alive
+            self.needed = needed
+        }
+
+        func encode(into writer: inout ByteWriter) {
+            range.encode(into: &writer)
+            writer.list(alive) { $0.integer($1.rawValue) }
+            writer.integer(needed)
+        }
+
+        init(from reader: inout ByteReader) throws(WireError) {
+            range = try TokenRange(from: &reader)
+            alive = try reader.list("alive", max: 64, minBytes: 8) { reader throws(WireError) in
+                NodeID(try reader.integer("alive"))
+            }
+            needed = try reader.integer("needed")
+        }
+    }
+}
+
+extension TokenRange {
+    func encode(into writer: inout ByteWriter) {
+        writer.integer(after)
+        writer.integer(through)
+    }
+
+    init(from reader: inout ByteReader) throws(WireError) {
+        after = try reader.integer("after")
+        through = try reader.integer("through")
+    }
+}
+
+/// Forgets a member that is dead or has left and is not in the ring; `invalid` when nobody is called so,
+/// `ringRefused` when it lives or is in the ring.
+public struct ForgetMember: Hashable, Sendable {
+    public var node: String
+
+    public init(node: String) {
+        self.node = node
+    }
+
+    func encode(into writer: inout ByteWriter) {
+        writer.text(node)
+    }
+
+    init(from reader: inout ByteReader) throws(WireError) {
+        node = try reader.text("node", max: 255)
+    }
+}
