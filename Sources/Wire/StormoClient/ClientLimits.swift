@@ -1,6 +1,6 @@
 /// Bounds of the client that are no settings, each with its reason.
 enum ClientLimits {
-    /// How often operations in flight are looked over for their deadlines, in milliseconds: one skip all of them
+    /// How often operations in flight are looked over for their deadlines, in milliseconds: one pass over all of them
     /// instead of a timer for each. Deadlines are kept to this precision.
     static let sweepMs: Int64 = 20
     /// How long a node is given to answer a read before another is asked too, in milliseconds: a fifth of the whole

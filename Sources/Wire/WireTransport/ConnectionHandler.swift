@@ -2,7 +2,7 @@ import NIOCore
 import NIOSSL
 import Wire
 
-/// Drives one socket: the handshake first, then frames. All frames of a read are decoded in one skip its bytes and
+/// Drives one socket: the handshake first, then frames. All frames of a read are decoded in one pass over its bytes and
 /// delivered, and what they caused to be sent leaves in one write.
 final class ConnectionHandler: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer

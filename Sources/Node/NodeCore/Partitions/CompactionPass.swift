@@ -47,7 +47,7 @@ final class CompactionPass {
     // What a key takes beside its bytes: its place in the table and the header of its array.
     private static let entryBytes = 96
 
-    /// A skip a copy that has `clean` behind it.
+    /// A pass over a copy that has `clean` behind it.
     init(
         _ partition: PartitionID, logID: LogID, generation: UInt64, horizon: Offset, from first: Offset
     ) {

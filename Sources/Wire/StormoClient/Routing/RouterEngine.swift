@@ -366,7 +366,7 @@ final class RouterEngine: @unchecked Sendable {
         }
     }
 
-    /// One skip everything that waits. The requests of a link are looked over first and ended after: what ends one
+    /// One pass over everything that waits. The requests of a link are looked over first and ended after: what ends one
     /// may send the next.
     private func lookOver() {
         if seedCheck.isCountingDown { checkSeeds() }
