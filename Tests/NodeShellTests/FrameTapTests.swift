@@ -85,18 +85,6 @@ struct FrameTapTests {
         #expect(FrameSubject.matches(Array(key.utf8)[...], Array(pattern.utf8)[...]) == fits)
     }
 
-    @Test func theBudgetEndsLookingUntilTheNextMoment() {
-        var budget = TapBudget(percent: 2)
-        budget.use(ns: 19_000_000)
-        #expect(!budget.isUsedUp, "a second's share was saved")
-        budget.use(ns: 1_100_000)
-        #expect(budget.isUsedUp)
-        budget.renew()
-        #expect(!budget.isUsedUp, "100 µs of the new 200 µs are left")
-        budget.use(ns: 150_000)
-        #expect(budget.isUsedUp)
-        #expect(TapBudget(percent: 0).isUsedUp, "nothing is allowed")
-    }
 }
 
 struct FrameCensusTests {

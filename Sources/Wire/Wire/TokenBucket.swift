@@ -14,6 +14,12 @@ package struct TokenBucket: Sendable, Hashable {
         tokens = capacity
     }
 
+    /// Creates a full bucket that saves up to one second's tokens.
+    package init(perSecond: Int) { self.init(perSecond: Double(perSecond), capacity: Double(perSecond)) }
+
+    /// Whether work that pays with `spend` may begin, as of the latest refill.
+    package var hasTokens: Bool { tokens >= 1 }
+
     /// Adds the tokens that have accrued since the latest refill. A clock that goes back adds none.
     package mutating func refill(nowMs: Int64) {
         guard nowMs > updatedMs else { return }
@@ -27,7 +33,7 @@ package struct TokenBucket: Sendable, Hashable {
     /// Removes one token and returns nil, or returns the milliseconds until there is one.
     package mutating func take(nowMs: Int64) -> Int64? {
         refill(nowMs: nowMs)
-        guard tokens >= 1 else { return waitMs(for: 1) }
+        guard hasTokens else { return waitMs(for: 1) }
         tokens -= 1
         return nil
     }

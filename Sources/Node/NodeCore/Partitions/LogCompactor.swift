@@ -4,8 +4,8 @@ import Wire
 struct LogCompactor {
     /// The pass under way.
     var pass: CompactionPass?
-    /// What it may read.
-    var budget = ByteBudget()
+    /// The bytes that it may read, so that live traffic keeps its latency.
+    var budget: TokenBucket
     /// When the node looks for the next partition.
     var nextLookMs: UInt64 = 0
 }
@@ -35,12 +35,12 @@ private enum CompactionError: Error, CustomStringConvertible {
 /// follower that finds a marker gone from what it still lacks begins its copy again; see `mayLackMarkers`.
 extension PartitionReplicas {
     mutating func tickCompaction(_ context: inout NodeContext) {
-        compactor.budget.refill(nowMs: context.nowMs, bytesPerSecond: limits.compactionBytesPerSecond)
+        compactor.budget.refill(nowMs: Int64(context.nowMs))
         // Clients' writes go first.
         guard context.store.readOnlyReason == nil, context.store.backlogBytes < context.limits.backlogBytesMax / 2
         else { return }
         if compactor.pass == nil { beginPass(context) }
-        guard compactor.budget.isOpen, let pass = compactor.pass else { return }
+        guard compactor.budget.hasTokens, let pass = compactor.pass else { return }
         guard let partition = partitions[pass.partition], partition.isCompacted, let log = partition.log,
             partition.generation == pass.generation, log.facts.logID == pass.logID
         else {
@@ -210,7 +210,7 @@ extension PartitionReplicas {
             for batch in found {
                 unpacked += Int(batch.rawCount)
                 guard count == 0 || unpacked <= limits.compactionSliceBytes else { break }
-                compactor.budget.spend(batch.encodedCount)
+                compactor.budget.spend(Double(batch.encodedCount))
                 count += 1
             }
             return found.prefix(count)

@@ -42,7 +42,7 @@ extension PartitionReplicas {
                     bytesMax: min(pace?.chunkBytes ?? .max, limits.appendBytesMax))
                 guard let last = batches.last else { return }
                 if isThrottled {
-                    catchUpBudget.spend(batches.reduce(0) { $0 + $1.encodedCount })
+                    catchUpBudget.spend(Double(batches.reduce(0) { $0 + $1.encodedCount }))
                     catchUpPaces[follower.node]?.sent(partition.id, end: last.endOffset, nowMs: context.nowMs)
                 }
                 send(batches, to: index, partition, primary, &context)
@@ -61,7 +61,7 @@ extension PartitionReplicas {
 
     /// Whether a node outside of the in-sync set may be sent more of what it lacks now.
     private mutating func mayCatchUp(_ node: NodeID, _ context: NodeContext) -> Bool {
-        catchUpBudget.isOpen
+        catchUpBudget.hasTokens
             && catchUpPaces[node, default: CatchUpPace()].maySend(
                 nowMs: context.nowMs, patienceMs: limits.appendResendMs)
     }

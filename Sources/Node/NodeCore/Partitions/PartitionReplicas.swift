@@ -11,10 +11,11 @@ struct PartitionReplicas {
     /// Place in the order where the next tick goes on.
     var nextTickedPartition = 0
     var topicReviews = TopicReviews()
-    var catchUpBudget = ByteBudget()
+    /// The bytes that may be sent to replicas outside of the in-sync set.
+    var catchUpBudget: TokenBucket
     /// By node that is sent what it lacks.
     var catchUpPaces: [NodeID: CatchUpPace] = [:]
-    var compactor = LogCompactor()
+    var compactor: LogCompactor
     /// Operators' elections under way, by number.
     var elections: [UInt64: OperatorElection] = [:]
     var nextElection: UInt64 = 0
@@ -26,6 +27,8 @@ struct PartitionReplicas {
     /// The partitions that the store has found on disk.
     init(_ context: NodeContext) {
         limits = context.limits.partitions
+        catchUpBudget = TokenBucket(perSecond: limits.catchUpBytesPerSecond)
+        compactor = LogCompactor(budget: TokenBucket(perSecond: limits.compactionBytesPerSecond))
         recoverPartitions(context)
     }
 
@@ -147,7 +150,7 @@ struct PartitionReplicas {
     // MARK: Time, peers and channels
 
     mutating func tickPartitions(_ context: inout NodeContext) {
-        catchUpBudget.refill(nowMs: context.nowMs, bytesPerSecond: limits.catchUpBytesPerSecond)
+        catchUpBudget.refill(nowMs: Int64(context.nowMs))
         // A slice at a time when there are many, so that a tick stays short; each has its turn within the time of a
         // heartbeat.
         let count = min(

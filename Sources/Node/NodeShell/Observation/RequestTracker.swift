@@ -66,7 +66,7 @@ struct RequestTracker {
     /// Which entries were durable when.
     private var syncs: Deque<(entry: UInt64, atNs: UInt64)> = []
     private var random: SplitMix64
-    private var budget: TraceBudget
+    private var budget: TokenBucket
     private let slowNs: UInt64
     /// From which duration on a request is slow, in microseconds.
     var slowUs: UInt64 { slowNs / 1_000 }
@@ -76,11 +76,11 @@ struct RequestTracker {
     private(set) var slowRequests: UInt64 = 0
 
     /// Requests that should have been recorded, and were too many.
-    var tracesSkipped: UInt64 { budget.skipped }
+    private(set) var tracesSkipped: UInt64 = 0
 
     /// Requests above `slowMs` are recorded (0: none), and `tracesPerSecond` of those that ask for it.
     init(slowMs: UInt64, tracesPerSecond: Int = 100, seed: UInt64) {
-        budget = TraceBudget(perSecond: tracesPerSecond)
+        budget = TokenBucket(perSecond: tracesPerSecond)
         slowNs = slowMs == 0 ? .max : slowMs * 1_000_000
         random = SplitMix64(seed: seed)
     }
@@ -98,7 +98,8 @@ struct RequestTracker {
                 ?? TraceContext(trace: TraceID(high: random.next(), low: random.next()), span: 0, isSampled: false),
             span: random.next())
         // Whoever coordinates decides for the other nodes too.
-        if request.context.isSampled, kind != .replica, !budget.take(nowMs: now / 1_000_000) {
+        if request.context.isSampled, kind != .replica, budget.take(nowMs: Int64(now / 1_000_000)) != nil {
+            tracesSkipped += 1
             request.context.isSampled = false
         }
         if case .produce(let produce) = message { request.records = produce.batch.count }

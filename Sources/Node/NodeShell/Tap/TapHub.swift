@@ -32,7 +32,8 @@ final class TapHub: FrameObserver {
     private static let viewersMax = 8
 
     private var viewers: [Viewer] = []
-    private var budget: TapBudget
+    /// The nanoseconds of the event loop that looking may take. A quiet node saves a second's share for a burst of frames.
+    private var budget: TokenBucket
     /// Frames that passed while no time was left to look at them.
     private var skipped: UInt64 = 0
     private var numbers: [ObjectIdentifier: UInt32] = [:]
@@ -43,14 +44,14 @@ final class TapHub: FrameObserver {
 
     /// Looking may take `percent` of the event loop's time; with 0 nobody can.
     init(percent: Int) {
-        budget = TapBudget(percent: percent)
+        budget = TokenBucket(perSecond: max(0, percent) * 10_000_000)
         isOff = percent == 0
     }
 
     /// Who looks at the next frame: nobody, mostly, or nobody since the time for it is used up.
     func next() -> TapHub? {
         guard !viewers.isEmpty else { return nil }
-        guard !budget.isUsedUp else {
+        guard budget.hasTokens else {
             skipped += 1
             return nil
         }
@@ -71,7 +72,7 @@ final class TapHub: FrameObserver {
             viewers[index].tap?.look(at: passing)
             viewers[index].census?.count(passing)
         }
-        budget.use(ns: SystemClock.monotonicNs - startNs)
+        budget.spend(Double(SystemClock.monotonicNs - startNs))
     }
 
     private func number(of connection: Connection) -> UInt32 {
@@ -137,7 +138,7 @@ final class TapHub: FrameObserver {
     /// Time has passed: answers what is due. Returns the connections that were written to.
     func tick(nowMs: UInt64) -> [Connection] {
         guard !viewers.isEmpty else { return [] }
-        budget.renew()
+        budget.refill(nowMs: Int64(nowMs))
         viewers.removeAll { nowMs >= $0.lastAskedMs + Self.idleMaxMs + UInt64(WireLimits.watchWaitMsMax) }
         var written: [Connection] = []
         for index in viewers.indices {
@@ -150,7 +151,7 @@ final class TapHub: FrameObserver {
             viewers[index].waiting = nil
             viewers[index].connection.send(.tapped(tapped), requestID: waiting.request, answer: true)
             written.append(viewers[index].connection)
-            budget.use(ns: SystemClock.monotonicNs - startNs)
+            budget.spend(Double(SystemClock.monotonicNs - startNs))
         }
         return written
     }

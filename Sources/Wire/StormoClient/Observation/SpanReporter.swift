@@ -14,13 +14,19 @@ final class SpanReporter: Sendable {
 
     private let waiting = Mutex<[Span]>([])
     private let wake = Mutex<(@Sendable () -> Void)?>(nil)
-    private let budget = Mutex(TraceBudget(perSecond: recordedPerSecond))
+    private let budget = Mutex((bucket: TokenBucket(perSecond: recordedPerSecond), skipped: UInt64(0)))
 
     /// Operations that should have been recorded, and were too many.
     var skipped: UInt64 { budget.withLock { $0.skipped } }
 
     /// Whether one more operation may be recorded.
-    fileprivate func admits() -> Bool { budget.withLock { $0.take(nowMs: SystemClock.monotonicMs) } }
+    fileprivate func admits() -> Bool {
+        budget.withLock { budget in
+            let isAdmitted = budget.bucket.take(nowMs: Int64(SystemClock.monotonicMs)) == nil
+            if !isAdmitted { budget.skipped += 1 }
+            return isAdmitted
+        }
+    }
 
     /// Keeps a span when it is sampled or slow. Most are neither, and are not even put together: that costs more than the
     /// rest of the trace.
