@@ -1,12 +1,12 @@
 import Glibc
 
-/// `read` for the whole process, in the place of the C library's.
+/// Replaces the C library's `read` in this program; it is public so that the optimiser keeps the symbol.
 ///
-/// A connection whose route was taken away (`ip route add blackhole`) ends in EINVAL, which read(2) knows for wrong arguments only. SwiftNIO
-/// takes that for a bug and ends the process: every node that had a connection to the host would stop. Here it is a connection that
-/// was lost.
+/// A connection whose route was removed (`ip route add blackhole`) ends in EINVAL, which read(2) documents only for invalid
+/// arguments. SwiftNIO treats that as a bug and ends the process, so every node with a connection to the host would stop.
+/// This function reports a lost connection instead.
 @_cdecl("read")
-package func readReportingLostConnections(
+public func readReportingLostConnections(
     _ descriptor: Int32, _ bytes: UnsafeMutableRawPointer?, _ count: Int
 ) -> Int {
     var place = iovec(iov_base: bytes, iov_len: count)
