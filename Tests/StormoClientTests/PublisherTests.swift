@@ -115,6 +115,29 @@ import Wire
         await cluster.stop()
     }
 
+    @Test func aPublishInDoubtOutlastsAnOverloadedPrimary() async throws {
+        let cluster = try await FakeCluster.start(1)
+        let topic = cluster.store.makeTopic("t", partitions: 1)
+        let lostAt = Mutex<ContinuousClock.Instant?>(nil)
+        cluster.nodes[0].script { [node = cluster.nodes[0]] message in
+            guard case .produce = message else { return nil }
+            return lostAt.withLock { lostAt in
+                guard let since = lostAt else {
+                    lostAt = .now
+                    return .doAndDrop
+                }
+                // Longer than one operation may take, so that the refusal reaches the publisher.
+                return since.duration(to: .now) < .milliseconds(1_200) ? .answer(node.refusal(.overloaded)) : nil
+            }
+        }
+        try await cluster.withClient({ ($0.operationTimeoutMs, $0.publishTimeoutMs) = (1_000, 30_000) }) { client in
+            let positions = try await client.publish("t", [record("a")])
+            #expect(positions == [RecordPosition(partition: 0, offset: 0)])
+        }
+        #expect(try cluster.store.records(PartitionID(topic: topic.id, index: 0)).count == 1)
+        await cluster.stop()
+    }
+
     @Test func aPublishThatIsNeverAnsweredIsOfUnknownOutcome() async throws {
         let cluster = try await FakeCluster.start(1)
         let topic = cluster.store.makeTopic("t", partitions: 1)

@@ -339,86 +339,79 @@ final class Publisher: Sendable {
     ) async -> Part {
         let result: Result<Offset, ClientError>
         do throws(ClientError) {
-            let batch: RecordBatch
-            do throws(WireError) {
-                batch = try RecordBatch(records: places.map { records[$0] }, producerID: producerID, sequence: 0)
-            } catch { throw .refused(.invalid, "\(error)") }
+            let batch = try Self.batch(places.map { records[$0] }, producerID: producerID, sequence: 0)
             result = .success(try await append(batch, topic, partition))
         } catch { result = .failure(error) }
         return Part(partition: partition.index, places: places, result: result)
     }
 
-    /// Appends a batch that has its producer's number, and gives the offset of its first record. Sends it again until it is
-    /// answered: it is kept once.
+    /// Appends a batch that has its producer's number, and returns the offset of its first record.
     func append(_ batch: RecordBatch, _ topic: String, _ partition: PartitionID) async throws(ClientError) -> Offset {
-        let request = Message.produce(Produce(partition: partition, batch: batch))
-        // Set once the batch may be in the log.
-        var doubt: ClientError?
-        var pause = RetryPause(deadline: .now() + .milliseconds(Int64(engine.configuration.publishTimeoutMs)))
-        while true {
-            do throws(ClientError) { return try await attempt(request, topic, partition, pause) } catch {
-                switch error {
-                case .outcomeUnknown: doubt = error
-                case .overloaded, .noQuorum: break
-                default: guard error.asksForPrimary else { throw doubt ?? error }
-                }
-                try await pause.wait(orThrow: doubt ?? error, forPrimary: error.missesPrimary)
-            }
-        }
+        let deadline = NIODeadline.now() + .milliseconds(Int64(engine.configuration.publishTimeoutMs))
+        return try await deliver(batch, topic, partition, deadline: deadline, refusalDeadline: deadline)
     }
 
-    /// Publishes one batch and gives the offset of its first record. Sends it again, under the same number, until it is
-    /// answered: it is kept once.
+    /// Publishes the groups as this client's next batch of the partition, and returns the offset of its first record.
     private func send(
         _ groups: [Group], _ topic: String, _ partition: PartitionID, _ deadline: NIODeadline
     ) async throws(ClientError) -> Offset {
         let records = groups.flatMap(\.records)
-        var number = state.withLock { $0.numbers.number(for: partition) }
-        var request = try Self.request(records, number, partition)
-        // Set while the batch may be in the log.
-        var doubt: ClientError?
-        var pause = RetryPause(deadline: deadline)
-        // What was certainly not taken is the caller's again after the time of any other operation.
-        let certainUntil = NIODeadline.now() + .milliseconds(Int64(engine.configuration.operationTimeoutMs))
-        while true {
+        // Records that were certainly not stored return to the caller after the timeout of any other operation.
+        let refusalDeadline = NIODeadline.now() + .milliseconds(Int64(engine.configuration.operationTimeoutMs))
+        func sendNumbered() async throws(ClientError) -> Offset {
+            let number = state.withLock { $0.numbers.number(for: partition) }
+            let batch = try Self.batch(records, producerID: number.producerID, sequence: number.sequence)
             do throws(ClientError) {
-                let base = try await attempt(request, topic, partition, pause)
+                let base = try await deliver(
+                    batch, topic, partition, deadline: deadline, refusalDeadline: refusalDeadline)
                 state.withLock { $0.numbers.taken(number, count: records.count, in: partition) }
                 return base
             } catch {
+                // The log may hold this number, and would drop other records under it as duplicates.
+                if error.isOutcomeUnknown { state.withLock { $0.numbers.forget(partition) } }
+                throw error
+            }
+        }
+        do throws(ClientError) { return try await sendNumbered() } catch {
+            guard case .refused(.sequenceGap, _) = error else { throw error }
+            // The log has forgotten this producer, or it never knew it: a new one begins.
+            state.withLock { $0.numbers.forget(partition) }
+            return try await sendNumbered()
+        }
+    }
+
+    private static func batch(
+        _ records: [Record], producerID: UInt64, sequence: UInt64
+    ) throws(ClientError) -> RecordBatch {
+        do { return try RecordBatch(records: records, producerID: producerID, sequence: sequence) } catch {
+            throw .refused(.invalid, "\(error)")
+        }
+    }
+
+    /// Sends a batch until it is acknowledged; its number makes the log store it once. Temporary refusals are retried until
+    /// `refusalDeadline`. Once the batch may be in the log, retries go on until `deadline`, and a failure is `outcomeUnknown`.
+    private func deliver(
+        _ batch: RecordBatch, _ topic: String, _ partition: PartitionID, deadline: NIODeadline,
+        refusalDeadline: NIODeadline
+    ) async throws(ClientError) -> Offset {
+        let request = Message.produce(Produce(partition: partition, batch: batch))
+        var doubt: ClientError?
+        var pause = RetryPause(deadline: deadline)
+        while true {
+            do throws(ClientError) { return try await attempt(request, topic, partition, pause) } catch {
                 switch error {
                 case .outcomeUnknown:
                     doubt = error
                     engine.counters.publishRetries.count()
-                case .refused(.sequenceGap, _) where doubt == nil:
-                    // The log has forgotten this producer, or it never knew it: a new one begins.
-                    state.withLock { $0.numbers.forget(partition) }
-                    number = state.withLock { $0.numbers.number(for: partition) }
-                    request = try Self.request(records, number, partition)
-                case .noQuorum: break
-                case _ where error.asksForPrimary: break
-                default:
-                    if doubt != nil { state.withLock { $0.numbers.forget(partition) } }
-                    throw doubt ?? error
+                case .overloaded, .noQuorum: break
+                default: guard error.asksForPrimary else { throw doubt ?? error }
                 }
-                guard doubt != nil || NIODeadline.now() < certainUntil else { throw error }
+                guard doubt != nil || NIODeadline.now() < refusalDeadline else { throw error }
                 do throws(ClientError) {
-                    try await pause.wait(orThrow: doubt ?? error, forPrimary: error.missesPrimary)
-                } catch {
-                    if doubt != nil { state.withLock { $0.numbers.forget(partition) } }
-                    throw error
-                }
+                    try await pause.wait(orThrow: error, forPrimary: error.missesPrimary)
+                } catch { throw doubt ?? error }
             }
         }
-    }
-
-    private static func request(
-        _ records: [Record], _ number: ProducerNumbers.Number, _ partition: PartitionID
-    ) throws(ClientError) -> Message {
-        do throws(WireError) {
-            let batch = try RecordBatch(records: records, producerID: number.producerID, sequence: number.sequence)
-            return .produce(Produce(partition: partition, batch: batch))
-        } catch { throw .refused(.invalid, "\(error)") }
     }
 
     /// Sends a batch to the primary as it is known now.
