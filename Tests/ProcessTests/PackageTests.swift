@@ -43,7 +43,7 @@ extension ProcessTests {
             let terms = try String(contentsOfFile: "\(root)/usr/share/doc/stormo/copyright", encoding: .utf8)
             for text in [
                 "Runtime Library Exception", "Unicode, Inc.", "The SwiftNIO Project", "The BoringSSL Authors",
-                "Fedor Indutny", "WIDE Project", "Rich Felker", "Kirill Simonov", "JP Simard", "Yann Collet", "Hipp",
+                "Fedor Indutny", "WIDE Project", "Kirill Simonov", "JP Simard", "Yann Collet", "Hipp",
                 "Jason Evans", "--- OpenSSL", "--- Leaflet", "--- Chart.js", "--- hummingbird: NOTICE",
             ] {
                 #expect(terms.contains(text), "\(text)")
