@@ -4,8 +4,8 @@ import StormoClient
 import Wire
 import WireTransport
 
-/// What an idempotency key was used for.
-private struct IdempotencyClaim: Codable, Hashable {
+/// The record that an order stores in its `IdempotencyClaim`: enough for any repetition to store the same delivery.
+private struct OrderRecord: Codable {
     var id: String
     var timestampMs: Int64
     var origin: PositionDocument
@@ -24,8 +24,8 @@ private struct IdempotencyClaim: Codable, Hashable {
         DeliveryDemand(origin: origin.point, destination: destination.point, weightKg: weight)
     }
 
-    /// Whether both claims are for the same order, whoever made them.
-    func isSameOrder(as other: IdempotencyClaim) -> Bool {
+    /// Whether both are the same order, whoever made them.
+    func isSameOrder(as other: OrderRecord) -> Bool {
         origin == other.origin && destination == other.destination && weight == other.weight
     }
 }
@@ -52,11 +52,9 @@ extension FleetStore {
     ) async throws(FleetStoreError) -> (delivery: Versioned<Delivery>, isNew: Bool) {
         let city = try await recentZones()
         var problems = OrderEntrance(city: city, rules: rules).problems(of: demand)
-        if let key = idempotencyKey, !(1...settings.idempotencyKeyBytesMax).contains(key.utf8.count) {
+        if let count = idempotencyKey?.utf8.count, !IdempotencyClaim.keyBytes.contains(count) {
             problems.append(
-                .init(
-                    "Idempotency-Key",
-                    "has \(key.utf8.count) bytes, expected 1 to \(settings.idempotencyKeyBytesMax)"))
+                .init("Idempotency-Key", "has \(count) bytes, expected 1 to \(IdempotencyClaim.keyBytes.upperBound)"))
         }
         guard problems.isEmpty else { throw .invalid(problems) }
         let id = makeDeliveryID()
@@ -64,26 +62,29 @@ extension FleetStore {
         guard let idempotencyKey else {
             return try await insert(delivery(id, timestampMs, demand, city), mayExist: false)
         }
-        let claim = IdempotencyClaim(id: id, timestampMs: timestampMs, demand: demand)
-        let key = FleetNames.idempotency(idempotencyKey)
-        let claimed = try await replace(
-            key, .absent, with: FleetJSON.encode(claim), ttlMs: settings.idempotencyTtlMs, value: claim
-        ) { stored throws(DocumentError) in
-            try FleetJSON.decode(IdempotencyClaim.self, from: stored.value, key: key.description)
-        }
-        switch claimed {
-        case .applied(let mine) where mine.value.id == id:
-            // Another caller may have found the claim and stored the delivery in our place: it is this call's all the same, so that of
-            // all callers one is answered that it is new.
+        let order = OrderRecord(id: id, timestampMs: timestampMs, demand: demand)
+        guard let first = try await claim(idempotencyKey, for: order) else {
+            // A repetition may have stored the delivery already. It is still this call's, so that exactly one call reports it as new.
             return (try await insert(delivery(id, timestampMs, demand, city), mayExist: true).delivery, true)
-        case .applied(let earlier), .refused(.some(let earlier)):
-            guard earlier.value.isSameOrder(as: claim) else { throw .idempotencyKeyReused(idempotencyKey) }
-            if let found = try await delivery(earlier.value.id) { return (found, false) }
-            // Whoever claimed the key has not stored the delivery yet, or died before: store it in its place.
-            let again = delivery(earlier.value.id, earlier.value.timestampMs, earlier.value.demand, city)
-            return (try await insert(again, mayExist: true).delivery, false)
-        case .refused(nil):
-            throw .contended(key.description)
+        }
+        guard first.isSameOrder(as: order) else { throw .idempotencyKeyReused(idempotencyKey) }
+        if let found = try await delivery(first.id) { return (found, false) }
+        // The first call has not stored the delivery yet, or died before it could.
+        let again = delivery(first.id, first.timestampMs, first.demand, city)
+        return (try await insert(again, mayExist: true).delivery, false)
+    }
+
+    /// Claims a key for an order. Returns the order that claimed it first, or nil if that is this one.
+    private func claim(_ key: String, for order: OrderRecord) async throws(FleetStoreError) -> OrderRecord? {
+        let register = FleetNames.idempotency(key)
+        do {
+            let claim = try await cluster.claim(
+                register, for: FleetJSON.encode(order), attemptsMax: settings.unansweredMax)
+            guard case .repeated(let stored) = claim else { return nil }
+            guard let stored else { throw FleetStoreError.contended(register.description) }
+            return try FleetJSON.decode(OrderRecord.self, from: stored.value, key: register.description)
+        } catch {
+            throw Self.storeError(error)
         }
     }
 

@@ -16,10 +16,6 @@ package struct FleetStoreSettings: Sendable, Hashable {
     package var retryPauseMs: UInt64 = 20
     /// How long a closed delivery is kept, in ms: a week, so that the cluster does not grow without end. Nil keeps it.
     package var closedDeliveryTtlMs: UInt64? = 7 * 86_400_000
-    /// How long an idempotency key is remembered, in ms: a day, as the HTTP contract says.
-    package var idempotencyTtlMs: UInt64 = 86_400_000
-    /// Longest idempotency key in bytes: with its prefix it still fits into a key.
-    package var idempotencyKeyBytesMax = 255
     /// How long the city is taken as it was read, in ms: so soon a change is in force everywhere.
     package var cityRememberedMs: Int64 = 1_000
     /// Most drones one scan reads: ten times the fleet that is asked for.
