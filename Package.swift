@@ -146,7 +146,7 @@ let package = Package(
         library("CSV", "CSV"),
 
         // Telemetry: what processes count, as Prometheus reads it.
-        library("Telemetry", "Telemetry", ["Wire", "WireTransport", nioCore, nioPosix, nioHTTP1, logging, lifecycle]),
+        library("Telemetry", "Telemetry", ["Wire"]),
 
         // Diagnosis: what is wrong with a cluster, for commands and pages.
         library("Diagnosis", "Diagnosis", ["Wire", "StormoClient", "Settings"]),
