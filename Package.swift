@@ -31,7 +31,6 @@ let nioEmbedded = Target.Dependency.product(name: "NIOEmbedded", package: "swift
 let logging = Target.Dependency.product(name: "Logging", package: "swift-log")
 let deque = Target.Dependency.product(name: "DequeModule", package: "swift-collections")
 let lifecycle = Target.Dependency.product(name: "ServiceLifecycle", package: "swift-service-lifecycle")
-let hummingbirdCore = Target.Dependency.product(name: "HummingbirdCore", package: "hummingbird")
 let httpTypes = Target.Dependency.product(name: "HTTPTypes", package: "swift-http-types")
 let nioSSL = Target.Dependency.product(name: "NIOSSL", package: "swift-nio-ssl")
 let arguments = Target.Dependency.product(name: "ArgumentParser", package: "swift-argument-parser")
@@ -70,7 +69,7 @@ func targets(of application: Application) -> [Target] {
         arguments, logging,
     ]
     let own: [Target.Dependency] = [
-        "Gateway", "CSV", "Telemetry", "WireTransport", httpTypes, hummingbirdCore, lifecycle,
+        "Gateway", "CSV", "Telemetry", "WireTransport", httpTypes, lifecycle,
     ]
     return [
         library("\(name)Rules", "Agents/\(name)/Rules", ["Wire", "JSON"]),
@@ -105,8 +104,6 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-collections.git", from: "1.3.0"),
         .package(url: "https://github.com/apple/swift-argument-parser.git", from: "1.5.0"),
         .package(url: "https://github.com/swift-server/swift-service-lifecycle.git", from: "2.8.0"),
-        // Without its traits: they bring Foundation and a reader of configuration, and nothing that is used here.
-        .package(url: "https://github.com/hummingbird-project/hummingbird.git", from: "2.28.0", traits: []),
         .package(url: "https://github.com/apple/swift-http-types.git", from: "1.8.0"),
         .package(url: "https://github.com/jpsim/Yams.git", from: "6.2.0"),
         .package(url: "https://github.com/HdrHistogram/hdrhistogram-swift.git", from: "0.2.0"),
@@ -155,7 +152,7 @@ let package = Package(
         library(
             "Gateway", "Gateway",
             [
-                "JSON", "Telemetry", "Diagnosis", "Wire", "WireTransport", "COpenSSL", "StormoClient", hummingbirdCore,
+                "JSON", "Telemetry", "Diagnosis", "Wire", "WireTransport", "COpenSSL", "StormoClient",
                 httpTypes, nioCore,
                 nioPosix, nioHTTP1, logging, lifecycle,
             ],
@@ -235,7 +232,7 @@ let package = Package(
             [
                 "JSON", "Gateway", "ApplicationKit", "GuestBook", "Settings", "StormoClient", "NodeShell", "NodeCore",
                 "Wire",
-                "WireTransport", "TestKit", httpTypes, hummingbirdCore, nioCore, nioEmbedded, logging, lifecycle,
+                "WireTransport", "TestKit", httpTypes, nioCore, nioHTTP1, nioEmbedded, logging, lifecycle,
             ]),
         tests("SampleDataTests", ["SampleData"]),
         tests("JSONTests", ["JSON"]),

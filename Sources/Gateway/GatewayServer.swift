@@ -1,7 +1,5 @@
-import HummingbirdCore
 import Logging
 import NIOCore
-import NIOPosix
 import ServiceLifecycle
 import StormoClient
 import Wire
@@ -70,56 +68,30 @@ package struct GatewayServer: Service {
         if configuration.limits.startMs > 0 {
             try? await services.client.waitUntilReady(timeoutMs: configuration.limits.startMs)
         }
-        let group = try listeningGroup()
-        // Apart from this task's tree, so that the listening outlives the order to end by the time of draining.
-        let listening = Task.detached { try await group.run() }
-        try await withTaskCancellationOrGracefulShutdownHandler {
-            try await withThrowingTaskGroup(of: Void.self) { tasks in
+        let listener: HTTPListener
+        do { listener = try await HTTPListener(pipeline) } catch {
+            throw Self.gatewayError(error, "\(configuration.host):\(configuration.port)")
+        }
+        let port = listener.port ?? configuration.port
+        logger.info("listening on \(configuration.host):\(port)")
+        await withTaskCancellationOrGracefulShutdownHandler {
+            onListening(port)
+            await withTaskGroup(of: Void.self) { tasks in
                 for stream in services.streams { tasks.addTask { await stream.run() } }
                 if let audit = services.audit { tasks.addTask { await audit.run() } }
                 for work in services.extensions.flatMap(\.background) { tasks.addTask { await work() } }
                 tasks.addTask { await prepareTokens() }
-                defer { tasks.cancelAll() }
-                do {
-                    try await listening.value
-                } catch {
-                    throw Self.gatewayError(error, "\(configuration.host):\(configuration.port)")
-                }
+                await listener.waitUntilDrained(graceMs: configuration.shutdownMs)
+                tasks.cancelAll()
             }
         } onCancelOrGracefulShutdown: {
             services.drain()
             Task.detached {
                 try? await Task.sleep(for: .milliseconds(configuration.drainMs))
                 for stream in services.streams { stream.close() }
-                await group.triggerGracefulShutdown()
+                listener.stopAccepting()
             }
         }
-    }
-
-    private func listeningGroup() throws -> ServiceGroup {
-        let configuration = services.configuration
-        let limits = configuration.limits
-        let shortCalls = ShortCalls(pipeline, loops: .singletonMultiThreadedEventLoopGroup)
-        let server = try HTTPServerBuilder { [https = configuration.https, metrics = services.metrics] responder in
-            GatewayChannel(
-                http: HTTP1Channel(responder: responder), limits: limits, metrics: metrics, shortCalls: shortCalls,
-                https: https)
-        }.buildServer(
-            configuration: ServerConfiguration(
-                address: .hostname(configuration.host, port: configuration.port),
-                availableConnectionsDelegate: ConnectionLimit(
-                    max: limits.connectionsMax, metrics: services.metrics, logger: services.logger)),
-            eventLoopGroup: .singletonMultiThreadedEventLoopGroup, logger: services.logger
-        ) { [pipeline] request, writer, channel in
-            let response = await pipeline.value.respond(to: request, by: channel)
-            try await writer.write(response: response.head, body: response.body)
-        } onServerRunning: { channel in
-            onListening(channel.localAddress?.port ?? configuration.port)
-        }
-        var group = ServiceGroupConfiguration(
-            services: [.init(service: server)], logger: services.logger.forServiceGroup)
-        group.maximumGracefulShutdownDuration = .milliseconds(Int64(configuration.shutdownMs))
-        return ServiceGroup(configuration: group)
     }
 
     /// Waits until the cluster answers and has users: without any, others must not be let in. False when the gateway is to end

@@ -3,6 +3,7 @@ import JSON
 import Logging
 import ServiceLifecycle
 import StormoClient
+import TestKit
 import Testing
 import Wire
 import WireTransport
@@ -228,9 +229,8 @@ import WireTransport
                 seeds: [], clusterName: "c", credentials: Credentials(secret: [1]), role: .gateway, name: "gw"),
             logger: logger)
         let (ports, port) = AsyncStream<Int>.makeStream()
-        let server = try GatewayServer(
-            GatewayContext(configuration: configuration, client: client, logger: logger)
-        ) { port.yield($0) }
+        let context = GatewayContext(configuration: configuration, client: client, logger: logger)
+        let server = try GatewayServer(context) { port.yield($0) }
         let group = ServiceGroup(services: [server], logger: logger)
         let running = Task { try await group.run() }
         var iterator = ports.makeAsyncIterator()
@@ -240,6 +240,7 @@ import WireTransport
         idle.send("GET /nope HTTP/1.1\r\nHost: localhost\r\n\r\n")
         #expect((await idle.receive(until: "path_not_found")).contains(" 404 "))
         await group.triggerGracefulShutdown()
+        await eventually("it drains") { context.isDraining }
         let answer = try await HTTPExchange(bound, "GET /ready")
         #expect(answer.status == "503")
         #expect(answer.body?["status"] == .string("draining"))

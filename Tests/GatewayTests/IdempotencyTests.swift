@@ -1,5 +1,4 @@
 import HTTPTypes
-import HummingbirdCore
 import StormoClient
 import Synchronization
 import TestKit
@@ -64,7 +63,7 @@ import Wire
         }
     }
 
-    /// A connection that repeats its headers is otherwise served in front of the HTTP parser.
+    /// The second and the third request repeat their headers, and so skip the parser.
     @Test func aKeptConnectionHonoursTheKey() async throws {
         try await RealGateway.with { gateway in
             let socket = try #require(HTTPSocket(port: gateway.port))

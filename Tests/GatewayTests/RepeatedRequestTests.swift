@@ -1,29 +1,30 @@
-import HTTPTypes
 import JSON
 import NIOCore
+import NIOHTTP1
 import StormoClient
 import Testing
 import Wire
 
 @testable import Gateway
 
-/// Requests that repeat the headers of an earlier one take a shorter way through the gateway; nobody must see which.
+/// Requests that repeat the headers of an earlier one skip the parser, and no client may notice.
 @Suite(.serialized, .timeLimit(.minutes(2))) struct RepeatedRequestTests {
     private static let headers = "Host: localhost\r\nAuthorization: Bearer an-admin-token\r\n"
 
     private func buffer(_ text: String) -> ByteBuffer { ByteBuffer(string: text) }
 
     @Test func onlyThePathAndTheBodyMayDiffer() throws {
-        let request = ShortRequest(
-            HTTPRequest(method: .put, scheme: "http", authority: "a", path: "/kv/a"), showing: .nothing)
+        func head(bodyBytes: Int) throws -> RequestHead {
+            try RequestHead(.PUT, "/kv/a", ["Content-Length": "\(bodyBytes)"])
+        }
         let end = " HTTP/1.1\r\nHost: a\r\nContent-Length: 3\r\n\r\n"
-        let known = try #require(RepeatedRequest(request, bodyBytes: 3, in: buffer("PUT /kv/a\(end)abc")))
+        let known = try #require(RepeatedRequest(try head(bodyBytes: 3), in: buffer("PUT /kv/a\(end)abc")))
         let next = try #require(known.next(in: buffer("PUT /kv/long%20er?x=1\(end)xyz")))
-        #expect(next.request.head.path == "/kv/long%20er?x=1" && next.request.head.authority == "a")
+        #expect(next.head.target == "/kv/long%20er?x=1" && next.head.headers.host == "a")
         #expect(next.body.map { String(buffer: $0) } == "xyz")
         for other in [
             "GET /kv/b\(end)abc", "PUT /kv/b\(end)ab", "PUT /kv/b\(end)abcd", "PUT \(end)abc", "PUT kv/b\(end)abc",
-            "PUT /kv/b c\(end)abc", "PUT /kv/b#c\(end)abc",
+            "PUT /kv/b c\(end)abc", "PUT /kv/b#c\(end)abc", "PUT /\(String(repeating: "b", count: 5_000))\(end)abc",
             "PUT /kv/b HTTP/1.0\r\nHost: a\r\nContent-Length: 3\r\n\r\nabc",
             "PUT /kv/b HTTP/1.1\r\nHost: b\r\nContent-Length: 3\r\n\r\nabc", "PUT /a HTTP/1.1\r\nX: y\(end)abc", "",
         ] {
@@ -33,7 +34,7 @@ import Wire
             ("PUT /kv/a\(end)abc", 2), ("PUT /kv/a\(end)abc", 400), ("PUT /kv/b\(end)abc", 3),
             ("PUT /kv/a HTTP/1.1\nHost: a\n\nabc", 3), ("PUT /kv/a HTTP/1.1\r\nHost: a\r\n\r\nX: b\r\n\r\n", 0),
         ] {
-            #expect(RepeatedRequest(request, bodyBytes: bodyBytes, in: buffer(text)) == nil, "\(text)")
+            #expect(RepeatedRequest(try head(bodyBytes: bodyBytes), in: buffer(text)) == nil, "\(text)")
         }
     }
 

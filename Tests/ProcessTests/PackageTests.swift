@@ -44,7 +44,7 @@ extension ProcessTests {
             for text in [
                 "Runtime Library Exception", "Unicode, Inc.", "The SwiftNIO Project", "The BoringSSL Authors",
                 "Fedor Indutny", "WIDE Project", "Kirill Simonov", "JP Simard", "Yann Collet", "Hipp",
-                "Jason Evans", "--- OpenSSL", "--- Leaflet", "--- Chart.js", "--- hummingbird: NOTICE",
+                "Jason Evans", "--- OpenSSL", "--- Leaflet", "--- Chart.js", "--- swift-http-types: NOTICE",
             ] {
                 #expect(terms.contains(text), "\(text)")
             }

@@ -2,7 +2,6 @@ package import ApplicationKit
 package import ArgumentParser
 package import Gateway
 import HTTPTypes
-import HummingbirdCore
 import JSON
 package import Settings
 import StormoClient

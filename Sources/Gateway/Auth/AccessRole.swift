@@ -52,6 +52,21 @@ enum Credential: Sendable, Hashable {
     case identity(Identity)
 }
 
+/// The client of one request.
+struct Caller: Sendable {
+    let credential: Credential
+    /// Whether it has an operator's rights without a token.
+    let isTrusted: Bool
+
+    /// The identity that it has proved; nil for none.
+    var known: Identity? { if case .identity(let identity) = credential { identity } else { nil } }
+
+    /// The identity under which it may call a route. Throws 401 or 403.
+    func identity(for route: Route) throws(Problem) -> Identity {
+        try AccessPolicy.identity(for: route.role, showing: credential, isOpen: isTrusted)
+    }
+}
+
 /// Decides who may make a call.
 enum AccessPolicy {
     /// Who makes the call, or 401 and 403. `isOpen` is loopback without configured users (development): the calls of

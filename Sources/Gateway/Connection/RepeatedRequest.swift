@@ -2,27 +2,31 @@ import Glibc
 import HTTPTypes
 import NIOCore
 
-/// A request that the parser has read, to recognise later ones that differ from it in their path and body only. A client that keeps
-/// its connection sends the same headers each time, and to parse them takes longer than to answer.
+/// A request that the parser has read, kept to recognise later ones that differ only in their target and body. A client that keeps its
+/// connection sends the same headers each time, and parsing them takes longer than answering.
 struct RepeatedRequest {
-    private let request: ShortRequest
-    /// The method and the space behind it.
+    /// Longer heads go to the parser. This bounds what a connection keeps, and is below the parser's own limits.
+    private static let headBytesMax = 4 << 10
+
+    private let headers: RequestHeaders
+    /// The method and the space after it.
     private let start: [UInt8]
     /// All between the path and the body: the version and the headers.
     private let rest: [UInt8]
     private let bodyBytes: Int
 
-    /// The request as the parser has read it from `bytes`; nil unless these are this request and nothing else.
-    init?(_ request: ShortRequest, bodyBytes: Int, in bytes: ByteBuffer) {
-        let path = Array((request.head.path ?? "").utf8)
-        start = Array("\(request.head.method.rawValue) ".utf8)
+    /// Nil unless `bytes` hold exactly the request with this head, in HTTP/1.1 and with a declared length.
+    init?(_ head: RequestHead, in bytes: ByteBuffer) {
+        guard let bodyBytes = head.headers.bodyBytes else { return nil }
+        let path = Array(head.target.utf8)
+        start = Array("\(head.headers.method.rawValue) ".utf8)
         let headBytes = bytes.readableBytes - bodyBytes
-        guard headBytes > start.count + path.count else { return nil }
-        let head = bytes.readableBytesView.prefix(headBytes)
-        guard head.starts(with: start + path) else { return nil }
-        rest = Array(head.dropFirst(start.count + path.count))
+        guard headBytes > start.count + path.count, headBytes <= Self.headBytesMax else { return nil }
+        let text = bytes.readableBytesView.prefix(headBytes)
+        guard text.starts(with: start + path) else { return nil }
+        rest = Array(text.dropFirst(start.count + path.count))
         guard rest.starts(with: " HTTP/1.1\r\n".utf8), Self.headEnd(in: rest) == rest.count else { return nil }
-        self.request = request
+        headers = head.headers
         self.bodyBytes = bodyBytes
     }
 
@@ -38,9 +42,9 @@ struct RepeatedRequest {
 
     /// The request in `bytes`, and its body, when they hold one that differs from this in its path and body only; nil for all else,
     /// which is for the parser.
-    func next(in bytes: ByteBuffer) -> (request: ShortRequest, body: ByteBuffer?)? {
+    func next(in bytes: ByteBuffer) -> (head: RequestHead, body: ByteBuffer?)? {
         let pathBytes = bytes.readableBytes - start.count - rest.count - bodyBytes
-        guard pathBytes > 0 else { return nil }
+        guard pathBytes > 0, pathBytes <= Self.headBytesMax else { return nil }
         let path: String? = bytes.withUnsafeReadableBytes { bytes in
             guard let first = bytes.baseAddress, memcmp(first, start, start.count) == 0,
                 memcmp(first + start.count + pathBytes, rest, rest.count) == 0
@@ -50,9 +54,8 @@ struct RepeatedRequest {
             return String(decoding: path, as: UTF8.self)
         }
         guard let path else { return nil }
-        var request = request
-        request.head.path = path
-        return (request, bodyBytes == 0 ? nil : bytes.getSlice(at: bytes.writerIndex - bodyBytes, length: bodyBytes))
+        let body = bodyBytes == 0 ? nil : bytes.getSlice(at: bytes.writerIndex - bodyBytes, length: bodyBytes)
+        return (RequestHead(target: path, headers: headers), body)
     }
 
     /// What paths and queries are made of. A byte that could mean more is left to the parser.

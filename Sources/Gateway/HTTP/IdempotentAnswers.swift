@@ -1,9 +1,6 @@
 import HTTPTypes
-import HummingbirdCore
 import JSON
-import NIOCore
 import StormoClient
-import Synchronization
 import Wire
 import WireTransport
 
@@ -14,8 +11,6 @@ import WireTransport
 /// effect once: the call makes the same thing only once, or nothing has happened since to what it changes. Of others nobody can know what
 /// became of them, and that is what further requests learn. A request that was refused has changed nothing: its key is free again.
 struct IdempotentAnswers: Sendable {
-    /// How long an answer is kept, in ms, as the HTTP contract says.
-    private static let keptMs: UInt64 = 86_400_000
     /// How long a request may take before nobody waits for its answer any more, in ms: longer than any write, and less than callers and
     /// balancers wait.
     private static let claimMs: UInt64 = 5_000
@@ -25,8 +20,6 @@ struct IdempotentAnswers: Sendable {
     private static let claimsMax = 8
     /// Bytes of an answer that is kept: in base 64 it still fits into a value.
     private static let bodyBytesMax = 700 << 10
-    /// Bytes of a key.
-    private static let keyBytesMax = 255
     /// The headers that belong to an answer, whoever gives it.
     private static let headers: [HTTPField.Name] = [.contentType, .location, .eTag]
 
@@ -36,9 +29,13 @@ struct IdempotentAnswers: Sendable {
 
     /// Carries a request out, or gives the answer that it got before.
     func answer(
-        _ call: Call, key: String, _ carryOut: (KeptAnswer) async throws -> Response
+        _ call: Call, key: String, _ carryOut: (Call) async throws -> Response
     ) async throws -> Response {
         let register = try Self.register(of: key, call)
+        if kind == .isHandled {
+            try await reserve(register, for: call)
+            return try await carryOut(call)
+        }
         let request = Self.request(of: call) + call.body
         var (condition, earlier) = (Condition.absent, KeptAnswer?.none)
         for _ in 0..<Self.claimsMax {
@@ -46,31 +43,35 @@ struct IdempotentAnswers: Sendable {
                 request: Hex.fixed(XXH64.hash(request)), claim: Hex.fixed(UInt64.random(in: 0 ... .max)),
                 untilMs: SystemClock.wallMs + Self.claimMs, number: earlier?.number ?? .random(in: 1 ... .max),
                 since: earlier?.since)
-            let claimed = try await self.claim(register, claim, if: condition)
-            if claimed.applied { return try await first(claim, register, claimed.version, carryOut) }
-            switch try await outcome(for: claim, register, VersionedValue(claimed.current)) {
-            case .answered(let answer): return answer.response
-            // The first request was refused, or its gateway is gone: this one takes its place.
-            case .free(let next, let unfinished): (condition, earlier) = (next, unfinished)
+            switch try await self.claim(register, claim, if: condition) {
+            case .first(let version):
+                var call = call
+                (call.idempotencyNumber, call.unfinishedSince) = (claim.number, claim.since)
+                return try await first(claim, register, version) { try await carryOut(call) }
+            case .repeated(let found):
+                switch try await outcome(for: claim, register, found) {
+                case .answered(let answer): return answer.response
+                // The first request was refused, or its gateway is gone: this one takes its place.
+                case .free(let next, let unfinished): (condition, earlier) = (next, unfinished)
+                }
             }
         }
         throw Problem.overloaded("requests with this Idempotency-Key are being refused one after the other")
     }
 
     /// Notes for which call a key is used whose handler knows itself what it has made for it: no other call may use the key.
-    func reserve(_ key: String, for call: Call) async throws {
-        let register = try Self.register(of: key, call)
+    private func reserve(_ register: Key, for call: Call) async throws {
         let claim = KeptAnswer(request: Hex.fixed(XXH64.hash(Self.request(of: call))), claim: "", untilMs: 0)
-        let claimed = try await self.claim(register, claim, if: .absent)
-        if claimed.applied { return }
-        let known = VersionedValue(claimed.current).flatMap { KeptAnswer($0.value) }
-        guard known?.request == claim.request else { throw Problem.keyReused }
+        guard case .repeated(let found) = try await self.claim(register, claim, if: .absent) else { return }
+        guard found.flatMap({ KeptAnswer($0.value) })?.request == claim.request else { throw Problem.keyReused }
     }
 
     /// Where it is kept what a caller has used a key for: two callers may have the same idea of a key.
     private static func register(of key: String, _ call: Call) throws(Problem) -> Key {
-        guard (1...keyBytesMax).contains(key.utf8.count) else {
-            throw .invalidParameter("Idempotency-Key", "expected 1 to \(keyBytesMax) bytes, found \(key.utf8.count)")
+        let bytes = IdempotencyClaim.keyBytes
+        guard bytes.contains(key.utf8.count) else {
+            throw .invalidParameter(
+                "Idempotency-Key", "expected 1 to \(bytes.upperBound) bytes, found \(key.utf8.count)")
         }
         return Key.system("idempotent/\(Hex.fixed(XXH64.hash(Array(call.identity.name.utf8))))/\(key)")
     }
@@ -80,14 +81,13 @@ struct IdempotentAnswers: Sendable {
         let conditions = [HTTPField.Name.ifMatch, .ifNoneMatch].compactMap { name in
             call.header(name).map { "\(name.canonicalName): \($0)\n" }
         }
-        return Array("\(call.head.method.rawValue) \(call.head.path ?? "")\n\(conditions.joined())".utf8)
+        return Array("\(call.head.headers.method.rawValue) \(call.head.target)\n\(conditions.joined())".utf8)
     }
 
     /// Claims a key. As long as that is not certain nothing has been done, which is what the caller learns.
-    private func claim(_ register: Key, _ claim: KeptAnswer, if condition: Condition) async throws -> WriteAnswer {
+    private func claim(_ register: Key, _ claim: KeptAnswer, if condition: Condition) async throws -> IdempotencyClaim {
         do throws(ClientError) {
-            return try await client.replace(
-                register, with: claim.bytes, if: condition, ttlMs: Self.keptMs, attemptsMax: 2)
+            return try await client.claim(register, for: claim.bytes, if: condition, attemptsMax: 2)
         } catch {
             guard case .outcomeUnknown(let detail) = error else { throw error }
             throw Problem(.noQuorum(detail))
@@ -120,30 +120,32 @@ struct IdempotentAnswers: Sendable {
 
     private func first(
         _ claim: KeptAnswer, _ register: Key, _ version: Ballot?,
-        _ carryOut: (KeptAnswer) async throws -> Response
+        _ carryOut: () async throws -> Response
     ) async throws -> Response {
         let condition = version.map { Condition.version($0) } ?? .none
         do {
-            let response = try await carryOut(claim)
-            guard let body = try await Self.body(of: response) else { return response }
+            let response = try await carryOut()
+            guard response.stream == nil else { return response }
             let answer = KeptAnswer.Answer(
                 status: response.status.code,
                 headers: Self.headers.compactMap { name in response.headers[name].map { (name.rawName, $0) } },
-                body: body)
+                body: response.body)
             var kept = claim
             kept.answer = answer
-            if body.count <= Self.bodyBytesMax {
+            if response.body.count <= Self.bodyBytesMax {
                 // When this fails, others learn that the outcome is not known; this client knows it.
-                _ = try? await client.replace(register, with: kept.bytes, if: condition, ttlMs: Self.keptMs)
+                _ = try? await client.replace(
+                    register, with: kept.bytes, if: condition, ttlMs: IdempotencyClaim.lifetimeMs)
             }
-            return Response(BufferedResponse(status: response.status, headers: response.headers, body: body))
+            return response
         } catch {
             let status = Pipeline.problem(of: error).status
             if mayHaveBegun(status, claim) {
                 // Whoever repeats it goes on with it at once.
                 var open = version.map { claim.begun(at: $0) } ?? claim
                 open.untilMs = 0
-                _ = try? await client.replace(register, with: open.bytes, if: condition, ttlMs: Self.keptMs)
+                _ = try? await client.replace(
+                    register, with: open.bytes, if: condition, ttlMs: IdempotencyClaim.lifetimeMs)
             } else if status.kind == .clientError || status == .serviceUnavailable {
                 _ = try? await client.delete(register, if: condition)
             }
@@ -160,23 +162,6 @@ struct IdempotentAnswers: Sendable {
         default: false
         }
     }
-
-    /// The bytes of an answer; nil for one that does not say how many there are, a stream.
-    private static func body(of response: Response) async throws -> [UInt8]? {
-        guard response.body.contentLength != nil else { return nil }
-        let collector = BodyCollector()
-        try await response.body.write(collector)
-        return collector.bytes.withLock { $0 }
-    }
-}
-
-/// Takes the body of an answer in.
-private final class BodyCollector: ResponseBodyWriter {
-    let bytes = Mutex<[UInt8]>([])
-
-    func write(_ buffer: ByteBuffer) async throws { bytes.withLock { $0 += buffer.readableBytesView } }
-
-    func finish(_ trailingHeaders: HTTPFields?) async throws {}
 }
 
 /// What is known of a request with an `Idempotency-Key`, as it is stored.
@@ -193,7 +178,7 @@ struct KeptAnswer {
             for header in headers {
                 if let name = HTTPField.Name(header.name) { fields[name] = header.value }
             }
-            return Response(BufferedResponse(status: .init(code: status), headers: fields, body: body))
+            return Response(status: .init(code: status), headers: fields, body: body)
         }
     }
 

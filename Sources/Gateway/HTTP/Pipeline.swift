@@ -1,34 +1,30 @@
 import HTTPTypes
-import HummingbirdCore
-import JSON
 import Logging
-import NIOCore
 import StormoClient
 import Wire
-import WireTransport
 
-/// The way of every request through the gateway: shed, name, check host and origin, find the route, check the role,
-/// take in the body, call the handler, and turn what went wrong into a problem document.
+/// The steps of an ``Exchange`` that depend on the gateway's settings and shared state. A reload replaces it.
 final class Pipeline: Sendable {
-    let routes: RouteTable
+    private let routes: RouteTable
     let configuration: GatewayConfiguration
-    let crossOrigin: CrossOrigin
+    private let crossOrigin: CrossOrigin
     let draining: StreamEnd
     let authenticator: Authenticator
     let metrics: GatewayMetrics
-    let requestIDs: RequestIDs
+    private let requestIDs: RequestIDs
     let audit: AuditTrail?
     let rates: RateLimiter
     let logger: Logger
     /// Takes in what the gateway has to add to traces.
-    let client: StormoClient
+    private let client: StormoClient
     /// Whether calls need no token as long as the cluster has no users.
-    let isOpen: Bool
+    private let isOpen: Bool
     private let date = DateHeader()
     private let hosts: HostCheck
-    private let largeBodies: WatcherCount
-    /// What all answers have alike.
-    let commonHeaders: CommonHeaders
+    /// See ``BodyAllowance``.
+    let largeBodies: WatcherCount
+    /// See ``ResponseWriter/commonHeaders(servedBy:)``.
+    let commonHeaders: [UInt8]
 
     /// - Parameter configuration: that of the services, or what has been made of it since.
     /// - Parameter rates: what callers have used up so far; nil to begin with nothing.
@@ -47,219 +43,46 @@ final class Pipeline: Sendable {
         client = services.client
         hosts = HostCheck(configuration)
         largeBodies = services.largeBodies
-        commonHeaders = CommonHeaders(servedBy: configuration.name)
+        commonHeaders = ResponseWriter.commonHeaders(servedBy: configuration.name)
     }
 
-    /// A request as it begins.
-    func record(_ head: HTTPRequest) -> RequestRecord {
+    /// Names a new request and begins its trace.
+    func record(_ head: RequestHead) -> RequestRecord {
         let id = requestIDs.id(
-            for: head.headerFields[.requestID], bytesMax: configuration.limits.requestIDBytesMax)
+            for: head.headers.fields[.requestID], bytesMax: configuration.limits.requestIDBytesMax)
         return RequestRecord(head, id: id, trustedProxies: configuration.trustedProxies, logger: logger)
     }
 
-    /// The answer to a request that came by `channel`.
-    func respond(to request: Request, by channel: any Channel) async -> Response {
-        var record = record(request.head)
-        // Balancers must not take a gateway for dead that has much to do.
-        let most = Self.probes.contains(String(record.path)) ? Int.max : configuration.limits.requestsInFlightMax
-        guard metrics.begin(most: most) else {
-            var response = Response(shed(request.head, record))
-            response.headers.append(contentsOf: commonHeaders.fields)
-            return response
-        }
-        var response: Response
-        do {
-            response = try await Tracing.with(record.trace.context) { try await answer(request, channel, &record) }
-        } catch {
-            response = Response(refusal(error, record))
-        }
-        end(record, response.status)
-        decorate(&response.headers, request.head, record)
-        response.headers.append(contentsOf: commonHeaders.fields)
-        // The connection leaves the body out for HEAD.
-        return response
+    // MARK: Load, host and route
+
+    /// Never shed: a balancer must not take a busy gateway for a dead one.
+    private static let probes: Set<Substring> = ["/ready", "/health", "/metrics"]
+
+    /// Counts a request as in flight until ``endRequest(_:_:)``. Returns false if too many are.
+    func beginRequest(to path: Substring) -> Bool {
+        metrics.begin(most: configuration.limits.requestsInFlightMax)
+            || (Self.probes.contains(path) && metrics.begin(most: .max))
     }
 
-    /// What is asked to find out how a gateway is.
-    private static let probes: Set<String> = ["/ready", "/health", "/metrics"]
-
-    private func answer(
-        _ request: Request, _ channel: any Channel, _ record: inout RequestRecord
-    ) async throws -> Response {
-        try checkHost(request.head)
-        let target = Self.route(routes.match(request.method, record.path))
-        if request.method == .options { return try options(request, target, record.path) }
-        let (route, parameters) = try target.get()
-        record.route = route
-        let credential = route.role == .open ? .none : try await authenticator.credential(of: request.headers)
-        let identity: Identity
-        do {
-            identity = try await self.identity(showing: credential, for: route, request.headers)
-        } catch let error as Problem {
-            // Who guesses tokens is limited like everybody else, by address, and cannot flood the audit log.
-            try admit(.invalid, to: route, channel, &record)
-            if route.isAdministrative {
-                let who = if case .identity(let known) = credential { known } else { Identity.anonymous }
-                record.audit(who, error.status.code, at: channel, in: audit)
-            }
-            throw error
-        }
-        try admit(credential, to: route, channel, &record)
-        if route.isStream, request.method == .head {
-            return Response(
-                status: .ok, headers: [.contentType: ServerSentEvent.contentType, .cacheControl: "no-store"],
-                body: ResponseBody { try await $0.finish(nil) })
-        }
-        let query = try Query(record.query)
-        try route.operation?.check(query)
-        if route.isStream {
-            var response = try await handle(route, parameters, query, request, identity, channel, record)
-            let headers = request.headers
-            if route.role != .open {
-                response.body = response.body.map { [self] in try await admit($0, to: route, headers) }
-            }
-            return response
-        }
-        // A body of undeclared length may be of any size.
-        let length = request.headers[.contentLength].flatMap { Int($0) } ?? (route.body == .json ? .max : 0)
-        if route.operation?.isQuick == true, length <= configuration.limits.quickBodyBytesMax {
-            return try await handle(route, parameters, query, request, identity, channel, record)
-        }
-        let record = record
-        return try await withTaskExecutorPreference(globalConcurrentExecutor) {
-            try await handle(route, parameters, query, request, identity, channel, record)
-        }
-    }
-
-    /// The identity of a caller whose role permits the route. Throws a ``Problem`` with 401 or 403 for others.
-    private func identity(
-        showing credential: Credential, for route: Route, _ headers: HTTPFields
-    ) async throws -> Identity {
-        // Only who shows nothing needs to know whether anybody could.
-        let isOpen = isOpen && route.role != .open && credential == .none && Forwarding.isLocal(headers)
-        var isAllowedWithout = isOpen && configuration.trustsHost
-        if isOpen, !isAllowedWithout { isAllowedWithout = try await authenticator.accounts.isEmpty() }
-        return try AccessPolicy.identity(for: route.role, showing: credential, isOpen: isAllowedWithout)
-    }
-
-    /// Authorizes a caller again for the next part of a stream: its token may have been revoked or have expired since, or its user
-    /// removed.
-    private func admit(_ text: ByteBuffer, to route: Route, _ headers: HTTPFields) async throws -> ByteBuffer {
-        do {
-            _ = try await identity(showing: try await authenticator.credential(of: headers), for: route, headers)
-        } catch let problem as Problem {
-            throw problem
-        } catch {
-            // What cannot be asked now is no reason to refuse: calls go by what was known, too.
-        }
-        return text
-    }
-
-    /// Lets a caller in unless it makes too many requests.
-    func admit(
-        _ credential: Credential, to route: Route, _ channel: any Channel, _ record: inout RequestRecord
-    ) throws(Problem) {
-        guard route.role != .open, rates.isNeeded else { return }
-        let name =
-            if case .identity(let known) = credential { known.name } else {
-                record.network(by: channel)
-            }
-        record.quota = try rates.admit(name, nowMs: Int64(SystemClock.monotonicMs))
-    }
-
-    /// Takes in the body and calls the handler.
-    private func handle(
-        _ route: Route, _ parameters: [(name: String, value: String)], _ query: Query, _ request: Request,
-        _ identity: Identity, _ channel: any Channel, _ record: RequestRecord
-    ) async throws -> Response {
-        var allowance = BodyAllowance(for: route.operation, limits: configuration.limits, largeBodies: largeBodies)
-        defer { allowance.release() }
-        do {
-            let body =
-                route.body == .json
-                ? try await BodyReader.json(
-                    request, on: channel, within: &allowance,
-                    takingNonFinite: route.operation?.takesNonFinite ?? false) : ([], .null)
-            let call = Call(
-                head: request.head, stream: request.body, parameters: parameters, query: query,
-                body: body.bytes, json: body.value, identity: identity, record: record, channel: channel)
-            let response = try await carryOut(route, call)
-            if route.isAdministrative {
-                let isReplayed = response.headers.contains(.idempotencyReplayed)
-                record.audit(identity, response.status.code, isReplayed: isReplayed, at: channel, in: audit)
-            }
-            return response
-        } catch {
-            if route.isAdministrative {
-                record.audit(identity, Self.problem(of: error).status.code, at: channel, in: audit)
-            }
-            throw error
-        }
-    }
-
-    private func carryOut(_ route: Route, _ call: Call) async throws -> Response {
-        let kind = route.idempotencyKey
-        guard kind != .ignored, let key = call.header(.idempotencyKey) else { return try await route.handler(call) }
-        let answers = IdempotentAnswers(client: client, kind: kind)
-        if kind == .isHandled {
-            try await answers.reserve(key, for: call)
-            return try await route.handler(call)
-        }
-        return try await answers.answer(call, key: key) { claim in
-            var call = call
-            call.idempotencyNumber = claim.number
-            call.unfinishedSince = claim.since
-            return try await route.handler(call)
-        }
-    }
-
-    private typealias Target = Result<(Route, parameters: [(name: String, value: String)]), Problem>
-
-    private static func route(_ match: RouteTable.Match) -> Target {
-        switch match {
-        case .found(let route, let parameters): return .success((route, parameters))
-        case .unknownPath: return .failure(.notFound("path", "this gateway has no such path"))
-        case .malformedPath:
-            return .failure(
-                Problem(
-                    .badRequest, "malformed_path", "The path is not well formed",
-                    "a % must lead two hexadecimal digits, and the text must be UTF-8"))
-        case .otherMethods(let methods):
-            let allowed = methods.map(\.rawValue).joined(separator: ", ")
-            return .failure(
-                Problem(
-                    .methodNotAllowed, "method_not_allowed", "The path does not support this method",
-                    "allowed: \(allowed)",
-                    headers: [.allow: allowed]))
-        }
-    }
-
-    /// Answers `OPTIONS`: a preflight of the CORS protocol, or the question which methods there are.
-    private func options(_ request: Request, _ target: Target, _ path: some StringProtocol) throws(Problem) -> Response
-    {
-        if case .failure(let problem) = target, problem.status != .methodNotAllowed { throw problem }
-        let methods = HTTPRequest.Method.known.filter {
-            if case .found = routes.match($0, path) { true } else { false }
-        }
-        var headers: HTTPFields = [.allow: (methods + [.options]).map(\.rawValue).joined(separator: ", ")]
-        if let origin = request.headers[.origin], crossOrigin.allows(origin) {
-            headers.append(contentsOf: CrossOrigin.preflight(methods: methods))
-        }
-        return Response(status: .noContent, headers: headers)
+    /// The response when too many requests are in flight. Unlike other server errors it is not logged.
+    func shed(_ record: RequestRecord) -> Response {
+        metrics.count(.requestsShed)
+        return Problem.overloaded("\(configuration.limits.requestsInFlightMax) requests are in flight")
+            .response(instance: record.instance)
     }
 
     /// On loopback a request must come for loopback (or an allowed name), and where calls are open to everybody, a
     /// page of another origin must not make them through its visitor's browser.
-    func checkHost(_ head: HTTPRequest) throws(Problem) {
+    func checkHost(_ headers: RequestHeaders) throws(Problem) {
         guard hosts.isNeeded else { return }
-        let host = head.authority ?? ""
+        let host = headers.host
         if !host.isEmpty, !hosts.accepts(host) {
             throw Problem(
                 .forbidden, "host_not_allowed", "The host name is not allowed",
                 "it listens on loopback only; call it as localhost, or add the name to its allowed hosts")
         }
-        let isSafe = head.method == .get || head.method == .head || head.method == .options
-        guard isOpen, !isSafe, let origin = head.headerFields[.origin] else { return }
+        let isSafe = headers.method == .get || headers.method == .head || headers.method == .options
+        guard isOpen, !isSafe, let origin = headers.fields[.origin] else { return }
         guard CrossOrigin.isSame(origin, as: host) || crossOrigin.allows(origin) else {
             throw Problem(
                 .forbidden, "origin_not_allowed", "Pages of that origin may not make this call",
@@ -267,10 +90,87 @@ final class Pipeline: Sendable {
         }
     }
 
+    /// The route of a request and the parameters in its path. Throws 400, 404 or 405.
+    func route(
+        _ method: HTTPRequest.Method, _ path: Substring
+    ) throws(Problem) -> (Route, parameters: [(name: String, value: String)]) {
+        switch routes.match(method, path) {
+        case .found(let route, let parameters): return (route, parameters)
+        case .unknownPath: throw .notFound("path", "this gateway has no such path")
+        case .malformedPath:
+            throw Problem(
+                .badRequest, "malformed_path", "The path is not well formed",
+                "a % must lead two hexadecimal digits, and the text must be UTF-8")
+        case .otherMethods(let methods):
+            let allowed = methods.map(\.rawValue).joined(separator: ", ")
+            throw Problem(
+                .methodNotAllowed, "method_not_allowed", "The path does not support this method",
+                "allowed: \(allowed)", headers: [.allow: allowed])
+        }
+    }
+
+    /// Answers `OPTIONS`: a CORS preflight, or the question which methods a path has.
+    func options(_ path: Substring, _ request: RequestHeaders) throws(Problem) -> Response {
+        do { _ = try route(.options, path) } catch { guard error.status == .methodNotAllowed else { throw error } }
+        let methods = HTTPRequest.Method.known.filter { (try? route($0, path)) != nil }
+        var headers: HTTPFields = [.allow: (methods + [.options]).map(\.rawValue).joined(separator: ", ")]
+        if let origin = request.fields[.origin], crossOrigin.allows(origin) {
+            headers.append(contentsOf: CrossOrigin.preflight(methods: methods))
+        }
+        return Response(status: .noContent, headers: headers)
+    }
+
+    // MARK: The caller
+
+    /// The caller as far as it is known without asking the cluster; nil otherwise.
+    func knownCaller(_ headers: RequestHeaders, of route: Route) -> Caller? {
+        guard route.role != .open else { return Caller(credential: .none, isTrusted: false) }
+        guard let credential = headers.shown.flatMap(authenticator.knownCredential) else { return nil }
+        let isTrusted = isTrusted(credential, headers) ?? authenticator.accounts.isKnownEmpty
+        return isTrusted.map { Caller(credential: credential, isTrusted: $0) }
+    }
+
+    /// The caller of a route that needs a role, asking the cluster where necessary.
+    func caller(_ headers: RequestHeaders) async throws -> Caller {
+        let credential = try await authenticator.credential(of: headers.fields)
+        if let isTrusted = isTrusted(credential, headers) {
+            return Caller(credential: credential, isTrusted: isTrusted)
+        }
+        return Caller(credential: credential, isTrusted: try await authenticator.accounts.isEmpty())
+    }
+
+    /// Whether a client needs no token; nil if that holds only while the cluster has no users.
+    private func isTrusted(_ credential: Credential, _ headers: RequestHeaders) -> Bool? {
+        guard isOpen, credential == .none, headers.isLocal else { return false }
+        return configuration.trustsHost ? true : nil
+    }
+
+    /// Throws if the client of a stream has lost its role: its token was revoked or has expired, or its user was removed. While the
+    /// cluster cannot be asked, the stream goes on.
+    func authorizeAgain(_ headers: RequestHeaders, for route: Route) async throws(Problem) {
+        _ = try (try? await caller(headers))?.identity(for: route)
+    }
+
+    // MARK: The handler
+
+    /// Parses the body and calls the route's handler, at most once for each `Idempotency-Key`.
+    func reply(to call: consuming Call, by route: Route) throws -> Reply {
+        var call = call
+        if route.body == .json {
+            (call.body, call.json) = try JSONBody.parse(
+                call.body, takingNonFinite: route.operation?.takesNonFinite ?? false)
+        }
+        guard let key = call.head.headers.idempotencyKey, route.idempotencyKey != .ignored else {
+            return try route.handler(call)
+        }
+        let answers = IdempotentAnswers(client: client, kind: route.idempotencyKey)
+        return .task { [call] in try await answers.answer(call, key: key) { try await route.handler($0).response() } }
+    }
+
     // MARK: The end of a request
 
     /// The answer for whatever went wrong.
-    func refusal(_ error: any Error, _ record: RequestRecord) -> BufferedResponse {
+    func refusal(_ error: any Error, _ record: RequestRecord) -> Response {
         let problem = Self.problem(of: error)
         if problem.status.kind == .serverError || problem.code == Self.unexpected {
             record.logger.warning(
@@ -279,15 +179,6 @@ final class Pipeline: Sendable {
         }
         count(problem)
         return problem.response(instance: record.instance)
-    }
-
-    /// The answer when too many requests are in flight.
-    func shed(_ head: HTTPRequest, _ record: RequestRecord) -> BufferedResponse {
-        metrics.count(.requestsShed)
-        var response = Problem.overloaded("\(configuration.limits.requestsInFlightMax) requests are in flight")
-            .response(instance: record.instance)
-        decorate(&response.headers, head, record)
-        return response
     }
 
     private func count(_ problem: Problem) {
@@ -302,7 +193,7 @@ final class Pipeline: Sendable {
     }
 
     /// Counts a request whose answer is there.
-    func end(_ record: RequestRecord, _ status: HTTPResponse.Status) {
+    func endRequest(_ record: RequestRecord, _ status: HTTPResponse.Status) {
         let ms = Double(record.trace.end(record, status, place: configuration.name, client)) / 1_000
         metrics.end(.init(method: record.method.rawValue, path: record.route?.path ?? "", status: status.code), ms: ms)
         guard logger.logLevel <= .debug else { return }
@@ -314,14 +205,12 @@ final class Pipeline: Sendable {
     }
 
     /// Adds the headers that every answer has, and each its own.
-    func decorate(_ headers: inout HTTPFields, _ head: HTTPRequest, _ record: RequestRecord) {
+    func decorate(_ headers: inout HTTPFields, _ request: RequestHeaders, _ record: RequestRecord) {
         // No handler sets any of these: looking for them first would take as long as all the rest.
         headers.append(HTTPField(name: .date, value: date.now))
         headers.append(HTTPField(name: .requestID, value: record.id))
         headers.append(HTTPField(name: .traceparent, value: record.trace.context.traceparent))
-        // Who keeps its connection would be cut off in the middle of a call.
-        if draining.isSet { headers[.connection] = "close" }
-        for field in crossOrigin.headers(for: head.headerFields[.origin]) { headers.append(field) }
+        for field in crossOrigin.headers(for: request.fields[.origin]) { headers.append(field) }
         record.quota?.add(to: &headers)
     }
 

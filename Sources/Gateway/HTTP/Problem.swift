@@ -1,7 +1,5 @@
 package import HTTPTypes
-import HummingbirdCore
 package import JSON
-import NIOCore
 
 /// An error as clients see it: `application/problem+json` (RFC 9457) with `code`, a stable machine word.
 package struct Problem: Error, Sendable, CustomStringConvertible {
@@ -60,12 +58,12 @@ package struct Problem: Error, Sendable, CustomStringConvertible {
     }
 
     /// The answer.
-    func response(instance: String) -> BufferedResponse {
+    func response(instance: String) -> Response {
         var headers = headers
         headers[.contentType] = "application/problem+json"
         headers[.cacheControl] = "no-store"
         if let retryAfterSeconds { headers[.retryAfter] = String(max(1, retryAfterSeconds)) }
-        return BufferedResponse(status: status, headers: headers, body: body(instance: instance))
+        return Response(status: status, headers: headers, body: body(instance: instance))
     }
 }
 

@@ -22,12 +22,12 @@ struct RequestRecord: Sendable {
     private let gatewayLogger: Logger
     private let forwarding: Forwarding?
 
-    init(_ head: HTTPRequest, id: String, trustedProxies: Set<String> = [], logger: Logger) {
+    init(_ head: RequestHead, id: String, trustedProxies: Set<String> = [], logger: Logger) {
         self.id = id
-        forwarding = trustedProxies.isEmpty ? nil : Forwarding(head.headerFields, trusted: trustedProxies)
-        trace = RequestTrace(head.headerFields[.traceparent])
-        method = head.method
-        let target = head.path ?? "/"
+        forwarding = trustedProxies.isEmpty ? nil : Forwarding(head.headers.fields, trusted: trustedProxies)
+        trace = RequestTrace(head.headers.fields[.traceparent])
+        method = head.headers.method
+        let target = head.target
         let end = target.utf8.firstIndex(of: UInt8(ascii: "?"))
         path = target[..<(end ?? target.endIndex)]
         query = end.map { target[$0...].dropFirst() } ?? ""

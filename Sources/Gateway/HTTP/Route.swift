@@ -1,12 +1,22 @@
 package import HTTPTypes
-package import HummingbirdCore
 
-/// What answers a call as soon as the cluster has answered one question, without a task of its own. Gives nil for a call that needs
-/// more than that; else what asks the cluster and hands over the answer, once, on any thread.
-typealias ShortHandler = @Sendable (Call) throws -> ShortAnswer?
+/// How a handler produces its response.
+enum Reply {
+    typealias Completion = @Sendable (Result<Response, any Error>) -> Void
 
-/// See ``ShortHandler``.
-typealias ShortAnswer = (_ done: @escaping @Sendable (Result<BufferedResponse, any Error>) -> Void) -> Void
+    /// Starts one request to the cluster and calls the completion once, on any thread. This saves a task, which costs more than reading
+    /// or writing a key does.
+    case callback((@escaping Completion) -> Void)
+    case task(@Sendable () async throws -> Response)
+
+    /// The response, for a caller that has a task already.
+    func response() async throws -> Response {
+        switch self {
+        case .callback(let start): try await withCheckedThrowingContinuation { next in start { next.resume(with: $0) } }
+        case .task(let work): try await work()
+        }
+    }
+}
 
 /// What a request to a path with a method does: one line of the HTTP contract.
 package final class Route: Sendable {
@@ -31,9 +41,7 @@ package final class Route: Sendable {
     /// Whether the answer is a stream without end.
     package let isStream: Bool
     /// What it does.
-    package let handler: @Sendable (Call) async throws -> Response
-    /// The same without a task, for calls that come by the thousand.
-    let short: ShortHandler?
+    let handler: @Sendable (Call) throws -> Reply
 
     /// Whether it changes something that only operators or administrators may; programs that use keys and locks change data.
     var isAdministrative: Bool {
@@ -52,12 +60,15 @@ package final class Route: Sendable {
         _ method: HTTPRequest.Method, _ path: String, _ role: AccessRole, _ operation: Operation? = nil,
         body: Body = .none, isStream: Bool = false, _ handler: @escaping @Sendable (Call) async throws -> Response
     ) {
-        self.init(method, path, role, operation, body: body, isStream: isStream, handler, short: nil)
+        self.init(
+            method, path, role, operation, body: body, isStream: isStream,
+            replying: { call in .task { try await handler(call) } })
     }
 
-    private init(
-        _ method: HTTPRequest.Method, _ path: String, _ role: AccessRole, _ operation: Operation?, body: Body,
-        isStream: Bool, _ handler: @escaping @Sendable (Call) async throws -> Response, short: ShortHandler?
+    /// A route whose handler chooses for each call whether it needs a task.
+    init(
+        _ method: HTTPRequest.Method, _ path: String, _ role: AccessRole, _ operation: Operation?, body: Body = .none,
+        isStream: Bool = false, replying handler: @escaping @Sendable (Call) throws -> Reply
     ) {
         self.method = method
         self.path = path
@@ -66,11 +77,5 @@ package final class Route: Sendable {
         self.body = operation?.body == nil ? body : .json
         self.isStream = isStream || operation?.isStream == true
         self.handler = handler
-        self.short = short
-    }
-
-    /// The same route with an answer that needs no task for most calls.
-    func shortly(_ short: @escaping ShortHandler) -> Route {
-        Route(method, path, role, operation, body: body, isStream: isStream, handler, short: short)
     }
 }

@@ -52,9 +52,6 @@ struct RouteTable: Sendable {
         }
     }
 
-    /// The routes with answers that need no task.
-    var short: [Route] { entries.values.joined().map(\.route).filter { $0.short != nil } }
-
     private static func segment(_ text: Substring) -> Segment {
         guard text.hasPrefix("{"), text.hasSuffix("}") else { return .literal(String(text)) }
         let name = text.dropFirst().dropLast()

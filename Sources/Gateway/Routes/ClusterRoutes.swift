@@ -1,6 +1,5 @@
 import Diagnosis
 import HTTPTypes
-import HummingbirdCore
 import JSON
 import StormoClient
 import Wire

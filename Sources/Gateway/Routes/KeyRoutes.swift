@@ -1,5 +1,4 @@
 import HTTPTypes
-import HummingbirdCore
 import JSON
 import StormoClient
 import Wire
@@ -8,7 +7,7 @@ import WireTransport
 /// The table *Keys* of the HTTP contract. `/kv` and `/key` are two names of one thing.
 struct KeyRoutes {
     let services: GatewayServices
-    private let reads: SharedReads<Read, Result<BufferedResponse, any Error>>
+    private let reads: SharedReads<Read, Result<Response, any Error>>
 
     init(services: GatewayServices) {
         self.services = services
@@ -27,9 +26,8 @@ struct KeyRoutes {
             func named(_ operation: Operation) -> Operation { prefix == Self.prefixes[0] ? operation : operation.alias }
             return [
                 Route(.get, prefix, .client, named(.listKeys(services.configuration.limits)), list),
-                Route(.get, "\(prefix)/{key...}", .client, named(Operation.readKey.quick), read).shortly(readShortly),
-                Route(.put, "\(prefix)/{key...}", .operator, named(Operation.writeKey.quick), write)
-                    .shortly(writeShortly),
+                Route(.get, "\(prefix)/{key...}", .client, named(Operation.readKey.quick), replying: read),
+                Route(.put, "\(prefix)/{key...}", .operator, named(Operation.writeKey.quick), replying: write),
                 Route(.delete, "\(prefix)/{key...}", .operator, named(Operation.deleteKey.quick), delete),
                 Route(.post, "\(prefix)/cas", .operator, named(Operation.compareAndSetKey.quick), compareAndSet),
             ]
@@ -57,12 +55,12 @@ struct KeyRoutes {
         }
 
         /// The answer, given what is stored.
-        func answer(_ found: VersionedValue?) throws(Problem) -> BufferedResponse {
+        func answer(_ found: VersionedValue?) throws(Problem) -> Response {
             guard let stored = found else { throw .notFound("key", "there is no key \(key)") }
             let version = stored.version.description
             let headers: HTTPFields = [.eTag: EntityTag.quoted(version)]
             if let known, EntityTag.isNamed(version, in: known) {
-                return BufferedResponse(status: .notModified, headers: headers, body: [])
+                return Response(status: .notModified, headers: headers)
             }
             return .object(headers: headers, capacity: stored.value.count + 256) {
                 $0.member("key", key.description)
@@ -74,28 +72,24 @@ struct KeyRoutes {
         }
     }
 
-    private func readShortly(_ call: Call) throws -> ShortAnswer? {
+    private func read(_ call: Call) throws -> Reply {
         let read = try Read(call)
-        guard call.query["replica"] == nil, !services.computedKeys.mayCompute(read.key) else {
-            return nil
-        }
+        if let name = call.query["replica"] { return .task { try await readReplica(read.key, name, call) } }
+        if services.computedKeys.mayCompute(read.key) { return .task { try await readComputed(read) } }
         let trace = call.record.trace.context
-        return { done in reads.answer(read, trace: trace, done) }
+        return .callback { done in reads.answer(read, trace: trace, done) }
     }
 
-    private func read(_ call: Call) async throws -> Response {
-        let read = try Read(call)
-        let key = read.key
-        if let name = call.query["replica"] { return try await readReplica(key, name, call) }
-        if let document = try await services.computedKeys.value(of: key) {
-            return Response.object(capacity: document.count + 128) {
-                $0.member("key", key.description)
-                $0.name("value")
-                $0.raw(document)
-                $0.member("version", [any ComputedKeys].version(of: document))
-            }
+    private func readComputed(_ read: Read) async throws -> Response {
+        guard let document = try await services.computedKeys.value(of: read.key) else {
+            return try read.answer(try await services.client.get(read.key, consistency: read.consistency.wire))
         }
-        return Response(try read.answer(try await services.client.get(key, consistency: read.consistency.wire)))
+        return .object(capacity: document.count + 128) {
+            $0.member("key", read.key.description)
+            $0.name("value")
+            $0.raw(document)
+            $0.member("version", [any ComputedKeys].version(of: document))
+        }
     }
 
     private func readReplica(_ key: Key, _ name: String, _ call: Call) async throws -> Response {
@@ -213,7 +207,7 @@ struct KeyRoutes {
         var change: RegisterChange { .put(value: value, ttlMs: ttlMs, condition: .none) }
 
         /// The answer, given what the cluster has answered.
-        func answer(_ written: WriteAnswer) -> BufferedResponse {
+        func answer(_ written: WriteAnswer) -> Response {
             let version = written.version?.description
             return .object(headers: version.map { [.eTag: EntityTag.quoted($0)] } ?? [:]) {
                 $0.member("key", key.description)
@@ -228,22 +222,25 @@ struct KeyRoutes {
         throw .bodyTooLarge("the value has \(value.count) bytes, at most \(WireLimits.valueBytesMax) can be stored")
     }
 
-    private func writeShortly(_ call: Call) throws -> ShortAnswer? {
+    private func write(_ call: Call) throws -> Reply {
         let write = try Write(call, services.computedKeys)
-        guard write.condition == .none else { return nil }
-        return { done in
-            services.client.write(
-                write.key, write.change, consistency: write.consistency.wire, trace: call.record.trace.context
-            ) { written in done(Result { write.answer(try written.get()) }) }
+        guard write.condition == .none, call.unfinishedSince == nil else {
+            return .task { try await writeAfterChecks(write, call) }
+        }
+        let trace = call.record.trace.context
+        return .callback { done in
+            services.client.write(write.key, write.change, consistency: write.consistency.wire, trace: trace) {
+                written in done(Result { write.answer(try written.get()) })
+            }
         }
     }
 
-    private func write(_ call: Call) async throws -> Response {
-        let write = try Write(call, services.computedKeys)
+    /// A write that may take several requests to the cluster: it has a condition, or resumes an interrupted attempt.
+    private func writeAfterChecks(_ write: Write, _ call: Call) async throws -> Response {
         // A quorum read cannot confirm a write to all replicas.
         let effect: Cell.Content? = write.condition == .none && write.consistency != .all ? .value(write.value) : nil
         if let done = try await earlierWrite(of: call, to: write.key, recognisedBy: effect) {
-            return Response(write.answer(done))
+            return write.answer(done)
         }
         let answer = try await write.condition.apply(to: write.key, services.context) { wanted throws(ClientError) in
             switch wanted {
@@ -252,7 +249,7 @@ struct KeyRoutes {
             default: try await services.client.compareAndSet(write.key, write.value, if: wanted, ttlMs: write.ttlMs)
             }
         }
-        return Response(write.answer(answer))
+        return write.answer(answer)
     }
 
     private func delete(_ call: Call) async throws -> Response {

@@ -1,5 +1,4 @@
 import HTTPTypes
-import HummingbirdCore
 import NIOCore
 
 /// The pages and what they load.
@@ -57,6 +56,6 @@ struct PageRoutes {
         if let header = call.header(.ifNoneMatch), EntityTag.isNamed(file.tag, in: header) {
             return Response(status: .notModified, headers: headers)
         }
-        return Response(status: .ok, headers: headers, body: .init(byteBuffer: file.content))
+        return Response(status: .ok, headers: headers, body: Array(buffer: file.content))
     }
 }

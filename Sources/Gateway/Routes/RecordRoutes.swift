@@ -1,5 +1,4 @@
 import HTTPTypes
-import HummingbirdCore
 import JSON
 import StormoClient
 import Wire
@@ -137,6 +136,6 @@ struct RecordRoutes {
         let stream = TopicStream(services: services, topic: topic)
         let beginning = try await stream.beginning(
             at: start == .earliest ? .earliest : .latest, lastEventID: call.lastEventID)
-        return try stream.response(to: call, from: beginning)
+        return try stream.response(from: beginning)
     }
 }

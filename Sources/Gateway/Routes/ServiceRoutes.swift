@@ -1,8 +1,6 @@
 import Diagnosis
 import HTTPTypes
-import HummingbirdCore
 import JSON
-import NIOCore
 import StormoClient
 import Wire
 import WireTransport
@@ -109,10 +107,7 @@ struct ServiceRoutes {
             nodes: answers?.statistics ?? [],
             problems: answers.map { ClusterDiagnosis($0).problems }, groups: await groups ?? [],
             applications: services.extensions.compactMap(\.metrics))
-        return Response(
-            status: .ok,
-            headers: [.contentType: "text/plain; version=0.0.4; charset=utf-8", .cacheControl: "no-store"],
-            body: .init(byteBuffer: ByteBuffer(string: text)))
+        return .text(text, type: "text/plain; version=0.0.4; charset=utf-8")
     }
 }
 

@@ -1,5 +1,4 @@
 import HTTPTypes
-import HummingbirdCore
 import JSON
 import Logging
 import StormoClient
@@ -63,7 +62,7 @@ struct SessionRoutes {
     /// Who makes this call: pages ask it after a reload, since scripts cannot read the cookie.
     private func present(_ call: Call) async throws -> Response {
         var identity: Identity?
-        if case .identity(let found) = try await services.authenticator.credential(of: call.head.headerFields) {
+        if case .identity(let found) = try await services.authenticator.credential(of: call.head.headers.fields) {
             identity = found
         }
         return Response.object {

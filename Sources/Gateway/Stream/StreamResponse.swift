@@ -1,7 +1,4 @@
-import HTTPTypes
-package import HummingbirdCore
 import Logging
-import NIOCore
 import StormoClient
 import Wire
 
@@ -12,12 +9,12 @@ extension StreamFeed {
     /// Answers a request with this feed's events.
     package func response(to call: Call) async throws(Problem) -> Response {
         let membership = try await join(lastEventID: call.lastEventID, channel: call.channel)
-        let body = ResponseBody { [self] writer in
+        return .events { [self] writer in
             defer { leave(membership.number) }
             do {
-                try await call.stream.consumeWithInboundCloseHandler { _ in
-                    try await stream(membership, to: &writer)
-                } onInboundClosed: {
+                try await withTaskCancellationHandler {
+                    try await stream(membership, to: writer)
+                } onCancel: {
                     membership.client.end()
                 }
             } catch {
@@ -25,34 +22,29 @@ extension StreamFeed {
                 call.logger.debug("a stream's client has gone", metadata: ["stream": "\(name)", "error": "\(reason)"])
                 throw error
             }
-            try await writer.finish(nil)
         }
-        return Response(
-            status: .ok,
-            headers: [.contentType: ServerSentEvent.contentType, .cacheControl: "no-store", .accelBuffering: "no"],
-            body: body)
     }
 
-    private func stream(_ membership: Membership, to writer: inout any ResponseBodyWriter) async throws {
+    private func stream(_ membership: Membership, to writer: ResponseWriter) async throws {
         var position = membership.position
         var opening = ServerSentEvent.opening(id: position.text, retryMs: Self.retryMs)
         if membership.isReset {
             ServerSentEvent.append(id: position.text, name: "reset", json: Array("{}".utf8), to: &opening)
         }
-        try await writer.write(ByteBuffer(bytes: opening))
+        try await writer.send(opening)
         var isLevel = membership.missedUntil == nil
         if let until = membership.missedUntil {
-            try await streamMissed(from: &position, until: until, to: &writer)
+            try await streamMissed(from: &position, until: until, to: writer)
             isLevel = level(membership.number, at: position)
         }
         while true {
             switch await membership.client.next() {
             case .end: return
-            case .text(let buffers): try await writer.write(contentsOf: buffers)
+            case .text(let buffers): try await writer.send(buffers)
             case .batches(let batches):
                 var text: [UInt8] = []
                 for batch in batches { append(batch, from: &position, to: &text) }
-                if !text.isEmpty { try await writer.write(ByteBuffer(bytes: text)) }
+                try await writer.send(text)
             }
             if !isLevel { isLevel = level(membership.number, at: position) }
         }
@@ -60,7 +52,7 @@ extension StreamFeed {
 
     /// Reads and sends the records between two positions.
     private func streamMissed(
-        from position: inout StreamPosition, until: StreamPosition, to writer: inout any ResponseBodyWriter
+        from position: inout StreamPosition, until: StreamPosition, to writer: ResponseWriter
     ) async throws {
         for (topic, source) in sources.enumerated() {
             for partition in 0..<UInt32(until.offsets[topic].count) {
@@ -72,7 +64,7 @@ extension StreamFeed {
                             source.topic, partition: partition, offset: position[topic, partition])
                     } catch {
                         guard case .refused(.offsetOutOfRange, _) = error else { throw error }
-                        try await streamReset(&position, until, to: &writer)
+                        try await streamReset(&position, until, to: writer)
                         return
                     }
                     // Nothing more below the end: records that are gone by compaction.
@@ -89,7 +81,7 @@ extension StreamFeed {
                         topic: topic, partition: partition, records: records, next: min(end, fetched.nextOffset))
                     var text: [UInt8] = []
                     append(batch, from: &position, to: &text)
-                    if !text.isEmpty { try await writer.write(ByteBuffer(bytes: text)) }
+                    try await writer.send(text)
                 }
             }
         }
@@ -97,13 +89,13 @@ extension StreamFeed {
 
     /// Says that what was missed is no longer there: the client has to read the present state again.
     private func streamReset(
-        _ position: inout StreamPosition, _ until: StreamPosition, to writer: inout any ResponseBodyWriter
+        _ position: inout StreamPosition, _ until: StreamPosition, to writer: ResponseWriter
     ) async throws {
         position = until
         metrics.count(.streamResets)
         var text: [UInt8] = []
         ServerSentEvent.append(id: position.text, name: "reset", json: Array("{}".utf8), to: &text)
-        try await writer.write(ByteBuffer(bytes: text))
+        try await writer.send(text)
     }
 
     /// Sends the records of a batch that lie behind a client's own position.

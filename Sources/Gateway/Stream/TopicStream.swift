@@ -1,9 +1,5 @@
-import HTTPTypes
-import HummingbirdCore
 import JSON
-import NIOCore
 import StormoClient
-import Synchronization
 import Wire
 
 /// The records of a topic as events for one client, who sets the pace: nothing waits here for a client that does not
@@ -67,51 +63,16 @@ struct TopicStream: Sendable {
     }
 
     /// Answers a request with the topic's records from `beginning` on; refused when too many are followed.
-    func response(to call: Call, from beginning: Beginning) throws(Problem) -> Response {
+    func response(from beginning: Beginning) throws(Problem) -> Response {
         let followed = beginning.position.offsets[0].count
         guard services.topicStreams.enter(most: limits.topicStreamPartitionsMax, by: followed) else {
             services.metrics.count(.streamsRefused)
             throw .overloaded(
                 "\(limits.topicStreamPartitionsMax) partitions are followed: try again later, or at another gateway")
         }
-        let hasGone = StreamEnd()
-        let place = Place(count: services.topicStreams, followed: followed)
-        // Whatever becomes of the answer, the end of the connection is the end of its place.
-        call.channel.closeFuture.whenComplete { _ in
-            hasGone.set()
-            place.leave()
-        }
-        let body = ResponseBody { writer in
-            defer { place.leave() }
-            try await call.stream.consumeWithInboundCloseHandler { _ in
-                try await stream(from: beginning, until: hasGone, to: &writer)
-            } onInboundClosed: {
-                hasGone.set()
-            }
-            try await writer.finish(nil)
-        }
-        return Response(
-            status: .ok,
-            headers: [.contentType: ServerSentEvent.contentType, .cacheControl: "no-store", .accelBuffering: "no"],
-            body: body)
-    }
-
-    /// What a stream takes of the partitions that may be followed; given back once.
-    private final class Place: Sendable {
-        private let count: WatcherCount
-        private let followed: Mutex<Int>
-
-        init(count: WatcherCount, followed: Int) {
-            self.count = count
-            self.followed = Mutex(followed)
-        }
-
-        func leave() {
-            let followed = followed.withLock { followed in
-                defer { followed = 0 }
-                return followed
-            }
-            count.leave(by: followed)
+        return .events { writer in
+            defer { services.topicStreams.leave(by: followed) }
+            try await stream(from: beginning, to: writer)
         }
     }
 
@@ -129,13 +90,11 @@ struct TopicStream: Sendable {
         case ended
     }
 
-    private func stream(
-        from beginning: Beginning, until hasGone: StreamEnd, to writer: inout any ResponseBodyWriter
-    ) async throws {
+    private func stream(from beginning: Beginning, to writer: ResponseWriter) async throws {
         var position = beginning.position
         var text = ServerSentEvent.opening(id: position.text, retryMs: Self.retryMs)
         if beginning.isReset { reset("{}", at: position, to: &text) }
-        try await writer.write(ByteBuffer(bytes: text))
+        try await writer.send(text)
         try await withThrowingTaskGroup(of: Step.self) { group in
             defer { group.cancelAll() }
             func follow(_ partition: UInt32) {
@@ -147,7 +106,7 @@ struct TopicStream: Sendable {
             var silentMs: UInt64 = 0
             group.addTask { await pause(beginning.id, looks: false) }
             while let step = try await group.next() {
-                guard !hasGone.isSet, !services.isDraining else { return }
+                guard !Task.isCancelled, !services.isDraining else { return }
                 var text: [UInt8] = []
                 switch step {
                 case .records(let partition, let fetched):
@@ -173,7 +132,7 @@ struct TopicStream: Sendable {
                 }
                 guard !text.isEmpty else { continue }
                 silentMs = 0
-                try await writer.write(ByteBuffer(bytes: text))
+                try await writer.send(text)
             }
         }
     }

@@ -1,6 +1,3 @@
-import HTTPTypes
-package import HummingbirdCore
-import NIOCore
 package import StormoClient
 import Synchronization
 import Wire
@@ -66,20 +63,10 @@ package struct WatchStream: Sendable {
             throw Problem.overloaded("\(limits.watchersMax) watches are open: try again later, or at another gateway")
         }
         let lastEventID = call.lastEventID.flatMap { $0 == Self.beginning ? nil : $0 }
-        let hasGone = StreamEnd()
-        let body = ResponseBody { writer in
+        return .events { writer in
             defer { context.watchers.leave() }
-            try await call.stream.consumeWithInboundCloseHandler { _ in
-                try await stream(after: lastEventID, until: hasGone, to: &writer)
-            } onInboundClosed: {
-                hasGone.set()
-            }
-            try await writer.finish(nil)
+            try await stream(after: lastEventID, to: writer)
         }
-        return Response(
-            status: .ok,
-            headers: [.contentType: ServerSentEvent.contentType, .cacheControl: "no-store", .accelBuffering: "no"],
-            body: body)
     }
 
     /// The id of an event: what is watched, the position, and the version that was sent last since.
@@ -105,16 +92,14 @@ package struct WatchStream: Sendable {
         case pause
     }
 
-    private func stream(
-        after lastEventID: String?, until hasGone: StreamEnd, to writer: inout any ResponseBodyWriter
-    ) async throws {
+    private func stream(after lastEventID: String?, to writer: ResponseWriter) async throws {
         let known = lastEventID.flatMap { place($0) }
         var text = ServerSentEvent.opening(id: id(known?.position, known?.last), retryMs: 2_000)
         if lastEventID != nil, known == nil {
             // A position that cannot be read is lost; everything follows.
             ServerSentEvent.append(id: Self.beginning, name: "reset", json: Array("{}".utf8), to: &text)
         }
-        try await writer.write(ByteBuffer(bytes: text))
+        try await writer.send(text)
         let events = WatchReader(context.client.watch(prefix: prefix, from: known?.position, last: known?.last))
         let pauseMs = limits.watchPauseMs
         var silentMs: UInt64 = 0
@@ -127,7 +112,7 @@ package struct WatchStream: Sendable {
                     return .pause
                 }
                 while let step = try await group.next() {
-                    guard !hasGone.isSet, !context.draining.isSet else { return }
+                    guard !Task.isCancelled, !context.draining.isSet else { return }
                     var text: [UInt8] = []
                     switch step {
                     case .event(let found):
@@ -148,7 +133,7 @@ package struct WatchStream: Sendable {
                     }
                     guard !text.isEmpty else { continue }
                     silentMs = 0
-                    try await writer.write(ByteBuffer(bytes: text))
+                    try await writer.send(text)
                 }
             }
         } catch let error as ClientError where error == .closed {
@@ -172,7 +157,7 @@ private actor WatchReader {
     }
 }
 
-/// Whether something has ended, such as the client of a stream.
+/// A flag that is set once, from any thread.
 final class StreamEnd: Sendable {
     private let flag = Atomic(false)
 

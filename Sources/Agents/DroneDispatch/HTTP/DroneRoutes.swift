@@ -2,7 +2,6 @@ import ApplicationKit
 import DroneDispatchRules
 import Gateway
 import HTTPTypes
-import HummingbirdCore
 import JSON
 import StormoClient
 import Wire

@@ -1,7 +1,6 @@
 import EnergyGuardRules
 import Gateway
 import HTTPTypes
-import HummingbirdCore
 import JSON
 import StormoClient
 

@@ -1,6 +1,5 @@
 import Gateway
 import HTTPTypes
-import HummingbirdCore
 import StormoClient
 
 /// Silences of the table *Energy*: what is covered by one is stored and not reported.

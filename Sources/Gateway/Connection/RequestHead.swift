@@ -1,0 +1,87 @@
+import HTTPTypes
+import NIOHTTP1
+
+/// The head of a request.
+struct RequestHead: Sendable {
+    /// The path and the query, still percent-encoded.
+    var target: String
+    let headers: RequestHeaders
+}
+
+/// Everything in a request's head except its target, with the facts that follow from the text alone. Requests that repeat their headers
+/// share one instance, so nothing here may depend on the time or on a setting that a reload changes.
+final class RequestHeaders: Sendable {
+    let method: HTTPRequest.Method
+    /// The `Host` header; empty without one.
+    let host: String
+    /// All other headers.
+    let fields: HTTPFields
+    /// Whether the client speaks HTTP/1.0, which has no chunks and no `100 Continue`.
+    let isHTTP10: Bool
+    /// Whether another request may follow on the connection (RFC 9112, section 9.3).
+    let persists: Bool
+    /// Whether the client waits for `100 Continue` before it sends the body.
+    let awaitsContinue: Bool
+    /// The declared length of the body; nil for a chunked one.
+    let bodyBytes: Int?
+    /// Why the body cannot be JSON; nil if it can.
+    let bodyProblem: Problem?
+    let idempotencyKey: String?
+    /// The kind of credential; nil if only a lookup can verify it.
+    let shown: Authenticator.Shown?
+    /// See ``Forwarding/isLocal(_:)``.
+    let isLocal: Bool
+
+    /// Throws for a head whose host or end a proxy could read differently (RFC 9112, sections 3.2 and 6.1).
+    init(_ head: HTTPRequestHead, authenticator: Authenticator) throws(Problem) {
+        guard let method = HTTPRequest.Method(head.method.rawValue) else { throw .notHTTP("its method is no token") }
+        var fields = HTTPFields()
+        fields.reserveCapacity(head.headers.count)
+        var (host, hosts) = ("", 0)
+        for (name, value) in head.headers {
+            guard let name = HTTPField.Name(name) else { throw .notHTTP("the name of a header is no token") }
+            let field = HTTPField(name: name, value: value)
+            if name.canonicalName == "host" { (host, hosts) = (field.value, hosts + 1) } else { fields.append(field) }
+        }
+        let isHTTP10 = head.version.minor == 0
+        let encoding = fields[.transferEncoding]
+        guard hosts == 1 || (hosts == 0 && isHTTP10) else {
+            throw .notHTTP("HTTP/1.1 needs exactly one Host header, found \(hosts)")
+        }
+        if hosts == 1 { try Self.check(target: head.uri, names: host) }
+        if let encoding { try Self.check(encoding: encoding, isHTTP10: isHTTP10) }
+
+        let options = fields[.connection]?.split(separator: ",").map { $0.trimmingSpaces.lowercased() } ?? []
+        // The parser takes the bytes after an offer of another protocol for that protocol.
+        let offersUpgrade = method == .connect || (options.contains("upgrade") && fields.contains(.upgrade))
+        self.method = method
+        self.host = host
+        self.fields = fields
+        self.isHTTP10 = isHTTP10
+        persists = !options.contains("close") && !offersUpgrade && (!isHTTP10 || options.contains("keep-alive"))
+        awaitsContinue = !isHTTP10 && fields[.expect]?.lowercased() == "100-continue"
+        // The parser has checked the digits, so a length that is no `Int` is too large for one.
+        bodyBytes = encoding == nil ? fields[.contentLength].map { Int($0) ?? .max } ?? 0 : nil
+        bodyProblem = JSONBody.problem(with: fields)
+        idempotencyKey = fields[.idempotencyKey]
+        shown = authenticator.shown(in: fields)
+        isLocal = Forwarding.isLocal(fields)
+    }
+
+    private static func check(target: String, names host: String) throws(Problem) {
+        guard !target.hasPrefix("/"), let scheme = target.firstRange(of: "://") else { return }
+        let named = target[scheme.upperBound...].prefix { $0 != "/" && $0 != "?" }
+        guard named.lowercased() == host.lowercased() else {
+            throw .notHTTP("its target is at \(named.prefix(100)), and its Host header says \(host.prefix(100))")
+        }
+    }
+
+    private static func check(encoding: String, isHTTP10: Bool) throws(Problem) {
+        guard !isHTTP10 else { throw .notHTTP("HTTP/1.0 has no Transfer-Encoding") }
+        guard encoding.lowercased() == "chunked" else {
+            throw Problem(
+                .notImplemented, "unsupported_encoding", "The transfer encoding is not supported",
+                "expected chunked, found \(encoding.prefix(40))")
+        }
+    }
+}

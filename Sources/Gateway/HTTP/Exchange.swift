@@ -1,0 +1,149 @@
+import HTTPTypes
+import JSON
+import Logging
+import NIOCore
+import StormoClient
+import Wire
+import WireTransport
+
+/// The way of every request through the gateway: `admit`, `collect`, `handle`, `finish`. A request can skip to `finish` from any step,
+/// and always gets there. Confined to the event loop of its connection.
+final class Exchange {
+    enum Admission {
+        case admitted(readsBody: Bool)
+        /// The head alone decides the response.
+        case answered(Response)
+        /// The caller is not known without asking the cluster: call `lookUpCaller`, then `admit` again.
+        case needsLookup
+    }
+
+    /// The settings that were in force when the request began.
+    let pipeline: Pipeline
+    private let head: RequestHead
+    private let channel: any Channel
+    private var record: RequestRecord
+    /// Whether the request counts against `requestsInFlightMax`.
+    private var isInFlight = false
+    /// The caller to name in the audit log; nil if the request is not audited.
+    private var audited: Identity?
+    /// Set on admission.
+    private var call: Call?
+    private var allowance: BodyAllowance?
+
+    init(_ head: RequestHead, channel: any Channel, pipeline: Pipeline) {
+        self.head = head
+        self.channel = channel
+        self.pipeline = pipeline
+        record = pipeline.record(head)
+    }
+
+    // MARK: Admission
+
+    /// Checks the head in this order: load, host and origin, route, role, rate, query, type and length of the body. Throws the refusal.
+    /// - Parameter caller: the result of ``lookUpCaller(on:_:)``; nil in the first call.
+    func admit(caller: Caller?) throws(Problem) -> Admission {
+        let headers = head.headers
+        isInFlight = isInFlight || pipeline.beginRequest(to: record.path)
+        guard isInFlight else { return .answered(pipeline.shed(record)) }
+        try pipeline.checkHost(headers)
+        if headers.method == .options { return .answered(try pipeline.options(record.path, headers)) }
+        let (route, parameters) = try pipeline.route(headers.method, record.path)
+        record.route = route
+        guard let caller = caller ?? pipeline.knownCaller(headers, of: route) else { return .needsLookup }
+        let identity: Identity
+        do {
+            identity = try caller.identity(for: route)
+        } catch {
+            // A client that guesses tokens is limited by its address, so it cannot flood the audit log.
+            try limitRate(of: nil, route)
+            if route.isAdministrative { audited = caller.known ?? .anonymous }
+            throw error
+        }
+        try limitRate(of: caller.known, route)
+        if route.isStream, headers.method == .head { return .answered(.events { _ in }) }
+        let query = try Query(record.query)
+        try route.operation?.check(query)
+        if route.isAdministrative { audited = identity }
+        if route.body == .json {
+            if let problem = headers.bodyProblem { throw problem }
+            allowance = BodyAllowance(
+                for: route.operation, limits: pipeline.configuration.limits, largeBodies: pipeline.largeBodies)
+            try allowance?.admit(headers.bodyBytes ?? 0)
+        }
+        call = Call(
+            head: head, parameters: parameters, query: query, identity: identity, record: record, channel: channel)
+        return .admitted(readsBody: route.body == .json)
+    }
+
+    private func limitRate(of identity: Identity?, _ route: Route) throws(Problem) {
+        guard route.role != .open, pipeline.rates.isNeeded else { return }
+        record.quota = try pipeline.rates.admit(
+            identity?.name ?? record.network(by: channel), nowMs: Int64(SystemClock.monotonicMs))
+    }
+
+    /// Asks the cluster about the caller. `done` runs once, on any thread.
+    func lookUpCaller(on executor: LoopExecutor, _ done: @escaping @Sendable (Result<Caller, any Error>) -> Void) {
+        startTask(on: executor, done) { [pipeline, head] in try await pipeline.caller(head.headers) }
+    }
+
+    // MARK: Handling
+
+    /// Adds a piece of the body. Throws when the body exceeds its allowance.
+    func collect(_ buffer: ByteBuffer) throws(Problem) {
+        let count = (call?.body.count ?? 0) + buffer.readableBytes
+        try allowance?.admit(count)
+        if let declared = head.headers.bodyBytes { call?.body.reserveCapacity(declared) }
+        buffer.withUnsafeReadableBytes { call?.body.append(contentsOf: $0) }
+    }
+
+    /// Runs the route's handler. `done` runs once, on any thread.
+    func handle(on executor: LoopExecutor, _ done: @escaping Reply.Completion) {
+        guard let call = call.take(), let route = record.route else {
+            preconditionFailure("only an admitted request is handled")
+        }
+        // Work that could hold up the loop's other connections leaves it, the parsing of a large body included.
+        let isQuick = route.operation?.isQuick == true || route.isStream
+        guard isQuick, call.body.count <= pipeline.configuration.limits.quickBodyBytesMax else {
+            return startTask(on: nil, done) { [pipeline] in try await pipeline.reply(to: call, by: route).response() }
+        }
+        do {
+            switch try pipeline.reply(to: call, by: route) {
+            case .callback(let start): start(done)
+            case .task(let work): startTask(on: executor, done, work)
+            }
+        } catch { done(.failure(error)) }
+    }
+
+    /// Runs `work` in the request's trace. It is not cancelled when the client leaves, so that a change is never left half done.
+    private func startTask<Value: Sendable>(
+        on executor: LoopExecutor?, _ done: @escaping @Sendable (Result<Value, any Error>) -> Void,
+        _ work: @escaping @Sendable () async throws -> Value
+    ) {
+        Task(executorPreference: executor) { [trace = record.trace.context] in
+            do { done(.success(try await Tracing.with(trace, work))) } catch { done(.failure(error)) }
+        }
+    }
+
+    // MARK: The end
+
+    /// Turns an error into a problem document, audits and counts the request, and adds the headers of every response.
+    func finish(_ result: consuming Result<Response, any Error>) -> Response {
+        var response: Response
+        do { response = try result.get() } catch { response = pipeline.refusal(error, record) }
+        allowance?.release()
+        if let audited {
+            let isReplayed = response.headers.contains(.idempotencyReplayed)
+            record.audit(audited, response.status.code, isReplayed: isReplayed, at: channel, in: pipeline.audit)
+        }
+        if isInFlight { pipeline.endRequest(record, response.status) }
+        pipeline.decorate(&response.headers, head.headers, record)
+        if let stream = response.stream, let route = record.route, route.role != .open {
+            response.stream = { [pipeline, head] writer in
+                var writer = writer
+                writer.authorize = { try await pipeline.authorizeAgain(head.headers, for: route) }
+                try await stream(writer)
+            }
+        }
+        return response
+    }
+}
