@@ -55,7 +55,7 @@ struct Application {
 /// The applications of the program; `Sources/Stormo/Applications.swift` lists the same.
 let applications = [
     Application(name: "DroneDispatch", uses: [yams]),
-    Application(name: "EnergyGuard", uses: [nioCore, nioPosix, nioHTTP1, nioSSL]),
+    Application(name: "EnergyGuard", uses: [deque, nioCore, nioPosix, nioHTTP1, nioSSL]),
 ]
 /// Applications that are compiled and tested, and are not part of the program.
 let examples = [Application(name: "GuestBook")]

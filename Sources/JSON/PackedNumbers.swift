@@ -2,7 +2,7 @@ package import FoundationEssentials
 
 /// Hundreds of numbers that are one text in JSON, base64 of their bytes (IEEE 754, little-endian as every host that Swift runs on): exact
 /// to the last bit, and read and written in a fraction of the time that as many JSON numbers take.
-package struct PackedNumbers<Number: BinaryFloatingPoint & BitwiseCopyable & Sendable>: Sendable {
+package struct PackedNumbers<Number: BinaryFloatingPoint & BitwiseCopyable & Sendable>: Equatable, Sendable {
     /// The numbers. Those that were read may be infinite or no numbers.
     package let values: [Number]
 

@@ -152,44 +152,26 @@ import Wire
     // MARK: Documents
 
     @Test func aStoredBaselineComesBackToTheLastBit() throws {
-        let stored = LearnedBaseline(partition: 3, offset: 12_345, baseline: learned(observations(readings(2_000))))
+        let stored = LearnedBaseline(baseline: learned(observations(readings(2_000))))
         let days = stored.days(changedSince: nil)
         #expect(days.map(\.weekday) == Array(0..<7) && stored.days(changedSince: stored).isEmpty)
         let read = LearnedBaseline.joined(
             try EnergyJSON.decode(LearnedBaseline.self, EnergyJSON.encode(stored)),
             try days.map { try EnergyJSON.decode(LearnedDay.self, EnergyJSON.encode($0)) })
         #expect(read == stored)
-        let empty = LearnedBaseline(partition: 0, offset: 0, baseline: Baseline())
+        let empty = LearnedBaseline(baseline: Baseline())
         #expect(try EnergyJSON.decode(LearnedBaseline.self, EnergyJSON.encode(empty)) == empty)
         #expect(empty.days(changedSince: nil).isEmpty && LearnedBaseline.joined(nil, []) == nil)
     }
 
     @Test func aFullBaselineIsBounded() throws {
         // Values with as many digits as there can be, for three weeks: every bucket is there.
-        var stored = try #require(
-            LearnedBaseline.learning(
-                observations(readings(3 * 336 * 6, everyMs: 300_000)), stored: nil, partition: 7, offset: 1 << 60,
-                settings: EnergySettings()))
+        let stored = try #require(
+            LearnedBaseline.adding(
+                observations(readings(3 * 336 * 6, everyMs: 300_000)), to: nil, EnergySettings()))
         #expect(stored.baseline.places.count == 336)
-        // What was used until a day ago is kept by month.
-        let months = stored.takeConsumption(floor: 1)
-        #expect(months.count > 20 * 96 && stored.consumption.sorted.isEmpty)
         let parts = try [EnergyJSON.encode(stored)] + stored.days(changedSince: nil).map { try EnergyJSON.encode($0) }
         #expect(parts.count == 8 && parts.allSatisfy { $0.count < 12 << 10 }, "\(parts.map(\.count))")
-    }
-
-    @Test func eachFloorMovesItsConsumptionOnceADayAtItsOwnTime() {
-        let all = observations(readings(3 * 96, everyMs: 900_000))
-        let moments = [1, 25, 60].map { floor in
-            var learned: LearnedBaseline?
-            return all.indices.filter { index in
-                learned = LearnedBaseline.learning(
-                    [all[index]], stored: learned, partition: 0, offset: 0, settings: EnergySettings())
-                return learned?.takeConsumption(floor: floor).isEmpty == false
-            }
-        }
-        #expect(moments.allSatisfy { $0.count >= 2 && $0[1] - $0[0] == 96 }, "\(moments)")
-        #expect(Set(moments.compactMap(\.first)).count == 3)
     }
 
     @Test func aDamagedBaselineIsRefused() {
@@ -235,24 +217,24 @@ import Wire
 
     @Test func anotherClockStartsAgainAndRelearnsNothing() throws {
         let all = observations(readings(100))
-        let stored = LearnedBaseline.learning(
-            Array(all[..<50]), stored: nil, partition: 0, offset: 50, settings: EnergySettings())
+        let stored = LearnedBaseline.adding(
+            Array(all[..<50]), to: nil, EnergySettings())
         var settings = EnergySettings()
         settings.baseline.zone = zone(60)
         let again = try #require(
-            LearnedBaseline.learning(all, stored: stored, partition: 0, offset: 100, settings: settings))
+            LearnedBaseline.adding(all, to: stored, settings))
         #expect(again.baseline.places == learned(Array(all[50...]), utcOffsetMinutes: 60).places)
         #expect(
-            LearnedBaseline.learning(all, stored: again, partition: 0, offset: 100, settings: settings) == nil)
+            LearnedBaseline.adding(all, to: again, settings) == again)
     }
 
     @Test func observationsThatWaitComeBackWithTheState() throws {
         let waiting = observations(readings(7))
-        let document = DetectorDocument(
-            partition: 1, offset: 7, state: FloorState(), alerts: nil, waiting: ObservationList(waiting))
+        var document = DetectorDocument(partition: 1, offset: 7, state: FloorState())
+        document.waiting = ObservationList(waiting)
         let bytes = try EnergyJSON.encode(document)
         #expect(try EnergyJSON.decode(DetectorDocument.self, bytes) == document)
-        let before = DetectorDocument(partition: 1, offset: 7, state: FloorState(), alerts: nil)
+        let before = DetectorDocument(partition: 1, offset: 7, state: FloorState())
         #expect(try !String(decoding: EnergyJSON.encode(before), as: UTF8.self).contains("waiting"))
         func read(_ numbers: [Double]) -> Bool {
             let bytes = (try? EnergyJSON.encode(PackedNumbers(numbers))) ?? []

@@ -80,7 +80,7 @@ import Testing
         }
         var settings = ReplaySettings()
         settings.zone = try zone("Europe/Rome")
-        let series = try MeterSeries(text: rows.joined(separator: "\n"), settings: settings) { _ in nil }
+        let series = try MeterSeries(text: rows.joined(separator: "\n"), settings: settings)
         #expect(series.samples.count == 180 && series.lines.bad == 0)
         let steps = Set(zip(series.samples, series.samples.dropFirst()).map { $1.timestampMs - $0.timestampMs })
         #expect(steps == [60_000])

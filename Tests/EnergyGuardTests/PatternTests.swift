@@ -17,9 +17,10 @@ import Wire
     ) throws -> [AlertDocument] {
         var settings = EnergyAgentSettings()
         settings.rules.baseline.zone = zone
-        var memory = DetectorMemory(settings: settings)
+        var memory = DetectorMemory(partition: 0, settings: settings)
+        memory.load(StoredFloor(floor: 1, version: nil))
         var learned: LearnedBaseline?
-        var batch: [DetectorMemory.Received] = []
+        var batch: [ReceivedReading] = []
         var random = SplitMix64(seed: 1)
         var (alerts, kwh) = ([AlertDocument](), 0.0)
         for minute in stride(from: 0, to: 90 * 1_440, by: everyMinutes) {
@@ -32,16 +33,21 @@ import Wire
                 #expect(try EnergyJSON.decode(LearnedSeries.self, EnergyJSON.encode(series)) == series)
             }
             let reading = Reading(piano: 1, kwh: kwh, kw: kw, amp: kw * 3, volt: 230, timestampMs: atMs)
-            batch.append((reading, atMs, false))
+            batch.append(ReceivedReading(reading: reading, receivedMs: atMs, isHistory: false, offset: 0))
             guard batch.count == batchMax else { continue }
-            let baselines = memory.missingWeekdays(for: batch).mapValues { _ in learned }
-            alerts += memory.judge(batch, by: BuildingRules(), baselines: baselines, nowMs: atMs).allAlerts
+            var baselines = memory.missingBaselines(for: batch[...]).mapValues { _ in learned }
+            for received in batch {
+                memory.evaluate(received, rules: BuildingRules(), baselines: &baselines, nowMs: atMs)
+            }
             batch = []
-            guard memory.floorsToLearn(of: [1]) == [1] else { continue }
-            learned = LearnedBaseline.learning(
-                memory.waiting(floor: 1), stored: learned, partition: 0, offset: 0, settings: settings.rules)
-            _ = learned?.takeConsumption(floor: 1)
-            memory.learned(floor: 1)
+            _ = memory.beginStore(1)
+            for delivery in memory.finishStore(1, version: .zero) {
+                if case .report(let changes, _) = delivery { alerts += changes }
+                if case .learn(let observations, _, _) = delivery {
+                    learned = LearnedBaseline.adding(observations, to: learned, settings.rules)
+                }
+                _ = memory.finishDelivery(delivery, floor: 1, baseline: learned)
+            }
         }
         return alerts.filter { $0.score != nil && [.began, .resolved].contains($0.cause) }
     }

@@ -2,10 +2,12 @@ import EnergyGuardRules
 import RealData
 import Testing
 
+@testable import EnergyGuard
+
 /// Files of others, read as a user would have them read. What is expected comes from the descriptions of the data sets.
 @Suite struct RealMeterTests {
     private func meter(_ path: String) throws -> MeterSeries {
-        try MeterSeries(text: RealData.text(path), parseTimestamp: { _ in nil })
+        try MeterSeries(text: RealData.text(path))
     }
 
     @Test(.enabled(if: RealData.has("household-power"), Comment(rawValue: RealData.hint)))
@@ -32,20 +34,16 @@ import Testing
     private func evaluate(_ series: MeterSeries) -> (alerts: [Alert], kwh: Double) {
         var engine = AlertEngine()
         var alerts: [Alert] = []
-        var quarters: [QuarterEnergy] = []
-        var meter: QuarterMeter?
+        var register = RegisterSamples()
         for sample in series.samples {
             let reading = Reading(
                 piano: 1, kwh: sample.kwh, kw: sample.kw, amp: sample.amp, volt: sample.volt,
                 timestampMs: sample.timestampMs)
             let seen = engine.handle(reading, rules: BuildingRules(), nowMs: reading.timestampMs)
             alerts += seen.alerts.filter { $0.cause == .began || $0.cause == .escalated }
-            guard let observation = seen.observation else { continue }
-            let (atMs, usedKwh) = (observation.timestampMs, observation.usedKwh)
-            if meter == nil { meter = QuarterMeter(atMs: atMs, usedKwh: usedKwh) }
-            quarters += meter?.pass(atMs: atMs, usedKwh: usedKwh) ?? []
+            if let sample = seen.sample { register.insert(sample) }
         }
-        return (alerts, (quarters + (meter?.current.map { [$0] } ?? [])).reduce(0) { $0 + $1.kwh })
+        return (alerts, EnergyCurve(register).quarters().reduce(0) { $0 + $1.kwh })
     }
 
     @Test(

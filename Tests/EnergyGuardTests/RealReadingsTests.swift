@@ -187,26 +187,20 @@ import Testing
         }
     }
 
+    private func quarters(everyMs: Int64, _ register: [Double]) -> [Double] {
+        let samples = zip(Int64(0)..., register).map { RegisterSamples.Sample(atMs: $0 * everyMs, kwh: $1) }
+        return EnergyCurve(RegisterSamples(samples)).quarters().map { ($0.kwh * 1_000).rounded() / 1_000 }
+    }
+
     @Test func energyThatIsTakenBackIsInNoQuarter() {
-        var meter = QuarterMeter(atMs: 900_000, usedKwh: 10)
-        #expect(meter.pass(atMs: 930_000, usedKwh: 12).isEmpty)
-        #expect(
-            meter.pass(atMs: 960_000, usedKwh: 10.1).isEmpty && meter.current.map { abs($0.kwh - 0.1) < 1e-9 } == true)
-        // Of a quarter that has ended it cannot be: the meter begins again, and does not wait to be as far as before.
-        #expect(meter.pass(atMs: 1_800_000, usedKwh: 15).count == 1)
-        #expect(meter.pass(atMs: 1_810_000, usedKwh: 11).isEmpty)
-        #expect(meter.pass(atMs: 2_700_000, usedKwh: 12).map(\.quality) == [.partial])
+        #expect(quarters(everyMs: 300_000, [10, 12, 10.1, 10.2]) == [0.2])
+        #expect(quarters(everyMs: 900_000, [10, 11, 15, 12, 13]) == [1, 0.5, 0.5, 1])
     }
 
     @Test func aRegisterThatFallsBackByItsLastDigitCountsNothing() {
         // A dip at each full hour: what follows makes up for it.
-        var meter = QuarterMeter(atMs: 0, usedKwh: 0)
-        var sum = 0.0
-        for quarter in 1...96 {
-            let used = Double(quarter) * 0.5 - (quarter % 4 == 0 ? 0.6 : 0)
-            sum += meter.pass(atMs: Int64(quarter) * 900_000, usedKwh: used).reduce(0) { $0 + $1.kwh }
-        }
-        #expect(abs(sum - 47.5) < 1e-9)
+        let register = (1...97).map { Double($0) * 0.5 - ($0 % 4 == 0 ? 0.6 : 0) }
+        #expect(abs(quarters(everyMs: 900_000, register).reduce(0, +) - 48) < 0.05)
     }
 
     @Test func aMeterThatDeliversLateOrInPiecesIsNoticedWhenItIsSilent() {

@@ -2,6 +2,14 @@ import EnergyGuardRules
 import Foundation
 import Testing
 
+@testable import EnergyGuard
+
+extension MeterSeries {
+    init(text: String, settings: ReplaySettings = ReplaySettings()) throws {
+        try self.init(Array(text.utf8), settings: settings)
+    }
+}
+
 /// Two days of a house, made up, in the household format: a row a minute from 2026-03-16 on, two of them missing. Whole numbers
 /// all the way, so that the statistics that tests expect can be worked out elsewhere.
 func householdText() -> String {
@@ -28,7 +36,7 @@ func householdText() -> String {
         + "Sub_metering_3\n"
 
     private func parse(_ text: String) throws -> MeterSeries {
-        try MeterSeries(text: text, parseTimestamp: { _ in nil })
+        try MeterSeries(text: text)
     }
 
     @Test func energyAndExtremesAreThoseOfTheRows() throws {
@@ -120,19 +128,19 @@ func householdText() -> String {
         let series = try MeterSeries(
             text: """
                 timestamp,piano,sensore1_kwh,sensore2_kw,sensore3_corrente,sensore3_tensione
-                noon,2,10.5,1,2,230
+                1970-01-01T12:00:00Z,2,10.5,1,2,230
                 1000,1,20.5,1.5,2,231
                 never,1,1,1,1,1
-                """,
-            parseTimestamp: { $0 == "noon" ? 43_200_000 : nil })
+                """)
         #expect(series.samples.map(\.piano) == [1, 2])
         #expect(series.samples.map(\.timestampMs) == [1_000, 43_200_000])
         #expect(series.lines.reported.map(\.number) == [4])
     }
 
     @Test func whatIsNoMeterFileIsRefused() {
-        #expect(throws: MeterFileError.unknownFormat(firstLine: "a,b,c")) { try parse("a,b,c\n1,2,3\n") }
-        #expect(throws: MeterFileError.unknownFormat(firstLine: "")) { try parse("") }
+        let unknown = #expect(throws: MeterFileError.self) { try parse("a,b,c\n1,2,3\n") }
+        #expect(unknown?.description.contains(#"found the line "a,b,c""#) == true)
+        #expect(throws: MeterFileError.unknownFormat("is empty")) { try parse("") }
         #expect(throws: MeterFileError.self) { try parse(householdHeader + "?;?;?\n") }
     }
 }
@@ -141,7 +149,7 @@ func householdText() -> String {
     private let start: Int64 = 1_800_000_000_000
 
     private func snapshot() throws -> MeterSeries {
-        try MeterSeries(text: householdText(), parseTimestamp: { _ in nil })
+        try MeterSeries(text: householdText())
     }
 
     /// Plays to the end; each reading with the clock at which it was made.
@@ -211,8 +219,7 @@ func householdText() -> String {
                 1,10,1,2,230,1000000000000
                 2,20,2,3,231,1000000000000
                 1,11,1,2,230,1000000030000
-                """,
-            parseTimestamp: { _ in nil })
+                """)
         let all = play(try MeterReplay(series: series, floors: [], startMs: start, speed: 1, stamps: .original))
         #expect(all.map(\.reading.piano) == [1, 2, 1])
         #expect(all.map(\.clockMs) == [start, start, start + 30_000])
@@ -228,7 +235,7 @@ func householdText() -> String {
         for days in [7, 10, 13, 14, 20] {
             let rows = (0..<days * 24).map { "1,\(100 + $0),1,2,230,\(1_800_000_000_000 + $0 * 3_600_000)" }
             let header = "piano,sensore1_kwh,sensore2_kw,sensore3_corrente,sensore3_tensione,timestamp"
-            let series = try MeterSeries(text: ([header] + rows).joined(separator: "\n"), parseTimestamp: { _ in nil })
+            let series = try MeterSeries(text: ([header] + rows).joined(separator: "\n"))
             for day in Int64(0)..<7 {
                 let moved = series.ending(atWeekTimeOf: start + day * 86_400_000).samples
                 #expect(moved.count >= 7 * 24 && moved.count > (days - 7) * 24, "\(days) days, \(moved.count) rows")
@@ -246,7 +253,7 @@ func householdText() -> String {
         }
         let header = "piano,sensore1_kwh,sensore2_kw,sensore3_corrente,sensore3_tensione,timestamp"
         let readings = try MeterSeries(
-            text: ([header] + rows).joined(separator: "\n"), parseTimestamp: { _ in nil })
+            text: ([header] + rows).joined(separator: "\n"))
         for (series, floors) in [(readings, []), (try snapshot(), [1, 2])] {
             let whole = play(try MeterReplay(series: series, floors: floors, startMs: start, speed: 60))
             let before = whole.prefix(whole.count / 2)

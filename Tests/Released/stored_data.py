@@ -159,7 +159,14 @@ def require_work_goes_on(programs, gateway, seeds, expected):
     assert place["offset"] == expected["topics"]["orders"]["partitions"][place["partition"]]["end"], place
 
     programs.start("ingestor", "agent", "ingestor", "--name", "ingestor", "--seeds", seeds)
+    programs.start("detector", "agent", "detector", "--name", "detector", "--seeds", seeds)
+
+    def consumption():
+        return round(sum(hour.get("kwh") or 0 for hour in gateway.get("/floors/1/consumption?by=hour")["items"]), 2)
+
+    assert consumption() == 1.9, consumption()
     gateway.call("POST", "/readings", reading(1, time.time(), 1002.1, 6))
+    eventually("the new reading adds to the stored consumption", lambda: consumption() == 2.1)
     stored = expected["applications"]["/floors/1/readings"]["count"]
     eventually("the new reading is stored", lambda: gateway.get("/floors/1/readings")["count"] == stored + 1)
 

@@ -13,7 +13,7 @@ extension Detector {
             ("detector_silenced_alerts_total", counted.silenced, "Alerts that a silence covered."),
             (
                 "detector_overtaken_total", counted.overtaken,
-                "Batches evaluated again, as another detector had a floor."
+                "Restarts of a partition after another writer changed one of its floors."
             ),
             ("detector_learned_readings_total", counted.learned, "Readings that baselines have learned."),
             ("detector_replayed_readings_total", counted.replayed, "Readings read again to take a partition over."),

@@ -196,17 +196,6 @@ struct EnergyImportCommand: AsyncParsableCommand {
         do { table = try CSVTable(bytes, headers: meter.headers) } catch {
             throw ConfigurationError.refused("\(path) \(error)")
         }
-        func reading(
-            _ row: CSVTable.Row, _ nowMs: Int64, _ earlier: [Int: Int64]
-        ) throws(ImportedMeter.Problem) -> Reading {
-            if let problem = row.problem { throw ImportedMeter.Problem(description: problem) }
-            return try meter.reading(nowMs: nowMs, after: earlier) { name in
-                guard let column = table.columns([name]).first else { return "" }
-                // A time of digits alone is no number.
-                guard !meter.timeColumns.contains(name) else { return String(row[column]) }
-                return row.number(column).map { "\($0)" } ?? String(row[column])
-            }
-        }
         // In autumn an hour comes twice, and the rows before it say which one is meant: those before it in time.
         let ends = [table.rows.first, table.rows.last].map { row in
             row.flatMap { row in
@@ -222,7 +211,7 @@ struct EnergyImportCommand: AsyncParsableCommand {
         }
         for row in isNewestFirst ? table.rows.reversed() : table.rows {
             progress.take(line: row.line) { nowMs, earlier throws(ImportedMeter.Problem) in
-                try reading(row, nowMs, earlier)
+                try meter.reading(row, of: table, nowMs: nowMs, after: earlier)
             }
             if let problem = progress.problemOfWholeFile {
                 throw ConfigurationError.refused("nothing was published: \(problem)")

@@ -1,41 +1,44 @@
 import EnergyGuardRules
 
-/// When each floor has to be looked at although it reports nothing: its meter is silent then, or people wait for an alert that a
-/// silence holds back.
-struct MeterWatch {
+/// Knows which floors of a partition must be evaluated without a reading: a meter has fallen silent, or an alert waits for a
+/// silence to end.
+struct MeterWatch: Sendable {
     private struct Meter {
-        var partition: UInt32
-        /// Nil for not at all.
         var nextLook: FloorState.NextLook?
         var hasWaitingAlerts: Bool
     }
 
     private var meters: [Int: Meter] = [:]
 
-    /// Whether a floor is watched.
-    func contains(_ floor: Int) -> Bool { meters[floor] != nil }
+    var floors: some Collection<Int> { meters.keys }
 
-    /// Takes in a floor's state after it was evaluated.
-    mutating func note(_ state: FloorState?, floor: Int, partition: UInt32, settings: EnergySettings) {
+    /// Replaces what is known of a floor.
+    mutating func update(floor: Int, _ state: FloorState?, settings: EnergySettings) {
         meters[floor] = state.map {
-            Meter(
-                partition: partition, nextLook: $0.nextLook(settings: settings), hasWaitingAlerts: $0.hasWaitingAlerts)
+            Meter(nextLook: $0.nextLook(settings: settings), hasWaitingAlerts: $0.hasWaitingAlerts)
         }
     }
 
-    /// The floors to look at now, by partition, when somebody has waited for meters since `watchedSinceMs`. Of meters that
-    /// have only returned there are at most `returnedMax`.
-    func due(atMs nowMs: Int64, watchedSinceMs: Int64, returnedMax: Int) -> [UInt32: [Int]] {
-        var due: [UInt32: [Int]] = [:]
-        var returned = 0
-        for (floor, meter) in meters
-        where meter.hasWaitingAlerts || meter.nextLook?.isDue(atMs: nowMs, watchedSinceMs: watchedSinceMs) == true {
+    /// Adds a floor that is not watched yet. No reading will load the floor of a silent meter, so one whose document holds
+    /// alerts is due at once: the previous detector may have died before it reported them.
+    mutating func adopt(_ stored: StoredFloor, settings: EnergySettings) {
+        guard meters[stored.floor] == nil, let document = stored.document else { return }
+        update(floor: stored.floor, document.state, settings: settings)
+        if document.alerts != nil { meters[stored.floor]?.hasWaitingAlerts = true }
+    }
+
+    /// Returns the floors that are due, with at most `returnedMax` whose meters have only reported again.
+    func dueFloors(atMs nowMs: Int64, watchedSinceMs: Int64, returnedMax: Int) -> [Int] {
+        var (due, returned) = ([Int](), [Int]())
+        for (floor, meter) in meters {
             if meter.nextLook == .returned, !meter.hasWaitingAlerts {
-                returned += 1
-                if returned > returnedMax { continue }
+                returned.append(floor)
+            } else if meter.hasWaitingAlerts
+                || meter.nextLook?.isDue(atMs: nowMs, watchedSinceMs: watchedSinceMs) == true
+            {
+                due.append(floor)
             }
-            due[meter.partition, default: []].append(floor)
         }
-        return due
+        return due.sorted() + returned.sorted().prefix(returnedMax)
     }
 }

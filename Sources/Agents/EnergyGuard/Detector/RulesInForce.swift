@@ -7,14 +7,10 @@ import Wire
 
 /// The limits and silences in force. A detector reads them for each batch of readings; they are parsed when they have changed.
 final class RulesInForce: Sendable {
-    /// Rules as they were found.
-    struct Found: Sendable {
+    private struct Found: Sendable {
         let rules: BuildingRules
-        fileprivate let thresholds: Ballot?
-        fileprivate let silences: Ballot?
-
-        /// Whether nobody has changed any between the two.
-        func isSame(as other: Found) -> Bool { thresholds == other.thresholds && silences == other.silences }
+        let thresholds: Ballot?
+        let silences: Ballot?
     }
 
     private let store: EnergyStore
@@ -29,25 +25,18 @@ final class RulesInForce: Sendable {
         self.logger = logger
     }
 
-    /// What was found last; nil before the first time.
-    var known: Found? { last.withLock { $0 } }
-
-    /// What is in force now.
-    func read() async -> Result<Found, ClientError> {
-        do throws(ClientError) {
-            let found = try await find()
-            last.withLock { $0 = found }
-            return .success(found)
-        } catch {
-            return .failure(error)
-        }
+    /// Reads the rules that are in force now.
+    func read() async throws(ClientError) -> BuildingRules {
+        let found = try await find()
+        last.withLock { $0 = found }
+        return found.rules
     }
 
     private func find() async throws(ClientError) -> Found {
         let stored = try await pipelined([EnergyKeys.thresholds, EnergyKeys.silences], inFlightMax: 2) {
             key throws(ClientError) in try await self.store.client.get(key)
         }
-        let known = known
+        let known = last.withLock { $0 }
         if let known, known.thresholds == stored[0]?.version, known.silences == stored[1]?.version { return known }
         var rules = known?.rules ?? BuildingRules()
         var thresholds = known?.thresholds

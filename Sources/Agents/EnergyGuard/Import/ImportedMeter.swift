@@ -1,3 +1,4 @@
+package import CSV
 package import EnergyGuardRules
 package import JSON
 import Wire
@@ -80,6 +81,8 @@ package struct ImportedMeter: Sendable {
     package var time = Column("timestamp")
     /// Whether dates such as 04/12/2026 have the month first.
     package var isMonthFirst = false
+    /// Whether a time that is a whole number is always in milliseconds, however small it is.
+    package var numbersAreMilliseconds = false
     /// Whether a reading without a time was made when it came.
     package var isTimeOptional = false
     /// The column with the energy register; nil for a meter that has none (see ``PowerSum``).
@@ -179,6 +182,21 @@ package struct ImportedMeter: Sendable {
         return reading
     }
 
+    /// The reading in a row of a table.
+    package func reading(
+        _ row: CSVTable.Row, of table: CSVTable, nowMs: Int64, after earlier: [Int: Int64],
+        limits: ReadingLimits = ReadingLimits()
+    ) throws(Problem) -> Reading {
+        if let problem = row.problem { throw Problem(description: problem) }
+        let timeColumns = timeColumns
+        return try reading(nowMs: nowMs, after: earlier, limits: limits) { name in
+            guard let column = table.names.firstIndex(of: name) else { return "" }
+            // A time of digits alone is no number.
+            guard !timeColumns.contains(name) else { return String(row[column]) }
+            return row.number(column).map { "\($0)" } ?? String(row[column])
+        }
+    }
+
     private func shownTime(_ field: (String) -> String) -> String { timeColumns.map(field).joined(separator: " ") }
 
     /// The time that the fields of a line have, ms since 1970, also where they are no reading; nil when there is none.
@@ -186,6 +204,7 @@ package struct ImportedMeter: Sendable {
 
     /// A time in RFC 3339, in seconds or milliseconds since 1970, or as the clocks of the zone show it.
     private func moment(_ text: String, after earlierMs: Int64?) throws(Problem) -> Int64 {
+        if numbersAreMilliseconds, let moment = Int64(text), moment < 1 << 53 { return moment }
         if let moment = EnergyTime.milliseconds(text) ?? EnergyTime.milliseconds(Self.withSeconds(Self.withColon(text)))
         {
             return moment

@@ -1,4 +1,5 @@
 package import EnergyGuardRules
+import Wire
 
 /// Turns what a file says was used in each interval into readings of a register: one at the end of each, and one at the beginning of those
 /// that follow no other.

@@ -1,3 +1,5 @@
+import Wire
+
 /// An alert of one floor as it stands after a change: it began, became worse, is still there, or is over.
 ///
 /// All changes of one alert have the same id; the newest one, by ``revision``, says how it stands.

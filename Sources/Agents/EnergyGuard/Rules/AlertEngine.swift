@@ -54,23 +54,6 @@ package struct AlertEngine: Sendable {
         patterns[floor]?.covers(atMs: atMs, zone: settings.baseline.zone) ?? false
     }
 
-    /// The state of some floors at a moment.
-    package struct Snapshot: Sendable {
-        fileprivate let floors: [(floor: Int, state: FloorState?, patterns: FloorPatterns?)]
-        fileprivate let counters: Counters
-    }
-
-    /// The state of floors now, for ``rollBack(to:)``.
-    package func snapshot(of floors: Set<Int>) -> Snapshot {
-        Snapshot(floors: floors.map { ($0, self.floors[$0], patterns[$0]) }, counters: counters)
-    }
-
-    /// Undoes what readings have changed since a snapshot was taken.
-    package mutating func rollBack(to snapshot: Snapshot) {
-        for known in snapshot.floors { (floors[known.floor], patterns[known.floor]) = (known.state, known.patterns) }
-        counters = snapshot.counters
-    }
-
     /// Forgets every floor, for states that somebody else may have carried on meanwhile.
     package mutating func forgetAll() {
         floors.removeAll(keepingCapacity: true)
@@ -85,10 +68,13 @@ package struct AlertEngine: Sendable {
         package var alerts: [Alert] = []
         /// Whether the reading came behind newer ones: its alerts may have been reported before.
         package var isLate = false
-        /// What a late reading, or one that is joined to late ones, says about the energy that was used before.
-        package var pastEnergy: [QuarterEnergy] = []
+        /// Its register, whatever its place in the order; nil if that shows an error code.
+        package var sample: RegisterSamples.Sample?
         /// What a reading from before the floor's first one says for the baseline.
         package var past: Observation?
+
+        /// Creates an evaluation that has only alerts.
+        package init(alerts: [Alert] = []) { self.alerts = alerts }
     }
 
     /// Evaluates one reading that was received at `receivedMs`, by the rules in force at `nowMs` (both ms since 1970). The alerts of
@@ -105,11 +91,15 @@ package struct AlertEngine: Sendable {
         var state = floors[reading.piano] ?? FloorState()
         let received = min(nowMs, receivedMs ?? nowMs)
         guard received >= state.removedMs ?? .min else { return Evaluation() }
+        var evaluation = Evaluation()
+        if !reading.hasRegisterError {
+            // A stamp in the future counts at the time of receipt.
+            evaluation.sample = .init(atMs: min(reading.timestampMs, received), kwh: reading.kwh, kw: reading.kw)
+        }
         let beforeMs = state.clock.lastMs
         guard
             case .next(let atMs, let elapsedMs) = state.clock.place(stampMs: reading.timestampMs, receivedMs: received)
         else {
-            var evaluation = Evaluation()
             if state.clock.lastMs == reading.timestampMs {
                 counters.duplicates += 1
                 // Meters may stamp by the second, and send more often: what is over a limit counts.
@@ -119,7 +109,6 @@ package struct AlertEngine: Sendable {
                     judgements, piano: reading.piano, atMs: reading.timestampMs, rules: rules, nowMs: nowMs, &state)
             } else {
                 counters.late += 1
-                evaluation.pastEnergy = state.countEnergy(ofLate: reading)
                 evaluation.isLate = true
                 if reading.timestampMs < state.firstMs ?? .min {
                     evaluation.past = Observation(
@@ -140,7 +129,7 @@ package struct AlertEngine: Sendable {
             piano: reading.piano, atMs: atMs, receivedMs: received, isSetBack: atMs <= beforeMs ?? .min, &state)
         state.isHistory = isHistory && state.clock.isInPace != true ? true : nil
         let isFirst = state.register == nil && !reading.hasRegisterError
-        let (step, joined) = state.countEnergy(of: reading, atMs: atMs)
+        let step = state.advanceRegister(to: reading, atMs: atMs)
         if step == nil, !isFirst { counters.doubtfulRegisters += 1 }
         let usualMs = state.clock.intervalMs ?? elapsedMs
         let observation = Observation(
@@ -153,7 +142,8 @@ package struct AlertEngine: Sendable {
         if !defersReturn { alerts += reportReturn(piano: reading.piano, rules: rules, nowMs: nowMs, &state) }
         state.tidy(atMs: atMs, settings: settings.notifications)
         floors[reading.piano] = state
-        return Evaluation(observation: observation, alerts: lateAlerts + alerts, pastEnergy: joined)
+        (evaluation.observation, evaluation.alerts) = (observation, lateAlerts + alerts)
+        return evaluation
     }
 
     private func lateAlerts(
@@ -196,9 +186,6 @@ package struct AlertEngine: Sendable {
         state.late = late.isEmpty ? nil : late
         return alerts
     }
-
-    /// What a floor used between the last of the late readings and those that were known: to be asked once after some of them.
-    package func energyBehindPast(floor: Int) -> [QuarterEnergy] { floors[floor]?.energyBehindPast ?? [] }
 
     /// Looks at a floor that has not reported: whether its meter is silent, and whether a silence has ended that people were not
     /// notified because of. A meter has its usual time to report from `watchedSinceMs` on, since when somebody would have noticed.

@@ -1,3 +1,5 @@
+import Wire
+
 /// What is usual on one floor: for each half hour of the week, count, mean and spread of each metric.
 ///
 /// It learns from one observation after the other. What is not newer than the newest one learned changes nothing, so

@@ -1,3 +1,5 @@
+import Wire
+
 /// A time zone: what its clocks show at a moment, daylight saving included.
 ///
 /// Read from the system's zone files (RFC 8536, versions 2 and later). Behind the last change that a file lists, the rule in its

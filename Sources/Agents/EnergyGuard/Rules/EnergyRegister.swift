@@ -1,4 +1,5 @@
 import Glibc
+import Wire
 
 /// A meter's energy register, followed through everything that real registers do.
 ///
@@ -65,7 +66,7 @@ package struct EnergyRegister: Equatable, Sendable {
     /// What the power says was used while it has stood still at its present value, kWh.
     private var stalledKwh = 0.0
 
-    /// Energy used since the first reading, kWh: what consumption is made of.
+    /// Energy used since the first reading, kWh.
     package private(set) var usedKwh = 0.0
 
     /// A register at its first reading.
@@ -78,7 +79,7 @@ package struct EnergyRegister: Equatable, Sendable {
     package var lastMs: Int64 { last.atMs }
 
     /// That value, kWh.
-    var lastKwh: Double { last.kwh }
+    package var lastKwh: Double { last.kwh }
 
     /// The most that a floor may have drawn between two readings, kW, whose highest power so far is `peakKw`.
     package static func mostKw(peakKw: Double) -> Double { max(leastKw, peakFactor * peakKw) }

@@ -1,3 +1,5 @@
+import JSON
+
 /// What the detector remembers of one floor. It is stored as JSON, so its names do not change.
 package struct FloorState: Equatable, Codable, Sendable {
     /// The order of its readings.
@@ -9,30 +11,11 @@ package struct FloorState: Equatable, Codable, Sendable {
     /// Whether the newest reading is history that somebody has brought in: nobody is notified of its alerts.
     var isHistory: Bool?
 
-    /// The first of its readings that was evaluated.
-    var first: FirstReading?
+    /// The time and register of the first evaluated reading.
+    private var first: PackedNumbers<Double>?
 
-    /// The time of that reading, ms since 1970.
-    package var firstMs: Int64? { first?.atMs }
-
-    /// Readings from before, when somebody has brought some in.
-    var past: PastReadings?
-
-    /// Where its consumption stands; nil before the first value of the register.
-    var quarters: QuarterMeter?
-
-    /// The last long time without readings.
-    var gap: MeterGap?
-
-    /// The last shorter ones; nil when there were none lately.
-    private var shortGaps: ShortGaps?
-
-    /// What was used between the last of the late readings and those that were known.
-    var energyBehindPast: [QuarterEnergy] { energyUpToFirst + energyUpToGapEnd }
-
-    private var energyUpToFirst: [QuarterEnergy] { first.flatMap { past?.quarters(upTo: $0) } ?? [] }
-
-    private var energyUpToGapEnd: [QuarterEnergy] { past.flatMap { gap?.quarters(behind: $0) } ?? [] }
+    /// The time of the first evaluated reading, in milliseconds since 1970.
+    package var firstMs: Int64? { first?.values.first.flatMap { Int64(exactly: $0) } }
 
     /// Alerts of readings that came late; nil when there were none lately.
     var late: LateAlerts?
@@ -41,7 +24,7 @@ package struct FloorState: Equatable, Codable, Sendable {
     var returnedMs: Int64?
 
     /// Readings received before this time, ms since 1970, were removed with the floor. They are still in the topic.
-    private(set) var removedMs: Int64?
+    package private(set) var removedMs: Int64?
 
     /// The alerts that are going on, or that people were notified of shortly before.
     private var conditions: [AlertType: AlertCondition] = [:]
@@ -64,58 +47,14 @@ package struct FloorState: Equatable, Codable, Sendable {
     /// Whether people are to be notified of something as soon as a silence or a window ends.
     package var hasWaitingAlerts: Bool { conditions.values.contains { $0.isWaiting } }
 
-    /// Takes in the register of a late reading, and gives the quarters that it says something about.
-    mutating func countEnergy(ofLate reading: Reading) -> [QuarterEnergy] {
-        guard !reading.hasRegisterError else { return [] }
-        if let past, gap?.isFilled(upTo: reading, by: past) == true { return [] }
-        let beginsGap = gap?.begins(with: reading, after: past) ?? false
-        // A backlog may end with duplicates. Skip them until that quarter is over and the backlog can be joined.
-        let reached = [first, gap?.end].compactMap(\.self).filter { past?.reaches($0, with: reading) ?? false }
-        if !beginsGap, reached.contains(where: { $0.restKwh == nil }) { return shortGaps?.take(reading) ?? [] }
-        // Late readings so far are joined before others take their place: they may have come in the same batch.
-        let joined = beginsGap || !reached.isEmpty || reading.timestampMs < past?.atMs ?? .min ? energyBehindPast : []
-        if let known = first { first = past?.first(before: reading, known) ?? known }
-        if let past { gap?.shorten(to: past, before: reading) }
-        // Interpolating across the gap and the time around it would replace the gap's estimate with a worse one.
-        let skipsGap = past.flatMap { gap?.startLies(between: $0, and: reading) } ?? false
-        var late = (beginsGap ? gap?.start : skipsGap ? nil : past) ?? PastReadings(reading)
-        let quarters = gap?.take(reading, into: &late) ?? late.take(reading)
-        past = late
-        return joined + (shortGaps?.take(reading) ?? quarters)
-    }
-
-    /// Takes in the register of the newest reading, which counts at `atMs` (ms since 1970). Gives the energy since the reading before, nil
-    /// for the first one and for a value in doubt, and the quarters that it completes together with late readings.
-    mutating func countEnergy(
-        of reading: Reading, atMs: Int64
-    ) -> (step: EnergyRegister.Step?, joined: [QuarterEnergy]) {
-        guard !reading.hasRegisterError else { return (nil, []) }
-        guard let before = register else {
-            first = FirstReading(atMs: atMs, kwh: reading.kwh)
-            register = EnergyRegister(kwh: reading.kwh, atMs: atMs)
-            return (nil, [])
-        }
-        var meter = quarters ?? QuarterMeter(atMs: before.lastMs, usedKwh: before.usedKwh)
-        let step = register?.take(kwh: reading.kwh, kw: reading.kw, atMs: atMs)
-        let usedKwh = register?.usedKwh ?? 0
-        // Also while the value is in doubt: the meter's backlog may come before its next reading.
-        let endsGap = atMs - meter.atMs > QuarterMeter.estimatedFromMs
-        // The gap before is joined to its backlog first: that may have come in the same batch.
-        var joined = endsGap ? energyUpToGapEnd : []
-        let end = FirstReading(atMs: atMs, kwh: reading.kwh, usedKwh: usedKwh)
-        if endsGap { gap = MeterGap(register: before, quarters: meter, end: end) }
-        var short = shortGaps ?? ShortGaps()
-        defer { shortGaps = short.isEmpty ? nil : short }
-        let lacksReading = clock.intervalMs.map { atMs - meter.atMs > $0 + $0 / 2 } ?? false
-        if endsGap || lacksReading { short.add(register: before, quarters: meter, end: end) }
-        guard step != nil else { return (nil, joined) }
-        let completesFirst = first?.follow(meter, toMs: atMs, usedKwh: usedKwh) ?? false
-        let completesGap = gap?.end.follow(meter, toMs: atMs, usedKwh: usedKwh) ?? false
-        joined += (completesFirst ? energyUpToFirst : []) + (completesGap || endsGap ? energyUpToGapEnd : [])
-        joined += short.follow(meter, toMs: atMs, usedKwh: usedKwh)
-        _ = meter.pass(atMs: atMs, usedKwh: usedKwh)
-        quarters = meter
-        return (step, joined)
+    /// Advances the register to the newest reading, which counts at `atMs`. Returns the energy since the previous reading, or nil
+    /// for the first reading and for a value in doubt.
+    mutating func advanceRegister(to reading: Reading, atMs: Int64) -> EnergyRegister.Step? {
+        guard !reading.hasRegisterError else { return nil }
+        guard register == nil else { return register?.take(kwh: reading.kwh, kw: reading.kw, atMs: atMs) }
+        first = PackedNumbers([Double(atMs), reading.kwh])
+        register = EnergyRegister(kwh: reading.kwh, atMs: atMs)
+        return nil
     }
 
     /// Forgets conditions that have nothing to remember.

@@ -1,4 +1,5 @@
 import Glibc
+import Wire
 
 /// How much of its full load an office floor draws at a moment, without noise.
 struct LoadShape {

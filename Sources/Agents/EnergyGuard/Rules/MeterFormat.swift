@@ -19,20 +19,12 @@ package enum MeterFormat: String, Sendable, CaseIterable {
             ["piano", "sensore1_kwh", "sensore2_kw", "sensore3_corrente", "sensore3_tensione", "timestamp"]
         }
     }
-
-    /// The byte between two columns.
-    var separator: UInt8 {
-        switch self {
-        case .household: UInt8(ascii: ";")
-        case .floors, .readings: UInt8(ascii: ",")
-        }
-    }
 }
 
 /// Why a file is no meter file at all. (Single bad lines are never fatal: see ``MeterSeries/lines``.)
 package enum MeterFileError: Error, Equatable, CustomStringConvertible {
-    /// The first line is of no known format.
-    case unknownFormat(firstLine: String)
+    /// The file is not a table with the columns of a known format. The text follows the words "the file".
+    case unknownFormat(String)
     /// Not one line could be used.
     case noRows(format: MeterFormat, lines: LineReport)
     /// The file has more rows than are kept in memory.
@@ -41,10 +33,8 @@ package enum MeterFileError: Error, Equatable, CustomStringConvertible {
     /// What was expected, what was found and what to do.
     package var description: String {
         switch self {
-        case .unknownFormat(let firstLine):
-            let known = MeterFormat.allCases.map { "\($0.rawValue) (\($0.columns.joined(separator: ", ")))" }
-            return "the first line names the columns of no known meter format: found \"\(firstLine)\", expected "
-                + "one of \(known.joined(separator: "; "))"
+        case .unknownFormat(let problem):
+            return "the meter file \(problem)"
         case .noRows(let format, let lines):
             let first = lines.reported.first.map { ", the first: \($0)" } ?? ""
             return
@@ -79,27 +69,14 @@ package struct LineReport: Equatable, Sendable {
 
     let maxReported: Int
 
-    init(maxReported: Int) {
+    /// Creates a report that keeps the reasons of `maxReported` lines.
+    package init(maxReported: Int) {
         self.maxReported = maxReported
     }
 
-    mutating func add(_ problem: RowProblem, line: Int) {
-        switch problem {
-        case .bad: bad += 1
-        case .missing: missing += 1
-        }
-        if reported.count < maxReported { reported.append(Line(number: line, reason: problem.reason)) }
-    }
-}
-
-/// Why one row cannot be used.
-enum RowProblem: Error {
-    case bad(String)
-    case missing(String)
-
-    var reason: String {
-        switch self {
-        case .bad(let reason), .missing(let reason): reason
-        }
+    /// Counts a line that cannot be used.
+    package mutating func add(_ reason: String, line: Int, isMissing: Bool) {
+        if isMissing { missing += 1 } else { bad += 1 }
+        if reported.count < maxReported { reported.append(Line(number: line, reason: reason)) }
     }
 }

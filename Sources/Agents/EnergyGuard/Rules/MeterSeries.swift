@@ -1,3 +1,5 @@
+import Wire
+
 /// One row of a meter file in common units.
 package struct MeterSample: Equatable, Sendable {
     /// The floor, in files that name it.
@@ -12,6 +14,12 @@ package struct MeterSample: Equatable, Sendable {
     package var volt: Double
     /// The register, kWh: the file's own, or the energy summed up since its beginning.
     package var kwh: Double
+
+    /// Takes a reading's values, and with `namesFloor` its floor.
+    package init(_ reading: Reading, namesFloor: Bool) {
+        piano = namesFloor ? reading.piano : nil
+        (timestampMs, kw, amp, volt, kwh) = (reading.timestampMs, reading.kw, reading.amp, reading.volt, reading.kwh)
+    }
 }
 
 /// A meter file read into memory, in the order of time.
@@ -31,54 +39,9 @@ package struct MeterSeries: Equatable, Sendable {
     /// The energy of the whole file in kWh, for files of one meter.
     package var totalKwh: Double { (samples.last?.kwh ?? initialKwh) - initialKwh }
 
-    /// Reads the text of a meter file.
-    ///
-    /// `parseTimestamp` turns the time of our own format into ms since 1970, nil when it cannot; whole numbers are
-    /// taken as such ms without asking it.
-    package init(
-        text: String, settings: ReplaySettings = ReplaySettings(), limits: ReadingLimits = ReadingLimits(),
-        parseTimestamp: (Substring) -> Int64?
-    ) throws(MeterFileError) {
-        var lineNumber = 0
-        var lines = LineReport(maxReported: settings.maxReportedLines)
-        var parser: MeterRowParser?
-        var samples: [MeterSample] = []
-        for line in text.utf8.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false) {
-            lineNumber += 1
-            let row = Substring(line.last == UInt8(ascii: "\r") ? line.dropLast() : line)
-            guard var current = parser else {
-                parser = try MeterRowParser(header: row, settings: settings, limits: limits)
-                continue
-            }
-            guard !row.isEmpty else { continue }
-            switch current.parse(row, parseTimestamp) {
-            case .success(let sample):
-                guard samples.count < settings.maxRows else { throw .tooManyRows(most: settings.maxRows) }
-                samples.append(sample)
-            case .failure(let problem): lines.add(problem, line: lineNumber)
-            }
-            parser = current
-        }
-        guard let parser else { throw .unknownFormat(firstLine: "") }
-        guard let first = samples.first else { throw .noRows(format: parser.format, lines: lines) }
-        if parser.format == .readings {
-            // Several floors may follow one another in a file; a stable sort keeps the rows of one moment in order.
-            let order = samples.indices.sorted {
-                (samples[$0].timestampMs, $0) < (samples[$1].timestampMs, $1)
-            }
-            samples = order.map { samples[$0] }
-        }
-        self.format = parser.format
-        self.samples = samples
-        self.lines = lines
-        self.initialKwh = parser.hasRegister ? first.kwh : 0
-    }
-
-    private init(_ series: MeterSeries, samples: [MeterSample]) {
-        format = series.format
-        lines = series.lines
-        initialKwh = series.initialKwh
-        self.samples = samples
+    /// Creates a series from rows in the order of time.
+    package init(format: MeterFormat, samples: [MeterSample], lines: LineReport, initialKwh: Double) {
+        (self.format, self.samples, self.lines, self.initialKwh) = (format, samples, lines, initialKwh)
     }
 
     /// From the first row to the last, ms.
@@ -118,6 +81,6 @@ package struct MeterSeries: Equatable, Sendable {
             sample.kwh += (end[sample.piano] ?? 0) - (atCut[sample.piano] ?? 0)
             return sample
         }
-        return MeterSeries(self, samples: moved + kept)
+        return MeterSeries(format: format, samples: moved + kept, lines: lines, initialKwh: initialKwh)
     }
 }

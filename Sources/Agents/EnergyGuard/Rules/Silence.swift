@@ -1,3 +1,5 @@
+import Wire
+
 /// For some time nobody wants to hear of some alerts: of one floor, one type, both, or all of them.
 ///
 /// It counts by the clock of whoever raises the alert, not by the readings' time: it says until when people want to be

@@ -17,7 +17,7 @@ package enum SensorSource: Sendable {
     /// Reads a meter file for a replay. The error says what is wrong with the file; single bad lines are in
     /// ``MeterSeries/lines``.
     package static func meterFile(
-        path: String, settings: ReplaySettings = ReplaySettings(), limits: ReadingLimits = ReadingLimits()
+        path: String, settings: ReplaySettings = ReplaySettings()
     ) throws -> MeterSeries {
         let data: Data
         do {
@@ -25,12 +25,7 @@ package enum SensorSource: Sendable {
         } catch {
             throw MeterFileUnreadable(path: path, reason: ReadFailure(error).description)
         }
-        if data.starts(with: [0x1F, 0x8B]) {
-            throw MeterFileUnreadable(path: path, reason: "it is compressed: unpack it with gunzip first")
-        }
-        return try MeterSeries(
-            text: String(decoding: data, as: UTF8.self), settings: settings, limits: limits,
-            parseTimestamp: { EnergyTime.milliseconds($0) })
+        return try MeterSeries(Array(data), settings: settings)
     }
 }
 

@@ -72,7 +72,7 @@ package struct EnergyAgentSettings: Sendable {
     package var patternsLoadedMax = 64
 
     /// How long what is usual on a floor must be known ahead when its baseline learns, ms: longer than until it learns again.
-    package var patternsAheadMs: Int64 = 65 * 60_000
+    package var patternsAheadMs: Int64 = 70 * 60_000
 
     /// How often meters are looked at that do not report, and silences that have ended, ms.
     package var silenceCheckMs: UInt64 = 1_000
@@ -98,12 +98,15 @@ package struct EnergyAgentSettings: Sendable {
         didSet { baselineEvery = max(1, baselineEvery) }
     }
 
-    /// Baselines of one partition, 15 KiB each, that learn beside the evaluation at once.
-    package var lessonsAtOnceMax = 16
-
-    /// Observations of one floor that may wait in its stored state, 16 KiB at most; with more, when a consumer catches up, the
-    /// baseline learns them before the state is stored.
+    /// Observations or samples of one floor, about 16 KiB, at which its evaluation pauses until they are delivered. It is above
+    /// `baselineEvery`, so that only a detector that catches up reaches it.
     package var baselineWaitingMax = 240
+
+    /// Register samples that wait in a floor's state before they are merged into its day: about an hour of them.
+    package var samplesArchivedTogether = 8
+
+    /// Days of one floor that are written at once.
+    package var sampleDaysInFlightMax = 8
 
     /// Readings of one floor that are evaluated before its state is stored. Each may change several alerts, of up to 2 KiB, which are
     /// stored with the state in one value of 1 MiB at most.
@@ -116,8 +119,6 @@ package struct EnergyAgentSettings: Sendable {
     /// however many floors report and whenever they do. 12,500 floors, an eighth of 100,000, are stored every eight minutes; as much
     /// is read again when a detector dies.
     package var statePauseMs: Int64 = 40
-    /// How much of that time may be made up for at once, ms, when nothing was stored for longer.
-    package var statePausesSavedMs: Int64 = 1_000
 
     /// How often it is looked whether states without news are to be stored, ms: those of half a second go to the disks together.
     package var statesEveryMs: UInt64 = 500
@@ -131,9 +132,6 @@ package struct EnergyAgentSettings: Sendable {
     /// Requests of one batch that are in flight at once: enough to fill a round trip, a fraction of what the client
     /// takes.
     package var inFlightMax = 256
-
-    /// Floors of which one detector reports alerts at once; with more it waits.
-    package var reportedAtOnceMax = 1_000
 
     /// Times a compare-and-set is tried again on one document before the caller learns that it is contended.
     package var casAttemptsMax = 16

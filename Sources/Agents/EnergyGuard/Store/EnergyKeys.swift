@@ -63,11 +63,16 @@ package enum EnergyKeys {
     /// The part of it that is about a weekday, 0 (Monday) to 6.
     static func baseline(floor: Int, weekday: Int) -> Key { Key(floorPrefix(floor) + "baseline:\(weekday)") }
 
-    /// What the keys of a floor's consumption begin with.
-    static func consumptionPrefix(floor: Int) -> String { floorPrefix(floor) + "kwh:" }
+    /// The prefix of a floor's ``SampleDay`` keys.
+    static func samplesPrefix(floor: Int) -> String { floorPrefix(floor) + "samples:" }
 
-    /// What a floor used in a month, as in `2026-12`.
-    static func consumption(floor: Int, month: String) -> Key { Key(consumptionPrefix(floor: floor) + month) }
+    /// The ``SampleDay`` of a moment, in milliseconds since 1970.
+    static func samples(floor: Int, atMs: Int64) -> Key {
+        Key(samplesPrefix(floor: floor) + EnergyTime.text(atMs).prefix(10))
+    }
+
+    /// The prefix of the months, such as `2026-12`, that release 0.1.0 stored.
+    static func releasedConsumptionPrefix(floor: Int) -> String { floorPrefix(floor) + "kwh:" }
 
     /// What the keys of all floors' names begin with.
     package static let floorsPrefix = "energy:floor:"

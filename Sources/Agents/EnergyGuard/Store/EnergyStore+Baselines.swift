@@ -8,27 +8,26 @@ extension EnergyStore {
     /// What is usual on a floor, up to the last reading that a detector has evaluated; nil for a floor of which none has
     /// evaluated any.
     package func baseline(floor: Int) async throws(ClientError) -> BaselineDocument? {
-        try await learnedWithWaiting(floor: floor, weekdays: Array(0..<7))
+        // The document is read first: observations that are learned meanwhile are then found twice, and not missed.
+        let waiting = try await detectorDocument(floor: floor)?.waiting?.observations ?? []
+        let stored = try await learned(floor: floor, weekdays: Array(0..<7)).baseline
+        return LearnedBaseline.adding(waiting, to: stored, settings.rules)
             .map { BaselineDocument(piano: floor, baseline: $0.baseline) }
-    }
-
-    /// What has been learned of a floor, with the half hours of some weekdays (0 for Monday), and with what still waits.
-    func learnedWithWaiting(floor: Int, weekdays: [Int]) async throws(ClientError) -> LearnedBaseline? {
-        // The observations that wait first: should they be learned meanwhile, they are found in the baseline, and are
-        // not taken in twice. The other way round they could be missed.
-        let judged = try await detectorDocument(floor: floor)
-        let stored = try await learned(floor: floor, weekdays: weekdays).baseline
-        let learned = LearnedBaseline.learning(
-            judged?.waiting?.observations ?? [], stored: stored, partition: judged?.partition ?? 0,
-            offset: judged?.offset ?? 0,
-            settings: settings.rules)
-        return learned ?? stored
     }
 
     /// What a detector remembers of a floor; nil when none has evaluated its readings.
     func detectorDocument(floor: Int) async throws(ClientError) -> DetectorDocument? {
-        let key = EnergyKeys.detector(floor: floor)
-        return decode(DetectorDocument.self, try await client.get(key)?.value, key)
+        try await storedFloors([floor])[0].document
+    }
+
+    /// Reads floors' detector documents, migrated to the current version.
+    func storedFloors(_ floors: [Int]) async throws(ClientError) -> [StoredFloor] {
+        try await pipelined(floors, inFlightMax: settings.inFlightMax) { floor throws(ClientError) in
+            let key = EnergyKeys.detector(floor: floor)
+            let stored = try await client.get(key)
+            let document = decode(DetectorDocument.self, stored?.value, key)
+            return StoredFloor(floor: floor, document: document?.migrated, version: stored?.version)
+        }
     }
 
     /// A floor's baseline as it is stored.
@@ -52,55 +51,43 @@ extension EnergyStore {
         return StoredBaseline(baseline: baseline, versions: Dictionary(uniqueKeysWithValues: versions))
     }
 
-    /// The stored baselines of floors, each with the half hours of some weekdays; nil for a floor that has none.
-    func baselines(weekdays: [Int: Set<Int>]) async throws(ClientError) -> [Int: LearnedBaseline?] {
-        guard !weekdays.isEmpty else { return [:] }
-        let wanted = Array(weekdays)
-        let stored = try await pipelined(wanted, inFlightMax: settings.inFlightMax) { floor, days throws(ClientError) in
-            try await learned(floor: floor, weekdays: days.sorted())
+    /// Reads floors' baselines and adds the observations that wait for them; nil for a floor that has neither.
+    func baselines(_ requests: [Int: DetectorMemory.BaselineRequest]) async throws(ClientError) -> [Int:
+        LearnedBaseline?]
+    {
+        let found = try await pipelined(Array(requests), inFlightMax: settings.inFlightMax) {
+            floor, request throws(ClientError) in
+            let stored = try await learned(floor: floor, weekdays: request.weekdays.sorted()).baseline
+            return (floor, LearnedBaseline.adding(request.waiting, to: stored, settings.rules))
         }
-        return Dictionary(uniqueKeysWithValues: zip(wanted.map(\.key), stored.map(\.baseline)))
+        return Dictionary(uniqueKeysWithValues: found)
     }
 
     /// The time of the first evaluated reading of those floors that have one, ms since 1970.
     package func firstReadingsMs(floors: [Int]) async throws(ClientError) -> [Int: Int64] {
-        let times = try await pipelined(floors, inFlightMax: settings.inFlightMax) { floor throws(ClientError) in
-            try await detectorDocument(floor: floor)?.state.firstMs
-        }
-        return Dictionary(zip(floors, times)) { first, _ in first }.compactMapValues { $0 }
+        let stored = try await storedFloors(floors)
+        return Dictionary(stored.map { ($0.floor, $0.document?.state.firstMs) }) { first, _ in first }.compactMapValues
+        { $0 }
     }
 
-    /// Learns observations of a floor: all that are newer than what its baseline has learned. `offset` is the one behind the last of the
-    /// floor's readings evaluated. False when somebody else has changed the baseline meanwhile; then nothing is learned that would be
-    /// learned again. Also gives the baseline, with the weekdays asked for.
+    /// Has a floor's baseline learn those of `observations` and `past` that it lacks, and returns it with `weekdays`.
     func learn(
-        _ observations: [Observation], floor: Int, weekdays: Set<Int>, partition: UInt32, offset: UInt64
-    ) async throws(ClientError) -> (isLearned: Bool, present: LearnedBaseline?) {
+        _ observations: [Observation], past: [Observation], floor: Int, weekdays: Set<Int>
+    ) async throws(ClientError) -> LearnedBaseline? {
         let zone = settings.rules.baseline.zone
-        let learnedOf = observations.map { Baseline.Place(ms: $0.timestampMs, zone: zone).weekday }
-        let stored = try await learned(floor: floor, weekdays: weekdays.union(learnedOf).sorted())
+        let changed = (observations + past).map { Baseline.Place(ms: $0.timestampMs, zone: zone).weekday }
         let key = EnergyKeys.baseline(floor: floor)
-        if let known = stored.baseline, known.baseline.zoneName != zone.name {
-            logger.notice(
-                "a baseline was learned in another time zone and is learned again", metadata: ["key": "\(key)"])
+        for _ in 0..<settings.casAttemptsMax {
+            let stored = try await learned(floor: floor, weekdays: weekdays.union(changed).sorted())
+            if let known = stored.baseline, known.baseline.zoneName != zone.name {
+                logger.notice(
+                    "a baseline was learned in another time zone and is learned again", metadata: ["key": "\(key)"])
+            }
+            let learned = LearnedBaseline.adding(observations, past: past, to: stored.baseline, settings.rules)
+            guard let learned, learned != stored.baseline else { return learned }
+            if try await replace(stored, by: learned, floor: floor) { return learned }
         }
-        let learned = LearnedBaseline.learning(
-            observations, stored: stored.baseline, partition: partition, offset: offset, settings: settings.rules)
-        guard var learned else { return (true, stored.baseline) }
-        // First, since they may be added twice, and what the baseline has learned does not come again.
-        try await add(learned.takeConsumption(floor: floor), areLate: false, floor: floor)
-        let isStored = try await replace(stored, by: learned, floor: floor)
-        return (isStored, learned)
-    }
-
-    /// Learns observations from before a floor's first reading, oldest first. False when the baseline was changed meanwhile.
-    func learn(past observations: [Observation], floor: Int) async throws(ClientError) -> Bool {
-        let zone = settings.rules.baseline.zone
-        let weekdays = Set(observations.map { Baseline.Place(ms: $0.timestampMs, zone: zone).weekday })
-        let stored = try await learned(floor: floor, weekdays: weekdays.sorted())
-        var learned = LearnedBaseline.continuing(stored.baseline, zone: zone)
-        for observation in observations { learned.baseline.learn(past: observation, zone: zone) }
-        return learned == stored.baseline ? true : try await replace(stored, by: learned, floor: floor)
+        throw .overloaded("\(key) is being changed by too many writers")
     }
 
     private func replace(_ stored: StoredBaseline, by learned: LearnedBaseline, floor: Int) async throws(ClientError)

@@ -1,44 +1,92 @@
+import ApplicationKit
 package import EnergyGuardRules
 package import StormoClient
 import Wire
 
+/// A floor's samples of one day (UTC), stored under `energy:p{n}:samples:{yyyy-mm-dd}`.
+struct SampleDay: Equatable, Sendable, Codable {
+    /// The register of energy drawn from the grid. Further registers take further names, which every writer preserves.
+    static let imported = "import"
+
+    var version = 1
+    /// ``FloorState/removedMs`` of the state that wrote it. Samples that a detector writes late do not survive a floor's removal.
+    var generation: Int64?
+    var registers: [String: RegisterSamples] = [:]
+}
+
 extension EnergyStore {
-    /// Adds quarters to what is known of a floor: those of late readings, or of readings that came in order.
-    func add(_ quarters: [QuarterEnergy], areLate: Bool, floor: Int) async throws(ClientError) {
-        for (month, new) in Dictionary(grouping: quarters, by: { EnergyTime.month(atMs: $0.startMs) }) {
-            let key = EnergyKeys.consumption(floor: floor, month: month)
+    /// Stored days that are read on each side of a range: a wrong register may return to its values within a week.
+    private static let contextDays = 8
+
+    /// Merges samples into a floor's stored days. Repeating the call changes nothing.
+    func archive(_ samples: RegisterSamples, floor: Int, generation: Int64?) async throws(ClientError) {
+        let days = Dictionary(grouping: samples.samples) { CivilTime.floorDivide($0.atMs, CivilTime.dayMs) }
+        _ = try await pipelined(Array(days), inFlightMax: settings.sampleDaysInFlightMax) {
+            day, samples throws(ClientError) in
+            let key = EnergyKeys.samples(floor: floor, atMs: day * CivilTime.dayMs)
             try await client.update(key, attemptsMax: settings.casAttemptsMax) { stored in
-                var present = decode(ConsumptionQuarters.self, stored?.value, key) ?? ConsumptionQuarters()
-                let known = present
-                if areLate { present.add(new) } else { present.add(inOrder: new) }
-                guard present != known, let value = bytes(of: present) else { return .keep }
+                let known = decode(SampleDay.self, stored?.value, key)
+                guard known?.generation ?? 0 <= generation ?? 0 else { return .keep }
+                var merged =
+                    known.flatMap { $0.generation == generation ? $0 : nil } ?? SampleDay(generation: generation)
+                merged.registers[SampleDay.imported, default: RegisterSamples()].merge(RegisterSamples(samples))
+                guard merged != known, let value = bytes(of: merged) else { return .keep }
                 return .set(value)
             }
         }
     }
 
-    /// What a floor used, by period: every one that touches `fromMs..<toMs` (ms since 1970).
+    /// Returns a floor's consumption in every period that touches `fromMs..<toMs` (milliseconds since 1970).
     package func consumption(
         floor: Int, by period: ConsumptionPeriod, fromMs: Int64, toMs: Int64
     ) async throws(ClientError) -> [Consumption] {
         let zone = settings.rules.baseline.zone
-        var known = ConsumptionQuarters()
-        // One day more on each side: months are those of UTC.
-        let first = EnergyKeys.consumption(
-            floor: floor, month: EnergyTime.month(atMs: period.start(of: fromMs, zone: zone) - 86_400_000))
-        let last = EnergyKeys.consumption(floor: floor, month: EnergyTime.month(atMs: toMs + 32 * 86_400_000))
-        // Before the quarters: what is noted meanwhile is in both, and not missed.
-        let learned = try await learnedWithWaiting(floor: floor, weekdays: [])
-        try await client.forEachPage(prefix: EnergyKeys.consumptionPrefix(floor: floor)) { items in
-            for item in items where item.key >= first && item.key <= last {
-                known.add(
-                    VersionedValue(item.cell).flatMap { decode(ConsumptionQuarters.self, $0.value, item.key) }?.sorted
-                        ?? [])
+        let endMs = period.next(after: period.start(of: toMs - 1, zone: zone), zone: zone)
+        let range = period.start(of: fromMs, zone: zone)..<endMs
+        // The state is read first: samples that are archived meanwhile are then found twice, and not missed.
+        let document = try await detectorDocument(floor: floor)
+        let days = try await sampleDays(floor: floor, around: range)
+            .filter { $0.generation ?? 0 >= document?.state.removedMs ?? 0 }
+        let registers = days.map { $0.registers[SampleDay.imported] } + [document?.samples]
+        let curve = EnergyCurve(RegisterSamples(registers.flatMap { $0?.samples ?? [] }))
+        let released = try await releasedConsumption(floor: floor, in: range, waiting: document?.released)
+        return Consumption.list(
+            released.quarters(continuedBy: curve, in: range), by: period, fromMs: fromMs, toMs: toMs, zone: zone)
+    }
+
+    /// Reads the days of a range, and the nearest stored ones on both sides, however long the gap to them is.
+    private func sampleDays(floor: Int, around range: Range<Int64>) async throws(ClientError) -> [SampleDay] {
+        let first = EnergyKeys.samples(floor: floor, atMs: range.lowerBound)
+        let last = EnergyKeys.samples(floor: floor, atMs: range.upperBound)
+        var days: [SampleDay] = []
+        for isDescending in [true, false] {
+            var (after, outside) = (Optional(first.bytes + [0]), 0)
+            while let from = after, outside <= Self.contextDays {
+                let page = try await client.scan(
+                    prefix: Array(EnergyKeys.samplesPrefix(floor: floor).utf8), after: from,
+                    limit: isDescending ? Self.contextDays + 1 : 32, isDescending: isDescending)
+                for item in page.items where outside <= Self.contextDays {
+                    if isDescending || item.key > last { outside += 1 }
+                    if let day = decode(SampleDay.self, VersionedValue(item.cell)?.value, item.key) { days.append(day) }
+                }
+                after = page.resumeAfter
             }
         }
-        // What the detector has seen since quarters were noted.
-        known.add(inOrder: learned?.consumption.sorted ?? [])
-        known.add(learned?.meter?.current.map { [$0] } ?? [])
-        return Consumption.list(known.sorted, by: period, fromMs: fromMs, toMs: toMs, zone: zone)
+        return days
+    }
+
+    private func releasedConsumption(
+        floor: Int, in range: Range<Int64>, waiting: RegisterSamples?
+    ) async throws(ClientError) -> ReleasedConsumption {
+        let baseline = try await learned(floor: floor, weekdays: []).baseline
+        let prefix = EnergyKeys.releasedConsumptionPrefix(floor: floor)
+        let (first, last) = (EnergyTime.text(range.lowerBound).prefix(7), EnergyTime.text(range.upperBound).prefix(7))
+        var months: [ReleasedConsumption.Quarters] = []
+        try await client.forEachPage(prefix: prefix) { items in
+            months += items.filter { (Key(prefix + first)...Key(prefix + last)).contains($0.key) }.compactMap {
+                decode(ReleasedConsumption.Quarters.self, VersionedValue($0.cell)?.value, $0.key)
+            }
+        }
+        return ReleasedConsumption(months: months, baseline: baseline, waiting: waiting)
     }
 }

@@ -24,9 +24,6 @@ package enum EnergyTime {
             + digits(minutes / 60) + ":" + digits(minutes % 60)
     }
 
-    /// The month (UTC) that a moment lies in: `2026-12`.
-    static func month(atMs milliseconds: Int64) -> String { String(text(milliseconds).prefix(7)) }
-
     /// Milliseconds since 1970 of an RFC 3339 text, nil when it is none.
     package static func milliseconds(_ text: some StringProtocol) -> Int64? {
         Timestamp.milliseconds(rfc3339: text).map { Int64(clamping: $0) }

@@ -1,4 +1,5 @@
 import Synchronization
+import Wire
 import WireTransport
 
 /// Spreads groups of writes evenly over time.
@@ -8,24 +9,24 @@ import WireTransport
 final class WritePace: Sendable {
     /// Gives each group its time, in the order in which they ask.
     struct Schedule: Sendable {
-        /// The time between two groups, ms.
-        let intervalMs: UInt64
-        private var nextMs: UInt64 = 0
+        /// A token is a group. A debt is the time until the next turn.
+        private var bucket: TokenBucket
         /// Groups that took no turn.
         private(set) var overdue = 0
 
-        init(intervalMs: UInt64) { self.intervalMs = intervalMs }
+        init(intervalMs: UInt64) { bucket = TokenBucket(perSecond: 1_000 / Double(intervalMs), capacity: 0) }
 
         /// How long a group waits that may be delayed by `slackMs` at most, ms. Nil when its turn would come too late: it takes none.
         /// One that is only a `share` of a whole group takes as much less time from the next.
         mutating func reserve(nowMs: UInt64, slackMs: Int64, share: Double = 1) -> UInt64? {
-            let turnMs = max(nowMs, nextMs)
-            guard Int64(clamping: turnMs - nowMs) < slackMs else {
+            bucket.refill(nowMs: Int64(clamping: nowMs))
+            let waitMs = bucket.waitMs(for: 0)
+            guard waitMs < slackMs else {
                 overdue += 1
                 return nil
             }
-            nextMs = turnMs + UInt64((Double(intervalMs) * share).rounded(.up))
-            return turnMs - nowMs
+            bucket.spend(share)
+            return UInt64(waitMs)
         }
     }
 

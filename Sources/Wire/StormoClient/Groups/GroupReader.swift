@@ -7,6 +7,7 @@ import WireTransport
 /// The work of a `GroupConsumer`: takes partitions, reads them, commits, and gives them back.
 struct GroupReader: Sendable {
     typealias Handler = @Sendable ([PositionedRecord]) async throws -> Void
+    typealias JobMaker = @Sendable (_ partition: UInt32, _ start: Offset?) -> PartitionJob
 
     private let consumer: GroupConsumer
     private let router: Router
@@ -51,12 +52,12 @@ struct GroupReader: Sendable {
     }
 
     /// See `GroupConsumer.run`.
-    func run(_ handle: @escaping Handler) async throws {
-        while let topic = await router.waitForTopic(consumer.topic, consumer.logger) { await read(topic, handle) }
+    func run(_ makeJob: @escaping JobMaker) async throws {
+        while let topic = await router.waitForTopic(consumer.topic, consumer.logger) { await read(topic, makeJob) }
     }
 
     /// Reads one life of the topic, until it is gone or the task is cancelled.
-    private func read(_ topic: TopicInfo, _ handle: @escaping Handler) async {
+    private func read(_ topic: TopicInfo, _ makeJob: @escaping JobMaker) async {
         let share = Share()
         var members = GroupMembers(client: consumer.client, group: consumer.group, topic: topic.id, owner: owner)
         // Once: two processes that have the same name by mistake must not take partitions from each other for ever.
@@ -81,7 +82,8 @@ struct GroupReader: Sendable {
                         guard let lease = await take(id, replacing: replaced ?? []) else { continue }
                         held.insert(partition)
                         group.addTask {
-                            await read(partition, topic, lease, share, handle)
+                            let job = makeJob(partition, lease.offset)
+                            await job.run { await read(partition, topic, lease, share, job.handle) }
                             return .ended(partition)
                         }
                     }

@@ -67,7 +67,15 @@ public struct GroupConsumer: Sendable {
         onLoss: @escaping @Sendable (RetentionLoss) -> Void,
         _ handle: @escaping @Sendable ([PositionedRecord]) async throws -> Void
     ) async throws {
-        try await GroupReader(consumer: self, onLoss: onLoss).run(handle)
+        try await GroupReader(consumer: self, onLoss: onLoss).run { _, _ in PartitionJob(handle: handle) }
+    }
+
+    /// Reads each partition with a job of its own, made whenever this member takes the partition. `start` is the group's
+    /// position there, nil if it has none.
+    package func run(
+        perPartition makeJob: @escaping @Sendable (_ partition: UInt32, _ start: Offset?) -> PartitionJob
+    ) async throws {
+        try await GroupReader(consumer: self, onLoss: { _ in }).run(makeJob)
     }
 }
 

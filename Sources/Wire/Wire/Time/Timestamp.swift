@@ -4,7 +4,7 @@ public enum Timestamp {
     /// `2026-01-31T08:15:30.250Z`. Moments before 1970 and beyond the year 9999 are clamped.
     public static func rfc3339(milliseconds: UInt64) -> String {
         let ms = min(milliseconds, 253_402_300_799_999)
-        let (year, month, day) = civil(fromDays: Int64(ms / 86_400_000))
+        let (year, month, day) = CivilTime.date(day: Int64(ms / 86_400_000))
         let ofDay = ms % 86_400_000
         func two(_ value: UInt64) -> String { value < 10 ? "0\(value)" : "\(value)" }
         func padded(_ value: UInt64, _ width: Int) -> String {
@@ -33,7 +33,7 @@ public enum Timestamp {
             mark(10, "Tt "),
             let hour = number(11, 2), mark(13, ":"), let minute = number(14, 2), mark(16, ":"),
             let second = number(17, 2),
-            (1...12).contains(month), (1...daysIn(month: month, year: year)).contains(day), hour <= 23, minute <= 59,
+            let days = CivilTime.days(year: Int(year), month: Int(month), day: Int(day)), hour <= 23, minute <= 59,
             second <= 60
         else { return nil }
         var at = 19
@@ -62,7 +62,6 @@ public enum Timestamp {
             return nil
         }
         guard at == bytes.count else { return nil }
-        let days = daysFromCivil(year: year, month: month, day: day)
         let total = ((days * 24 + hour) * 60 + minute - offsetMinutes) * 60_000 + second * 1_000 + fraction
         return total >= 0 ? UInt64(total) : nil
     }
@@ -72,40 +71,11 @@ public enum Timestamp {
     public static func milliseconds(
         year: Int64, month: Int64, day: Int64, hour: Int64 = 0, minute: Int64 = 0, second: Int64 = 0
     ) -> UInt64? {
-        guard year >= 1970, (1...12).contains(month), (1...daysIn(month: month, year: year)).contains(day),
+        guard year >= 1970, let days = CivilTime.days(year: Int(year), month: Int(month), day: Int(day)),
             (0...23).contains(hour),
             (0...59).contains(minute), (0...60).contains(second)
         else { return nil }
         return UInt64(
-            ((daysFromCivil(year: year, month: month, day: day) * 24 + hour) * 60 + minute) * 60_000 + second * 1_000)
-    }
-
-    private static func daysIn(month: Int64, year: Int64) -> Int64 {
-        switch month {
-        case 2: year % 4 == 0 && (year % 100 != 0 || year % 400 == 0) ? 29 : 28
-        case 4, 6, 9, 11: 30
-        default: 31
-        }
-    }
-
-    // Days since 1970 to and from a civil date, by eras of 400 years that begin in March, so that the leap day comes
-    // last.
-    private static func daysFromCivil(year: Int64, month: Int64, day: Int64) -> Int64 {
-        let shifted = month <= 2 ? year - 1 : year
-        let era = (shifted >= 0 ? shifted : shifted - 399) / 400
-        let yearOfEra = shifted - era * 400
-        let dayOfYear = (153 * (month + (month > 2 ? -3 : 9)) + 2) / 5 + day - 1
-        return era * 146_097 + yearOfEra * 365 + yearOfEra / 4 - yearOfEra / 100 + dayOfYear - 719_468
-    }
-
-    private static func civil(fromDays days: Int64) -> (year: Int64, month: Int64, day: Int64) {
-        let shifted = days + 719_468
-        let era = (shifted >= 0 ? shifted : shifted - 146_096) / 146_097
-        let dayOfEra = shifted - era * 146_097
-        let yearOfEra = (dayOfEra - dayOfEra / 1_460 + dayOfEra / 36_524 - dayOfEra / 146_096) / 365
-        let dayOfYear = dayOfEra - (365 * yearOfEra + yearOfEra / 4 - yearOfEra / 100)
-        let shiftedMonth = (5 * dayOfYear + 2) / 153
-        let month = shiftedMonth < 10 ? shiftedMonth + 3 : shiftedMonth - 9
-        return (yearOfEra + era * 400 + (month <= 2 ? 1 : 0), month, dayOfYear - (153 * shiftedMonth + 2) / 5 + 1)
+            ((days * 24 + hour) * 60 + minute) * 60_000 + second * 1_000)
     }
 }

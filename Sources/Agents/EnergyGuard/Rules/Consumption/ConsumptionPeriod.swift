@@ -1,3 +1,5 @@
+import Wire
+
 /// By what consumption is summed up. The raw values are the contract's words.
 package enum ConsumptionPeriod: String, CaseIterable, Sendable {
     case hour
@@ -77,7 +79,7 @@ package struct Consumption: Equatable, Sendable {
             let inside = quarters[first..<index]
             let kwh = inside.reduce(0) { $0 + $1.kwh }
             // A meter that said nothing at all and stands where it stood was off, or nobody has brought in what it measured.
-            let isSilent = kwh == 0 && !inside.dropFirst().contains { $0.quality.beginsExactly }
+            let isSilent = kwh == 0 && !inside.dropFirst().contains { $0.start == .measured }
             periods.append(
                 Consumption(
                     fromMs: startMs, toMs: endMs, kwh: inside.isEmpty ? nil : kwh,
@@ -87,12 +89,12 @@ package struct Consumption: Equatable, Sendable {
         return periods
     }
 
-    /// Whether the sum of a period's quarters is exact: a time without readings in its middle is, since the register counts on. An estimate
-    /// that late readings have replaced only in part is not: its quarters no longer fit their neighbours.
+    /// Whether the sum of a period's quarters is exact. A gap inside the period does not matter, since the register counts on.
+    /// Neighbours that disagree about their border come from different sources, and may not add up.
     private static func isComplete(_ quarters: ArraySlice<QuarterEnergy>, fromMs: Int64, toMs: Int64) -> Bool {
         Int64(quarters.count) * QuarterEnergy.lengthMs == toMs - fromMs
-            && quarters.first?.quality.beginsExactly == true && quarters.last?.quality.endsExactly == true
-            && !quarters.contains { $0.quality == .partial }
-            && zip(quarters, quarters.dropFirst()).allSatisfy { $0.quality.endsExactly == $1.quality.beginsExactly }
+            && quarters.first?.start == .measured && quarters.last?.end == .measured
+            && !quarters.contains(where: \.isPartial)
+            && zip(quarters, quarters.dropFirst()).allSatisfy { $0.end == $1.start }
     }
 }

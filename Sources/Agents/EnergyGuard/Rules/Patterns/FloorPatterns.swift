@@ -1,3 +1,5 @@
+import Wire
+
 /// What is usual on one floor around the present, and whether a reading is.
 ///
 /// Of the baseline it holds the half hours near by and those of a Sunday: an office on a holiday is as empty. A value that is usual in any

@@ -1,4 +1,4 @@
-/// Calendar arithmetic on milliseconds since 1970: what a day's shape and meter files in local time need.
+/// Calendar arithmetic on days and milliseconds since 1970.
 ///
 /// The proleptic Gregorian calendar, with years counted from March so that the leap day is a year's last
 /// (the usual era arithmetic of 400 years = 146,097 days).
@@ -13,11 +13,16 @@ package enum CivilTime {
     }
 
     /// Days from 1970-01-01 to the given date, or nil when there is no such date.
-    static func days(year: Int, month: Int, day: Int) -> Int64? {
+    package static func days(year: Int, month: Int, day: Int) -> Int64? {
         guard (1...9999).contains(year), (1...12).contains(month), day >= 1 else { return nil }
-        let leap = (year % 4 == 0 && year % 100 != 0) || year % 400 == 0
-        let lengths = [31, leap ? 29 : 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31]
-        guard day <= lengths[month - 1] else { return nil }
+        let isLeap = (year % 4 == 0 && year % 100 != 0) || year % 400 == 0
+        let length =
+            switch month {
+            case 2: isLeap ? 29 : 28
+            case 4, 6, 9, 11: 30
+            default: 31
+            }
+        guard day <= length else { return nil }
         let marchYear = month > 2 ? year : year - 1
         let marchMonth = (month + 9) % 12
         let dayOfYear = (153 * marchMonth + 2) / 5 + day - 1
@@ -26,7 +31,7 @@ package enum CivilTime {
     }
 
     /// The date of a day, counted from 1970-01-01.
-    static func date(day: Int64) -> (year: Int, month: Int, day: Int) {
+    package static func date(day: Int64) -> (year: Int, month: Int, day: Int) {
         let shifted = day + 719_468
         let era = floorDivide(shifted, 146_097)
         let dayOfEra = shifted - era * 146_097
@@ -41,7 +46,7 @@ package enum CivilTime {
     }
 
     /// A date and time as ms since 1970 as if it were UTC, or nil when there is no such date or time.
-    static func milliseconds(
+    package static func milliseconds(
         year: Int, month: Int, day: Int, hour: Int, minute: Int, second: Int
     ) -> Int64? {
         guard let days = days(year: year, month: month, day: day), (0...23).contains(hour), (0...59).contains(minute),
@@ -52,14 +57,14 @@ package enum CivilTime {
     }
 
     /// Half hour of the week, 0 (Monday 00:00) to 335, of a local time.
-    static func halfHourOfWeek(localMs: Int64) -> Int {
+    package static func halfHourOfWeek(localMs: Int64) -> Int {
         // 1970-01-01 was a Thursday: its week had begun three days before.
         let sinceMonday = localMs + 3 * dayMs
         return Int((floorDivide(sinceMonday, 1_800_000) % 336 + 336) % 336)
     }
 
     /// Weekday (0 is Monday) and hour of the day (0 up to 24, with fraction) of a local time.
-    static func weekdayAndHour(localMs local: Int64) -> (weekday: Int, hour: Double) {
+    package static func weekdayAndHour(localMs local: Int64) -> (weekday: Int, hour: Double) {
         let day = floorDivide(local, dayMs)
         // 1970-01-01 was a Thursday, day 3 of a week that begins on Monday.
         let weekday = Int(((day + 3) % 7 + 7) % 7)

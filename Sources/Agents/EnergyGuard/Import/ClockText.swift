@@ -1,3 +1,5 @@
+import Wire
+
 /// Times as clocks show them, without an offset.
 package enum ClockText {
     /// What a text says, as ms since 1970 as if it were UTC: `2026-12-31 08:15`, `2026-12-31T08:15:30.250`, `31/12/2026 08:15:30`,

@@ -1,0 +1,154 @@
+import ApplicationKit
+import EnergyGuardRules
+import Logging
+import StormoClient
+import Synchronization
+import Wire
+
+/// Carries out the outputs of ``PartitionDetector`` on the cluster. A dry run performs the reads and drops the writes.
+final class DetectorEffects: Sendable {
+    /// Another writer has changed a floor: a detector that took the partition over, or the floor's removal.
+    struct Overtaken: Error {}
+
+    private struct State {
+        var counters = Detector.Counters()
+        /// Alerts stored since the oldest were removed.
+        var storedAlerts = 0
+        /// Alerts whose events are durable, and whose documents do not say so yet.
+        var published: [AlertDocument] = []
+    }
+
+    let store: EnergyStore
+    private let rules: RulesInForce
+    private let isDryRun: Bool
+    private let logger: Logger
+    private let state = Mutex(State())
+
+    init(store: EnergyStore, configuration: DetectorConfiguration, logger: Logger) {
+        self.store = store
+        self.logger = logger
+        rules = RulesInForce(store: store, initialThresholds: configuration.initialThresholds, logger: logger)
+        isDryRun = configuration.isDryRun
+    }
+
+    var counters: Detector.Counters { state.withLock { $0.counters } }
+
+    func count(_ counters: Detector.Counters) { state.withLock { $0.counters += counters } }
+
+    func readCheckpoint(partition: UInt32) async throws -> UInt64? {
+        let key = EnergyKeys.detectorCheckpoint(partition: partition)
+        return try await untilReachable(pausesMs: store.settings.pausesMs, logger) { () throws(ClientError) in
+            store.decode(DetectorCheckpoint.self, try await store.client.get(key)?.value, key)?.offset
+        }
+    }
+
+    /// Retries an output until it succeeds, and returns the input that answers it; nil for `commit`. Throws ``Overtaken``.
+    func perform(_ output: PartitionDetector.Output, partition: UInt32) async throws -> PartitionDetector.Input? {
+        if case .commit = output { return nil }
+        var isRetry = false
+        let input = try await untilReachable(pausesMs: store.settings.pausesMs, logger) { () throws(ClientError) in
+            defer { isRetry = true }
+            return try await answer(output, partition: partition, isRetry: isRetry)
+        }
+        if let input { return input }
+        count(Detector.Counters(overtaken: 1))
+        logger.info("another writer has changed a floor; starting again", metadata: ["partition": "\(partition)"])
+        throw Overtaken()
+    }
+
+    /// Returns nil if a compare-and-set is refused.
+    private func answer(
+        _ output: PartitionDetector.Output, partition: UInt32, isRetry: Bool
+    ) async throws(ClientError) -> PartitionDetector.Input? {
+        switch output {
+        case .fetch(let offset):
+            do throws(ClientError) {
+                return .fetched(
+                    try await store.client.fetch(EnergyTopics.readings, partition: partition, offset: offset).records)
+            } catch {
+                guard case .refused(.offsetOutOfRange, _) = error else { throw error }
+                return .fetched([])
+            }
+        case .load(let floors):
+            let inForce = try await rules.read()
+            var stored = try await store.storedFloors(floors)
+            // These alerts are the live detector's to report.
+            if isDryRun { for index in stored.indices { stored[index].document?.alerts = nil } }
+            return .loaded(inForce, stored)
+        case .loadBaselines(let requests):
+            return .loadedBaselines(try await store.baselines(requests))
+        case .store(let floor, let document, let condition):
+            guard !isDryRun else { return .stored(floor: floor, version: .zero) }
+            guard let value = store.bytes(of: document) else { return nil }
+            let answer = try await store.client.replace(EnergyKeys.detector(floor: floor), with: value, if: condition)
+            return answer.applied ? answer.version.map { .stored(floor: floor, version: $0) } : nil
+        case .deliver(let floor, let delivery):
+            let baseline = try await deliver(delivery, floor: floor, isRetry: isRetry)
+            return .delivered(floor: floor, delivery, baseline)
+        case .checkpoint(let offset):
+            if !isDryRun, let value = store.bytes(of: DetectorCheckpoint(offset: offset)) {
+                try await store.client.put(EnergyKeys.detectorCheckpoint(partition: partition), value)
+            }
+            return .checkpointed
+        case .commit:
+            preconditionFailure("a commit has no effect on the cluster")
+        }
+    }
+
+    /// Returns the floor's baseline after a lesson.
+    private func deliver(
+        _ delivery: FloorBacklog.Delivery, floor: Int, isRetry: Bool
+    ) async throws(ClientError) -> LearnedBaseline? {
+        switch delivery {
+        case .report(let alerts, _) where isDryRun:
+            let events = alerts.filter(\.cause.isEvent)
+            count(Detector.Counters(alerts: events.count, silenced: alerts.count { $0.cause == .silenced }))
+            for alert in events { log("would report an alert", alert) }
+        case .report(let alerts, let isFirst):
+            let raised = try await store.report(alerts, isFirstReport: isFirst && !isRetry)
+            state.withLock { state in
+                state.counters += Detector.Counters(alerts: raised.published.count, silenced: raised.silenced)
+                state.storedAlerts += raised.stored
+                state.published += raised.published
+            }
+            for alert in raised.published { log(alert.state == .resolved ? "alert resolved" : "alert", alert) }
+        case .learn(let observations, _, let weekdays) where isDryRun:
+            return try await store.baselines([floor: .init(weekdays: weekdays, waiting: observations)])[floor] ?? nil
+        case .learn(let observations, let past, let weekdays):
+            return try await store.learn(observations, past: past, floor: floor, weekdays: weekdays)
+        case .archive(let samples, let generation):
+            if !isDryRun { try await store.archive(samples, floor: floor, generation: generation) }
+        }
+        return nil
+    }
+
+    private func log(_ message: Logger.Message, _ alert: AlertDocument) {
+        logger.notice(
+            message,
+            metadata: [
+                "id": "\(alert.id)", "value": "\(alert.value)",
+                "threshold": "\(alert.threshold.map { "\($0)" } ?? "none")", "severity": "\(alert.severity.rawValue)",
+                "at": "\(EnergyTime.text(alert.timestampMs))",
+            ])
+    }
+
+    // MARK: Chores
+
+    /// Marks alerts as published in their documents. If that fails, an event may be published twice.
+    @Sendable func clearMarks() async throws(ClientError) {
+        let published = state.withLock { state in
+            defer { state.published = [] }
+            return state.published
+        }
+        try await store.clearMarks(of: published)
+    }
+
+    /// Removes the oldest alerts once enough new ones have been stored.
+    @Sendable func trimAlerts() async throws(ClientError) {
+        let stored = state.withLock { state in
+            defer { state.storedAlerts = 0 }
+            return state.storedAlerts
+        }
+        try await store.trimNotifications(afterStoring: stored, isInBackground: true)
+    }
+}

@@ -1,0 +1,92 @@
+import Wire
+
+/// Cumulative energy over time: a register without its resets, rollovers and spikes.
+package struct EnergyCurve: Sendable {
+    private struct Point {
+        var atMs: Int64
+        var usedKwh: Double
+        /// The register's own value.
+        var shownKwh: Double
+        /// False if the energy since the previous point is unknown.
+        var isJoined = true
+    }
+
+    /// A border between samples that are further apart is an estimate.
+    private static let measuredGapMs: Int64 = 3_600_000
+    /// Over a longer gap almost any step is possible, so the register after it may belong to another meter.
+    private static let sameMeterGapMs = CivilTime.dayMs
+    /// The mean power over such a gap may be this many times the highest power shown.
+    private static let peakFactor = 10.0
+
+    /// Ascending in time, and never descending in `usedKwh`.
+    private var points: [Point] = []
+
+    /// Follows a register through its samples.
+    package init(_ register: RegisterSamples) {
+        guard let first = register.samples.first else { return }
+        let peakKw = register.samples.lazy.map(\.kw).max() ?? 0
+        var follower = EnergyRegister(kwh: first.kwh, atMs: first.atMs)
+        var doubtful: RegisterSamples.Sample?
+        append(first, usedKwh: 0, peakKw: peakKw)
+        for sample in register.samples.dropFirst() {
+            _ = follower.take(kwh: sample.kwh, kw: sample.kw, atMs: sample.atMs)
+            guard follower.lastMs == sample.atMs, follower.lastKwh == sample.kwh else {
+                doubtful = sample
+                continue
+            }
+            // The first value after a reset is believed only now, and fixes the curve at its own time.
+            if let earlier = doubtful.take(), case let usedKwh = follower.usedKwh - (sample.kwh - earlier.kwh),
+                earlier.kwh <= sample.kwh, usedKwh + 1e-6 >= points.last?.usedKwh ?? 0
+            {
+                append(earlier, usedKwh: max(usedKwh, points.last?.usedKwh ?? 0), peakKw: peakKw)
+            }
+            append(sample, usedKwh: follower.usedKwh, peakKw: peakKw)
+        }
+    }
+
+    /// Takes values that are cumulative already.
+    package init(cumulative: [RegisterSamples.Sample]) {
+        for sample in cumulative { append(sample, usedKwh: sample.kwh, peakKw: 0) }
+    }
+
+    private mutating func append(_ sample: RegisterSamples.Sample, usedKwh: Double, peakKw: Double) {
+        // A lower total shows that the values above it were wrong.
+        while let last = points.last, last.usedKwh > usedKwh { points.removeLast() }
+        var point = Point(atMs: sample.atMs, usedKwh: usedKwh, shownKwh: sample.kwh)
+        if let last = points.last, sample.atMs - last.atMs > Self.sameMeterGapMs {
+            let meanKw = (usedKwh - last.usedKwh) * 3_600_000 / Double(sample.atMs - last.atMs)
+            let isReplaced = meanKw < 1e-6 && abs(sample.kwh - last.shownKwh) > 1
+            point.isJoined = !isReplaced && (peakKw == 0 || meanKw <= Self.peakFactor * peakKw)
+        }
+        points.append(point)
+    }
+
+    /// Divides the energy used within `range` (milliseconds since 1970) into quarters, and leaves out those without data.
+    package func quarters(in range: Range<Int64> = Int64.min..<Int64.max) -> [QuarterEnergy] {
+        var quarters: [QuarterEnergy] = []
+        for (from, to) in zip(points, points.dropFirst()) where to.isJoined {
+            func border(atMs: Int64) -> QuarterEnergy.Border {
+                guard atMs.isMultiple(of: QuarterEnergy.lengthMs) else { return .unknown }
+                let isClose = to.atMs - from.atMs <= Self.measuredGapMs || atMs == from.atMs || atMs == to.atMs
+                return isClose ? .measured : .estimated
+            }
+            let kwh = to.usedKwh - from.usedKwh
+            // Two values of one moment have no time between them to spread their energy over.
+            if to.atMs == from.atMs, range.contains(to.atMs - 1), !quarters.isEmpty {
+                quarters[quarters.count - 1].kwh += kwh
+            }
+            var atMs = max(from.atMs, range.lowerBound)
+            while atMs < min(to.atMs, range.upperBound) {
+                let startMs = CivilTime.floorDivide(atMs, QuarterEnergy.lengthMs) * QuarterEnergy.lengthMs
+                let untilMs = min(startMs + QuarterEnergy.lengthMs, to.atMs, range.upperBound)
+                if quarters.last?.startMs != startMs {
+                    quarters.append(QuarterEnergy(startMs: startMs, kwh: 0, start: border(atMs: atMs), end: .unknown))
+                }
+                quarters[quarters.count - 1].kwh += kwh * Double(untilMs - atMs) / Double(to.atMs - from.atMs)
+                quarters[quarters.count - 1].end = border(atMs: untilMs)
+                atMs = untilMs
+            }
+        }
+        return quarters
+    }
+}

@@ -1,0 +1,83 @@
+import JSON
+import Wire
+
+/// The values of one energy register that consumption is computed from.
+///
+/// Each quarter of an hour keeps its first, last, lowest and highest sample. The first and last fix the quarter's borders. The other
+/// two differ from them only where the register falls, and are then the values on both sides of a reset. Each is the extreme of a
+/// total order, so the result depends only on the set of samples inserted, never on their order or repetition.
+package struct RegisterSamples: Equatable, Sendable {
+    /// What a meter showed at one moment.
+    package struct Sample: Comparable, Sendable {
+        /// Milliseconds since 1970.
+        package let atMs: Int64
+        /// The register.
+        package let kwh: Double
+        /// The power, by which a step of the register is judged plausible.
+        package let kw: Double
+
+        /// Rounds to a milliwatt-hour and a watt, so that a stored sample takes about ten bytes.
+        package init(atMs: Int64, kwh: Double, kw: Double = 0) {
+            self.atMs = atMs
+            self.kwh = (kwh * 1e6).rounded() / 1e6
+            self.kw = (abs(kw) * 1e3).rounded() / 1e3
+        }
+
+        /// Orders by time, and samples of one moment by value.
+        package static func < (left: Self, right: Self) -> Bool {
+            (left.atMs, left.kwh, left.kw) < (right.atMs, right.kwh, right.kw)
+        }
+
+        fileprivate var quarter: Int64 { CivilTime.floorDivide(atMs, QuarterEnergy.lengthMs) }
+    }
+
+    /// The retained samples in ascending order.
+    package private(set) var samples: [Sample] = []
+
+    /// Collects samples, given in any order.
+    package init(_ samples: some Sequence<Sample> = []) {
+        for sample in samples.sorted() { insert(sample) }
+    }
+
+    /// Adds a sample. The cost grows with the number of samples in later quarters.
+    package mutating func insert(_ sample: Sample) {
+        let end = samples.lastIndex { $0.quarter <= sample.quarter }.map { $0 + 1 } ?? 0
+        let start = samples[..<end].lastIndex { $0.quarter < sample.quarter }.map { $0 + 1 } ?? 0
+        var (first, last, lowest, highest) = (sample, sample, sample, sample)
+        for other in samples[start..<end] {
+            (first, last) = (min(first, other), max(last, other))
+            if (other.kwh, other) < (lowest.kwh, lowest) { lowest = other }
+            if (other.kwh, other) > (highest.kwh, highest) { highest = other }
+        }
+        samples.removeSubrange(start..<end)
+        for kept in [last, max(lowest, highest), min(lowest, highest), first]
+        where start == samples.count || samples[start] != kept {
+            samples.insert(kept, at: start)
+        }
+    }
+
+    /// Adds all samples of another collection.
+    package mutating func merge(_ other: Self) { self = Self(samples + other.samples) }
+
+    /// Drops the samples that `other` has.
+    package mutating func subtract(_ other: Self) { samples.removeAll(where: other.samples.contains) }
+}
+
+extension RegisterSamples: Codable {
+    /// Writes three packed series: time, register and power.
+    package func encode(to encoder: any Encoder) throws {
+        try PackedSeries([samples.map { Double($0.atMs) }, samples.map(\.kwh), samples.map(\.kw)]).encode(to: encoder)
+    }
+
+    /// Refuses series that hold anything but finite values at times between 1970 and 9999.
+    package init(from decoder: any Decoder) throws {
+        let series = try PackedSeries(from: decoder).series
+        guard series.count == 3, series.joined().allSatisfy(\.isFinite),
+            series[0].allSatisfy((0..<2.5e14).contains)
+        else {
+            throw DecodingError.dataCorrupted(
+                .init(codingPath: decoder.codingPath, debugDescription: "expected times, registers and powers"))
+        }
+        self.init(series[0].indices.map { Sample(atMs: Int64(series[0][$0]), kwh: series[1][$0], kw: series[2][$0]) })
+    }
+}
