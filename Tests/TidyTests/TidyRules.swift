@@ -20,7 +20,7 @@ enum TidyRules {
             "rules are pure functions: I/O belongs to the application's other folders"
         ),
         (
-            "Sources/Agents/EnergyGuard/Rules", ["Glibc", "Musl", "JSON"],
+            "Sources/Agents/EnergyGuard/Rules", ["Glibc", "Musl", "JSON", "Wire"],
             "rules are pure functions: I/O belongs to the application's other folders"
         ),
     ]

@@ -15,6 +15,7 @@ package func untilReachable<Value: Sendable, Failure: Error>(
             return try await operation()
         } catch {
             if error is CancellationError || error as? ClientError == .closed { throw error }
+            try Task.checkCancellation()
             onFailure()
             let pauseMs = backoff.nextMs()
             logger.log(

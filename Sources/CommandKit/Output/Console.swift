@@ -37,9 +37,6 @@ package enum Console {
         return true
     }
 
-    /// Whether a person sits in front of standard output.
-    static var outputIsTerminal: Bool { isatty(STDOUT_FILENO) == 1 }
-
     /// Whether a person sits in front of standard error.
     static let errorIsTerminal = isatty(STDERR_FILENO) == 1
 

@@ -105,10 +105,7 @@ package final class Detector: Service, Sendable {
             group.addTask { try await consumer.run(perPartition: self.job) }
             for (failure, pauseMs, chore) in chores {
                 group.addTask {
-                    while true {
-                        try await Task.sleep(for: .milliseconds(pauseMs))
-                        try await attempt(orLog: failure, self.logger, chore)
-                    }
+                    try await every(ms: pauseMs) { try await attempt(orLog: failure, self.logger, chore) }
                 }
             }
             try await group.next()

@@ -42,14 +42,13 @@ final class PartitionShell: Sendable {
                     nowMs: EnergyTime.nowMs())
             }
             group.addTask { [self] in
+                // A failed output cancels the other children but not the loop below, which ends with its inputs.
+                defer { inputs.continuation.finish() }
                 // Partitions tick in turn, so that an alert does not queue behind the paced writes of all of them.
                 let phaseMs =
                     settings.statesEveryMs * UInt64(partition % settings.partitions) / UInt64(settings.partitions)
                 try await Task.sleep(for: .milliseconds(phaseMs))
-                while true {
-                    send(.tick(watched()))
-                    try await Task.sleep(for: .milliseconds(settings.statesEveryMs))
-                }
+                await every(ms: settings.statesEveryMs) { send(.tick(watched())) }
             }
             for await (input, trace) in inputs.stream {
                 for output in apply(input) {
