@@ -70,7 +70,9 @@ struct DeliveryRoutes {
         return .json(Self.document(try await fleet.cancelDelivery(id).value))
     }
 
-    private static func document(_ delivery: Delivery) -> [UInt8] { FleetJSON.encode(DeliveryDocument.shown(delivery)) }
+    private static func document(_ delivery: Delivery) -> [UInt8] {
+        StoredJSON.encode(DeliveryDocument.shown(delivery))
+    }
 }
 
 extension PageCursor.List {

@@ -34,7 +34,7 @@ struct DroneRoutes {
                 prefix: Array(FleetNames.dronePrefix.utf8), after: after, limit: limit - items.count)
             for item in page.items {
                 guard case .value(let bytes) = item.cell.content,
-                    let drone = try? FleetJSON.decode(DroneDocument.self, from: bytes, key: "").drone,
+                    let drone = try? StoredJSON.decode(DroneDocument.self, from: bytes, key: "").drone,
                     status.map({ $0 == drone.status }) ?? true, type.map({ $0 == drone.type }) ?? true
                 else { continue }
                 items.append(bytes)
@@ -57,7 +57,7 @@ struct DroneRoutes {
         guard let drone = try await fleet.drone(id) else {
             throw Problem.notFound("drone", "there is no drone \(id)")
         }
-        return .json(FleetJSON.encode(DroneDocument(drone.value)))
+        return .json(StoredJSON.encode(DroneDocument(drone.value)))
     }
 
     private func patch(_ call: Call) async throws -> Response {
@@ -75,7 +75,7 @@ struct DroneRoutes {
         }
         if fields.has("grounded") { patch.isGrounded = fields.flag("grounded") }
         try fields.check()
-        return .json(FleetJSON.encode(DroneDocument(try await fleet.patchDrone(id, patch).value)))
+        return .json(StoredJSON.encode(DroneDocument(try await fleet.patchDrone(id, patch).value)))
     }
 }
 

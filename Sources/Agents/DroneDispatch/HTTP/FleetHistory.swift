@@ -1,3 +1,4 @@
+import ApplicationKit
 import Logging
 import StormoClient
 import Synchronization
@@ -25,31 +26,27 @@ final class FleetHistory: Sendable {
 
     /// Follows until the task is cancelled.
     func run() async {
-        var pause = Backoff(pauseMs: Self.pauseMs)
-        while !Task.isCancelled {
-            do {
-                // It does not exist before a dispatcher has run.
-                if let topic = try await client.topic(FleetNames.fleetHistory) {
-                    let spanMs = FleetTimeline.spanMs + FleetHistoryRecord.cityEveryMs
-                    let since = UInt64(max(0, Int64(SystemClock.wallMs) - spanMs))
-                    var positions: [UInt32: Offset] = [:]
-                    for partition in 0..<topic.configuration.partitions {
-                        positions[partition] = try await client.find(topic.name, partition: partition, .time(since))
-                            .offset
-                    }
-                    timeline.withLock { $0 = FleetTimeline() }
-                    pause.reset()
-                    try await TopicTail(client: client, topic: topic.name, logger: logger).run(
-                        from: positions, start: .earliest
-                    ) { [self] records, _ in
-                        for record in records {
-                            guard let record = FleetHistoryRecord(record.record) else { continue }
-                            timeline.withLock { $0.handle(record) }
-                        }
-                    }
+        try? await untilReachable(pausesMs: Self.pauseMs, logger, level: .debug) {
+            // It does not exist before a dispatcher has run.
+            guard let topic = try await client.topic(FleetNames.fleetHistory) else {
+                throw FleetStoreError.notFound("topic:\(FleetNames.fleetHistory)")
+            }
+            let spanMs = FleetTimeline.spanMs + FleetHistoryRecord.cityEveryMs
+            let since = UInt64(max(0, Int64(SystemClock.wallMs) - spanMs))
+            var positions: [UInt32: Offset] = [:]
+            for partition in 0..<topic.configuration.partitions {
+                positions[partition] = try await client.find(topic.name, partition: partition, .time(since))
+                    .offset
+            }
+            timeline.withLock { $0 = FleetTimeline() }
+            try await TopicTail(client: client, topic: topic.name, logger: logger).run(
+                from: positions, start: .earliest
+            ) { [self] records, _ in
+                for record in records {
+                    guard let record = FleetHistoryRecord(record.record) else { continue }
+                    timeline.withLock { $0.handle(record) }
                 }
-            } catch { logger.debug("the fleet's history cannot be read yet", metadata: ["error": "\(error)"]) }
-            try? await Task.sleep(for: .milliseconds(pause.nextMs()))
+            }
         }
     }
 }

@@ -38,7 +38,7 @@ struct FleetRoutes {
     ]
 
     private func zones(_ call: Call) async throws -> Response {
-        .json(FleetJSON.encode(ZonesConfig(try await fleet.zones())))
+        .json(StoredJSON.encode(ZonesConfig(try await fleet.zones())))
     }
 
     private func showStatistics(_ call: Call) async throws -> Response {

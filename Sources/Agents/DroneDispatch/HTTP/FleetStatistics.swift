@@ -1,3 +1,4 @@
+import ApplicationKit
 import DroneDispatchRules
 import Gateway
 import Logging
@@ -97,9 +98,8 @@ final class FleetStatistics: Sendable {
 
     /// Follows the deliveries until the task is cancelled.
     func run() async {
-        var pause = Backoff(pauseMs: Self.pauseMs)
-        while !Task.isCancelled {
-            do {
+        try? await every(ms: Self.pauseMs.lowerBound) {
+            try await untilReachable(pausesMs: Self.pauseMs, logger, level: .debug) {
                 let requests = try await TopicEnds.of(FleetNames.deliveryRequests, by: client)
                 let changes = try await TopicEnds.of(FleetNames.deliveryStatus, by: client)
                 var levels = ServiceLevels(deliveriesMax: Self.deliveriesMax)
@@ -107,11 +107,7 @@ final class FleetStatistics: Sendable {
                 // What happened between the ends and the reading comes twice, which changes nothing.
                 try await fleet.forEachDelivery { levels.handle($0.value, nowMs: $0.value.deliveredAtMs ?? now) }
                 state.withLock { $0.levels = levels }
-                pause.reset()
                 await follow(requests, changes)
-            } catch {
-                logger.debug("cannot read the deliveries yet", metadata: ["error": "\(error)"])
-                try? await Task.sleep(for: .milliseconds(pause.nextMs()))
             }
         }
     }
@@ -127,8 +123,7 @@ final class FleetStatistics: Sendable {
     }
 
     private func readQuiet() async {
-        while !Task.isCancelled {
-            try? await Task.sleep(for: .milliseconds(Self.quietPauseMs))
+        await every(ms: Self.quietPauseMs) {
             let quietSinceMs = Int64(SystemClock.wallMs) - Self.quietMs
             let quiet = state.withLock { $0.levels?.quiet(sinceMs: quietSinceMs, most: Self.quietAtOnceMax) } ?? []
             for id in quiet {

@@ -46,7 +46,7 @@ struct HistoryRoutes {
                 $0.counts(of: frame)
                 if let city = timeline.city(atMs: frame.atMs) {
                     $0.name("city")
-                    $0.raw(FleetJSON.encode(city))
+                    $0.raw(StoredJSON.encode(city))
                 }
                 $0.name("items")
                 $0.array { items in

@@ -78,7 +78,7 @@ struct VehicleRoutes {
         drone.cruiseSpeedMps = speed
         let (vehicle, isNew) = try await fleet.putVehicle(drone)
         return .json(
-            FleetJSON.encode(DroneDocument(vehicle.value)), status: isNew ? .created : .ok,
+            StoredJSON.encode(DroneDocument(vehicle.value)), status: isNew ? .created : .ok,
             headers: [.location: "/drones/\(PercentCoding.encoded(id))"])
     }
 
@@ -133,7 +133,7 @@ struct VehicleRoutes {
 
     /// The mission as JSON; nil when there is none.
     private func document(_ drone: Drone) async throws -> [UInt8]? {
-        MissionDocument(drone, city: try await fleet.recentZones(), rules: fleet.rules).map { FleetJSON.encode($0) }
+        MissionDocument(drone, city: try await fleet.recentZones(), rules: fleet.rules).map { StoredJSON.encode($0) }
     }
 
     // MARK: Waiting for missions
@@ -206,9 +206,9 @@ struct VehicleRoutes {
         in change: WatchEvent.Change, of id: String, _ city: City, _ rules: FleetSettings
     ) -> [UInt8]? {
         guard case .put(let key, let value) = change, key == FleetNames.drone(id),
-            let drone = try? FleetJSON.decode(DroneDocument.self, from: value.value, key: id).drone
+            let drone = try? StoredJSON.decode(DroneDocument.self, from: value.value, key: id).drone
         else { return nil }
-        return MissionDocument(drone, city: city, rules: rules).map { FleetJSON.encode($0) }
+        return MissionDocument(drone, city: city, rules: rules).map { StoredJSON.encode($0) }
     }
 }
 

@@ -79,10 +79,10 @@ extension FleetStore {
         let register = FleetNames.idempotency(key)
         do {
             let claim = try await cluster.claim(
-                register, for: FleetJSON.encode(order), attemptsMax: settings.unansweredMax)
+                register, for: StoredJSON.encode(order), attemptsMax: settings.unansweredMax)
             guard case .repeated(let stored) = claim else { return nil }
             guard let stored else { throw FleetStoreError.contended(register.description) }
-            return try FleetJSON.decode(OrderRecord.self, from: stored.value, key: register.description)
+            return try StoredJSON.decode(OrderRecord.self, from: stored.value, key: register.description)
         } catch {
             throw Self.storeError(error)
         }
@@ -101,7 +101,7 @@ extension FleetStore {
         _ delivery: Delivery, mayExist: Bool
     ) async throws(FleetStoreError) -> (delivery: Versioned<Delivery>, isNew: Bool) {
         let outcome = try await replace(
-            FleetNames.delivery(delivery.id), .absent, with: FleetJSON.encode(DeliveryDocument(delivery)),
+            FleetNames.delivery(delivery.id), .absent, with: StoredJSON.encode(DeliveryDocument(delivery)),
             value: delivery, read: Self.readDelivery(delivery.id))
         switch outcome {
         case .applied(let stored): return (await publishMarks(of: stored), true)
@@ -222,7 +222,7 @@ extension FleetStore {
     static func readDelivery(_ id: String) -> @Sendable (VersionedValue) throws(DocumentError) -> Delivery {
         { stored throws(DocumentError) in
             let key = FleetNames.deliveryPrefix + id
-            let delivery = try FleetJSON.decode(DeliveryDocument.self, from: stored.value, key: key).delivery
+            let delivery = try StoredJSON.decode(DeliveryDocument.self, from: stored.value, key: key).delivery
             guard delivery.id == id else { throw DocumentError(key: key, problem: "its id is \(delivery.id)") }
             return delivery
         }
@@ -283,7 +283,7 @@ extension FleetStore {
                 next = changed
             } catch { throw .refused(error) }
             return (
-                next, FleetJSON.encode(DeliveryDocument(next)),
+                next, StoredJSON.encode(DeliveryDocument(next)),
                 next.status.isClosed ? settings.closedDeliveryTtlMs : nil
             )
         }

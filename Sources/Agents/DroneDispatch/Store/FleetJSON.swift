@@ -1,3 +1,0 @@
-import ApplicationKit
-
-typealias FleetJSON = StoredJSON
