@@ -29,7 +29,9 @@ RELEASE := .build/release/stormo
 # What users run: one file that needs no other libraries than those of every Debian. pkg-config leads the linker to a folder that
 # has archives only.
 STATIC := $(CURDIR)/.build/static-libraries
-BUILD := PKG_CONFIG_PATH=$(STATIC) swift build -c release
+# Line tables serve backtraces and profiles, and compile faster than full debug information.
+OPTIMISED := -c release -Xswiftc -gline-tables-only -Xcc -gline-tables-only
+BUILD := PKG_CONFIG_PATH=$(STATIC) swift build $(OPTIMISED)
 # Tests are compiled with what users run, and once: a second build with other options would take as long again.
 TEST := Tests/run swift test -c release --skip-build
 # Suites without connections, processes and waiting.
@@ -153,7 +155,7 @@ sim-mutants-recorded: swift
 	$(MAKE) stormo-sim-with-mutants && $(MUTANTS) --recorded $(RECORDED) && echo "$$sum" > $(CAUGHT)
 
 stormo-sim-with-mutants: packages
-	env -u SWIFTPM_BUILD_DIR swift build -c release --scratch-path .build/mutants -Xswiftc -DMUTANTS --product stormo-sim
+	env -u SWIFTPM_BUILD_DIR swift build $(OPTIMISED) --scratch-path .build/mutants -Xswiftc -DMUTANTS --product stormo-sim
 
 sim-long: packages
 	$(MAKE) sim SEEDS=100000
