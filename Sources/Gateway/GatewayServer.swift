@@ -72,10 +72,8 @@ package struct GatewayServer: Service {
         do { listener = try await HTTPListener(pipeline) } catch {
             throw Self.gatewayError(error, "\(configuration.host):\(configuration.port)")
         }
-        let port = listener.port ?? configuration.port
-        logger.info("listening on \(configuration.host):\(port)")
         await withTaskCancellationOrGracefulShutdownHandler {
-            onListening(port)
+            onListening(listener.port ?? configuration.port)
             await withTaskGroup(of: Void.self) { tasks in
                 for stream in services.streams { tasks.addTask { await stream.run() } }
                 if let audit = services.audit { tasks.addTask { await audit.run() } }

@@ -13,7 +13,7 @@ extension RequestHead {
             tokens: TokenService(lifetimeSeconds: 1, rememberedMax: 1) { [] })
         var parsed = HTTPRequestHead(version: .http1_1, method: method, uri: target, headers: headers)
         parsed.headers.add(name: "Host", value: "a")
-        self.init(target: target, headers: try RequestHeaders(parsed, authenticator: authenticator))
+        try self.init(parsed, authenticator: authenticator)
     }
 }
 

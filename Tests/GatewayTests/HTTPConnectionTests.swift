@@ -172,6 +172,17 @@ import Testing
         }
     }
 
+    @Test(arguments: [
+        "GET http://localhost/session": "200", "GET http://localhost/kv?limit=0": "422", "GET http://localhost": "302",
+        "GET http://elsewhere.example/session": "403", "CONNECT localhost:1": "405",
+    ])
+    func aTargetWithAHostIsRoutedByItsPath(line: String, status: String) async throws {
+        try await withGateway { port in
+            let answer = try HTTPExchange(await connect(port, "\(line) HTTP/1.0\r\n\r\n").receive())
+            #expect(answer.status == status, "\(answer.text)")
+        }
+    }
+
     @Test func chunksAreMoreThanTheirExtensions() async throws {
         try await withGateway { port in
             func status(_ chunk: String) async throws -> String {

@@ -101,8 +101,7 @@ final class RequestDecoder: ChannelInboundHandler {
         case (.finished, _): break
         case (_, .head(let parsed)):
             do {
-                let head = RequestHead(
-                    target: parsed.uri, headers: try RequestHeaders(parsed, authenticator: authenticator))
+                let head = try RequestHead(parsed, authenticator: authenticator)
                 state = .inBody(head)
                 framingBytes = 0
                 emit(.head(head))

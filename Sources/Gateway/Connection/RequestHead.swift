@@ -4,15 +4,31 @@ import NIOHTTP1
 /// The head of a request.
 struct RequestHead: Sendable {
     /// The path and the query, still percent-encoded.
-    var target: String
+    let target: String
     let headers: RequestHeaders
+}
+
+extension RequestHead {
+    /// Reduces the forms of a target (RFC 9112, section 3.2) to a path. Throws what ``RequestHeaders`` throws.
+    init(_ head: HTTPRequestHead, authenticator: Authenticator) throws(Problem) {
+        var authority: Substring?
+        if !head.uri.hasPrefix("/"), let scheme = head.uri.firstRange(of: "://") {
+            let named = head.uri[scheme.upperBound...].prefix { $0 != "/" && $0 != "?" }
+            let rest = head.uri[named.endIndex...]
+            authority = named
+            target = rest.hasPrefix("/") ? String(rest) : "/\(rest)"
+        } else {
+            target = head.method == .CONNECT ? "/" : head.uri
+        }
+        headers = try RequestHeaders(head, authority: authority, authenticator: authenticator)
+    }
 }
 
 /// Everything in a request's head except its target, with the facts that follow from the text alone. Requests that repeat their headers
 /// share one instance, so nothing here may depend on the time or on a setting that a reload changes.
 final class RequestHeaders: Sendable {
     let method: HTTPRequest.Method
-    /// The `Host` header; empty without one.
+    /// The `Host` header, else the host in the target; empty without either.
     let host: String
     /// All other headers.
     let fields: HTTPFields
@@ -33,11 +49,12 @@ final class RequestHeaders: Sendable {
     let isLocal: Bool
 
     /// Throws for a head whose host or end a proxy could read differently (RFC 9112, sections 3.2 and 6.1).
-    init(_ head: HTTPRequestHead, authenticator: Authenticator) throws(Problem) {
+    /// - Parameter authority: the host in the target, if it has one.
+    fileprivate init(_ head: HTTPRequestHead, authority: Substring?, authenticator: Authenticator) throws(Problem) {
         guard let method = HTTPRequest.Method(head.method.rawValue) else { throw .notHTTP("its method is no token") }
         var fields = HTTPFields()
         fields.reserveCapacity(head.headers.count)
-        var (host, hosts) = ("", 0)
+        var (host, hosts) = (String(authority ?? ""), 0)
         for (name, value) in head.headers {
             guard let name = HTTPField.Name(name) else { throw .notHTTP("the name of a header is no token") }
             let field = HTTPField(name: name, value: value)
@@ -48,7 +65,9 @@ final class RequestHeaders: Sendable {
         guard hosts == 1 || (hosts == 0 && isHTTP10) else {
             throw .notHTTP("HTTP/1.1 needs exactly one Host header, found \(hosts)")
         }
-        if hosts == 1 { try Self.check(target: head.uri, names: host) }
+        if let authority, authority.lowercased() != host.lowercased() {
+            throw .notHTTP("its target is at \(authority.prefix(100)), and its Host header says \(host.prefix(100))")
+        }
         if let encoding { try Self.check(encoding: encoding, isHTTP10: isHTTP10) }
 
         let options = fields[.connection]?.split(separator: ",").map { $0.trimmingSpaces.lowercased() } ?? []
@@ -66,14 +85,6 @@ final class RequestHeaders: Sendable {
         idempotencyKey = fields[.idempotencyKey]
         shown = authenticator.shown(in: fields)
         isLocal = Forwarding.isLocal(fields)
-    }
-
-    private static func check(target: String, names host: String) throws(Problem) {
-        guard !target.hasPrefix("/"), let scheme = target.firstRange(of: "://") else { return }
-        let named = target[scheme.upperBound...].prefix { $0 != "/" && $0 != "?" }
-        guard named.lowercased() == host.lowercased() else {
-            throw .notHTTP("its target is at \(named.prefix(100)), and its Host header says \(host.prefix(100))")
-        }
     }
 
     private static func check(encoding: String, isHTTP10: Bool) throws(Problem) {
