@@ -19,3 +19,18 @@ extension HostPort {
         self = address
     }
 }
+
+extension Setting where Value == HostPort {
+    /// Where something listens or is reached.
+    package static func address(
+        _ section: SettingSection, _ name: String, default defaultText: String? = nil, _ documentation: String
+    ) -> Setting {
+        Setting(section, name, type: "address", allowed: "host:port", default: defaultText, documentation) {
+            text throws(ValueProblem) in
+            guard let address = HostPort(given: text) else {
+                throw ValueProblem(expected: "host:port, as in 127.0.0.1:7400 or [::1]:7400")
+            }
+            return address
+        }
+    }
+}

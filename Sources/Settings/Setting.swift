@@ -1,5 +1,3 @@
-package import Wire
-
 /// A setting whose values are of one type.
 package struct Setting<Value: Sendable>: Sendable {
     /// Its definition.
@@ -157,21 +155,6 @@ extension Setting where Value == UInt64 {
                 throw ValueProblem(expected: "\(allowed), as in 250ms, 30s, 5m, 2h or 7d")
             }
             return ms
-        }
-    }
-}
-
-extension Setting where Value == HostPort {
-    /// Where something listens or is reached.
-    package static func address(
-        _ section: SettingSection, _ name: String, default defaultText: String? = nil, _ documentation: String
-    ) -> Setting {
-        Setting(section, name, type: "address", allowed: "host:port", default: defaultText, documentation) {
-            text throws(ValueProblem) in
-            guard let address = HostPort(given: text) else {
-                throw ValueProblem(expected: "host:port, as in 127.0.0.1:7400 or [::1]:7400")
-            }
-            return address
         }
     }
 }
