@@ -191,6 +191,22 @@ import Wire
         #expect(kwh(periods(.day, [])) == [nil])
     }
 
+    @Test(arguments: [Int64(60), 1_440])
+    func `a file fills in only what the meter knows less well`(everyMinutes: Int64) {
+        func register(days: ClosedRange<Int64>, kw: Double) -> [Sample] {
+            stride(from: days.lowerBound * 1_440, through: days.upperBound * 1_440, by: Int(everyMinutes)).map {
+                sample($0, Double($0 - days.lowerBound * 1_440) / 60 * kw)
+            }
+        }
+        // The meter has days 1 and 4, and stands still between them. The file has days 0 to 3.
+        let later = register(days: 4...5, kw: 1).map { Sample(atMs: $0.atMs, kwh: $0.kwh + 24) }
+        let quarters = EnergyCurve(RegisterSamples(register(days: 1...2, kw: 1) + later)).quarters()
+            .refined(by: EnergyCurve(cumulative: register(days: 0...4, kw: 2)).quarters())
+        let days = Consumption.list(
+            quarters, by: .day, fromMs: Self.startMs, toMs: Self.startMs + 5 * 86_400_000, zone: .utc)
+        #expect(kwh(days) == [48, 24, 48, 48, 24] && days.allSatisfy(\.isComplete))
+    }
+
     @Test func `a range yields the same quarters as the whole curve`() {
         var random = SplitMix64(seed: 1)
         let curve = EnergyCurve(RegisterSamples(troubledDay(&random).samples))

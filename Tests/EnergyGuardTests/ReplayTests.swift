@@ -137,6 +137,15 @@ func householdText() -> String {
         #expect(series.lines.reported.map(\.number) == [4])
     }
 
+    @Test func `times are seconds or milliseconds, and never guessed`() throws {
+        let header = "timestamp,piano,sensore1_kwh,sensore2_kw,sensore3_corrente,sensore3_tensione\n"
+        let series = try parse(header + "1779703200,1,1,1,1,230\n2026-05-25 10:00:00,1,1,1,1,230\n")
+        #expect(series.samples.map(\.timestampMs) == [1_779_703_200_000] && series.lines.bad == 1)
+        #expect(throws: MeterFileError.self) {
+            try parse(householdHeader + "4/12/2026;9:04:00;4;0;230;19;0;0;2\n4/13/2026;9:04:00;4;0;230;19;0;0;2\n")
+        }
+    }
+
     @Test func whatIsNoMeterFileIsRefused() {
         let unknown = #expect(throws: MeterFileError.self) { try parse("a,b,c\n1,2,3\n") }
         #expect(unknown?.description.contains(#"found the line "a,b,c""#) == true)

@@ -217,6 +217,35 @@ extension ProcessTests {
             }
         }
 
+        @Test func `overlapping exports count once, and a day does not depend on the range asked for`() async throws {
+            try await with([["ingestor"], ["detector"]]) { cluster, processes, http in
+                /// 2025-03-01T00:00:00Z.
+                let start = 1_740_787_200
+                func importHours(_ hours: Range<Int>, floor: Int, _ flags: String, value: (Int) -> Int) async throws {
+                    let path = cluster.directory.newPath("export.csv")
+                    try (["t,e"] + hours.map { "\(start + $0 * 3_600),\(value($0))" }).joined(separator: "\n").write(
+                        toFile: path, atomically: true, encoding: .utf8)
+                    let result = try await cluster.command(
+                        "energy import \(path) --floor \(floor) --time t \(flags) e --power none --nominal-voltage 230")
+                    #expect(result.code == 0, "\(result.output)")
+                }
+                func days(floor: Int, from: String, to: String) async throws -> [Double?] {
+                    let path = "/floors/\(floor)/consumption?from=2025-\(from)T00:00:00Z&to=2025-\(to)T00:00:00Z"
+                    return try await http.call("GET", path).json["items"].items.map { $0["kwh"].number }
+                }
+                for hours in [48..<144, 0..<96] { try await importHours(hours, floor: 1, "--usage") { _ in 1 } }
+                try await eventually("each day has 24 kWh", processes) {
+                    try await days(floor: 1, from: "03-01", to: "03-07") == Array(repeating: 24, count: 6)
+                }
+                // The register shows 0 for twelve days.
+                try await importHours(0..<721, floor: 2, "--energy") { (240..<528).contains($0) ? 0 : 9_000 + 4 * $0 }
+                try await eventually("each day has 96 kWh", processes) {
+                    try await days(floor: 2, from: "03-01", to: "03-31") == Array(repeating: 96, count: 30)
+                }
+                #expect(try await days(floor: 2, from: "03-21", to: "03-22") == [96])
+            }
+        }
+
         @Test func `the hour that comes twice is imported in order, however a file is sorted`() async throws {
             let rows = ["01:30,1", "02:00,2", "02:30,3", "02:00,4", "02:30,5", "03:00,6"].map { "2025-10-26 \($0),2" }
             let options = "--floor 1 --time t --energy e --power p --nominal-voltage 230 --time-zone Europe/Rome"

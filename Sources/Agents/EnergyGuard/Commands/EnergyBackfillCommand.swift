@@ -41,6 +41,10 @@ struct EnergyBackfillCommand: AsyncParsableCommand {
         }
         let (spanMs, everyMs) = (Int64(days) * 86_400_000, Int64(every) * 60_000)
         let series = try file.map { try SensorSource.meterFile(path: $0) }
+        if let lines = series?.lines, lines.bad + lines.missing > 0 {
+            for line in lines.reported.prefix(10) { Console.error("\(line)") }
+            Console.error("\(lines.bad + lines.missing) lines of the file are skipped")
+        }
         let numbers = try series.flatMap { try Self.floors(of: $0, wanted: floors == nil ? nil : given) } ?? given
         let report = try await EnergySession(flags).run { store in
             let nowMs = EnergyTime.nowMs()
@@ -58,7 +62,7 @@ struct EnergyBackfillCommand: AsyncParsableCommand {
             let firstMs = try await store.firstReadingsMs(floors: numbers)
             if !resume, !firstMs.isEmpty {
                 Console.error(
-                    "floors with readings (\(firstMs.count)) are filled up to their first one; --resume continues an interrupted backfill"
+                    "\(firstMs.count) of the floors have readings, and are filled up to their first one; --resume continues an interrupted backfill"
                 )
             }
             let newest = resume ? try await store.latest(floors: numbers) : []

@@ -1,3 +1,4 @@
+import ApplicationKit
 import ArgumentParser
 import CSV
 import CommandKit
@@ -237,6 +238,8 @@ struct EnergyImportCommand: AsyncParsableCommand {
         private var usage: UsageIntervals?
         /// For meters that show nothing else.
         private var mean: MeanPower?
+        /// For a register that is summed up here: the time of each floor's newest reading before those that wait.
+        private var knownUntilMs: [Int: Int64] = [:]
 
         init(store: EnergyStore?, _ meter: ImportedMeter, _ usage: UsageIntervals?) {
             self.store = store
@@ -304,6 +307,7 @@ struct EnergyImportCommand: AsyncParsableCommand {
         private mutating func sumPower() async throws {
             guard var sum else { return }
             for (floor, reading) in try await newest(unless: sum.knows) { sum.begin(floor, after: reading) }
+            knownUntilMs = sum.endsMs
             waiting = sum.filled(waiting)
             self.sum = sum
         }
@@ -312,6 +316,7 @@ struct EnergyImportCommand: AsyncParsableCommand {
         private mutating func countUsage() async throws {
             guard var usage else { return }
             for (floor, reading) in try await newest(unless: usage.knows) { usage.begin(floor, after: reading) }
+            knownUntilMs = usage.endsMs
             let outcome = usage.readings(of: waiting, nowMs: EnergyTime.nowMs())
             self.usage = usage
             waiting = outcome.readings.sorted { $0.timestampMs < $1.timestampMs }
@@ -341,19 +346,30 @@ struct EnergyImportCommand: AsyncParsableCommand {
             try await countUsage()
             try await sumPower()
             waiting = mean?.filled(waiting) ?? waiting
-            let total = waiting.count
-            for start in stride(from: 0, to: total, by: EnergyImportCommand.batchMax) {
-                let batch = waiting[start..<min(total, start + EnergyImportCommand.batchMax)]
+            let past = waiting.filter { $0.timestampMs <= knownUntilMs[$0.piano] ?? .min }
+            if let store, !past.isEmpty {
+                line.show("storing the consumption of \(past.count) earlier readings", change: nil)
+                try await untilReachable(pausesMs: store.settings.pausesMs, store.logger) {
+                    try await store.archive(fileReadings: past)
+                }
+            }
+            try await publish(past, archived: true)
+            try await publish(waiting.filter { $0.timestampMs > knownUntilMs[$0.piano] ?? .min }, archived: false)
+            waiting.removeAll(keepingCapacity: true)
+        }
+
+        private mutating func publish(_ readings: [Reading], archived: Bool) async throws {
+            for start in stride(from: 0, to: readings.count, by: EnergyImportCommand.batchMax) {
+                let batch = readings[start...].prefix(EnergyImportCommand.batchMax)
                 guard let store else {
                     for reading in batch { Console.bytes(ReadingDocument(reading).encoded() + [0x0A]) }
                     continue
                 }
-                try await store.publishPatiently(Array(batch))
+                try await store.publishPatiently(Array(batch), archived: archived)
                 report.published += batch.count
                 line.show("\(report.published) readings published", change: nil)
                 if batch.count == EnergyImportCommand.batchMax { try await store.letDetectorsCatchUp() }
             }
-            waiting.removeAll(keepingCapacity: true)
         }
     }
 }

@@ -9,6 +9,8 @@ struct ReceivedReading: Sendable {
     let receivedMs: Int64
     let isHistory: Bool
     let offset: UInt64
+    /// See ``EnergyTopics/archivedHeader``.
+    var isArchived = false
 }
 
 /// A floor's document as it was read from the cluster.
@@ -128,9 +130,10 @@ struct DetectorMemory: Sendable {
             baselines.updateValue(installPatterns(floor: floor, from: baseline, atMs: atMs), forKey: floor)
         }
         // After an outage thousands of meters return at once. Overloads must not wait until each return is stored.
-        let evaluation = engine.handle(
+        var evaluation = engine.handle(
             received.reading, receivedMs: received.receivedMs, isHistory: received.isHistory, defersReturn: !isSmall,
             rules: rules, nowMs: nowMs)
+        if received.isArchived { evaluation.sample = nil }
         guard let index = floors.index(forKey: floor) else { preconditionFailure("floor \(floor) was not loaded") }
         floors.values[index].backlog.add(evaluation)
         floors.values[index].offset = received.offset + 1

@@ -208,7 +208,8 @@ struct PartitionDetector: Sendable {
                 ReceivedReading(
                     reading: $0, receivedMs: Int64(clamping: found.record.timestampMs),
                     isHistory: found.record.headers.contains { $0.name == EnergyTopics.historyHeader },
-                    offset: found.position.offset)
+                    offset: found.position.offset,
+                    isArchived: found.record.headers.contains { $0.name == EnergyTopics.archivedHeader })
             }
         }
         counters.unreadable += records.count - readings.count

@@ -81,8 +81,8 @@ package struct ImportedMeter: Sendable {
     package var time = Column("timestamp")
     /// Whether dates such as 04/12/2026 have the month first.
     package var isMonthFirst = false
-    /// Whether a time that is a whole number is always in milliseconds, however small it is.
-    package var numbersAreMilliseconds = false
+    /// If set, times must be RFC 3339 or whole numbers of this many milliseconds since 1970.
+    package var timeUnitMs: Int64?
     /// Whether a reading without a time was made when it came.
     package var isTimeOptional = false
     /// The column with the energy register; nil for a meter that has none (see ``PowerSum``).
@@ -204,7 +204,16 @@ package struct ImportedMeter: Sendable {
 
     /// A time in RFC 3339, in seconds or milliseconds since 1970, or as the clocks of the zone show it.
     private func moment(_ text: String, after earlierMs: Int64?) throws(Problem) -> Int64 {
-        if numbersAreMilliseconds, let moment = Int64(text), moment < 1 << 53 { return moment }
+        if let timeUnitMs {
+            guard
+                let moment = UInt64(text).flatMap({ $0 < 1 << 50 ? Int64($0) * timeUnitMs : nil })
+                    ?? EnergyTime.milliseconds(text)
+            else {
+                throw Problem(
+                    description: "expected an RFC 3339 time or milliseconds since 1970, found \"\(text.prefix(40))\"")
+            }
+            return moment
+        }
         if let moment = EnergyTime.milliseconds(text) ?? EnergyTime.milliseconds(Self.withSeconds(Self.withColon(text)))
         {
             return moment

@@ -11,7 +11,14 @@ extension MeterSeries {
         let table: CSVTable
         do { table = try CSVTable(bytes, headers: headers) } catch { throw .unknownFormat(error.description) }
         let format = MeterFormat.allCases[headers.firstIndex(where: table.has) ?? 0]
-        let meter = ImportedMeter(format, hasRegister: table.has(["energy_wh"]), settings: settings)
+        var meter = ImportedMeter(format, hasRegister: table.has(["energy_wh"]), settings: settings)
+        if format != .household {
+            // Ten digits are seconds: as milliseconds they would be in the spring of 1970.
+            let first = table.rows.first.flatMap { row in
+                table.columns(meter.timeColumns).first.flatMap { Int64(row[$0]) }
+            }
+            meter.timeUnitMs = (1_000_000_000..<10_000_000_000).contains(first ?? 0) ? 1_000 : 1
+        }
         // A replay moves the file to the present, so its times may be any.
         var limits = ReadingLimits()
         limits.earliestMs = 0
@@ -23,6 +30,9 @@ extension MeterSeries {
                 let reading = try meter.reading(row, of: table, nowMs: .max / 2, after: earlier, limits: limits)
                 samples.append(try MeterSample(reading, after: samples.last, format, meter, settings))
             } catch {
+                if error.isOfWholeFile {
+                    throw .unknownFormat("has the month first in line \(row.line); expected dd/mm/yyyy")
+                }
                 let isMissing = format == .household && table.names.indices.contains { row[$0] == "?" }
                 lines.add(isMissing ? "marked as missing (?)" : error.description, line: row.line, isMissing: isMissing)
             }
@@ -37,7 +47,7 @@ extension MeterSeries {
 extension ImportedMeter {
     fileprivate init(_ format: MeterFormat, hasRegister: Bool, settings: ReplaySettings) {
         self.init()
-        (zone, numbersAreMilliseconds) = (settings.zone, true)
+        zone = settings.zone
         switch format {
         case .readings:
             break

@@ -7,6 +7,8 @@ package enum EnergyTopics {
     package static let readings = "energyguard.readings"
     /// The header of readings that were made long before they were published.
     static let historyHeader = "history"
+    /// The header of readings whose register is a file's own, and is stored as samples already.
+    static let archivedHeader = "archived"
     /// Alerts, keyed by floor.
     package static let alerts = "energyguard.alerts"
     /// Records of the readings topic that are no readings, as they came, with the reason in a header.

@@ -7,19 +7,46 @@ import Wire
 struct SampleDay: Equatable, Sendable, Codable {
     /// The register of energy drawn from the grid. Further registers take further names, which every writer preserves.
     static let imported = "import"
+    /// Precedes the time of the import in the name of a file's own register.
+    static let filePrefix = "file:"
+    /// Files that a day keeps; the oldest import is dropped first.
+    private static let filesMax = 8
 
     var version = 1
     /// ``FloorState/removedMs`` of the state that wrote it. Samples that a detector writes late do not survive a floor's removal.
     var generation: Int64?
     var registers: [String: RegisterSamples] = [:]
+
+    /// The names of files' registers, the newest import first.
+    var files: [String] { registers.keys.filter { $0.hasPrefix(Self.filePrefix) }.sorted(by: >) }
+
+    mutating func merge(_ samples: RegisterSamples, into register: String) {
+        registers[register, default: RegisterSamples()].merge(samples)
+        for name in files.dropFirst(Self.filesMax) { registers[name] = nil }
+    }
 }
 
 extension EnergyStore {
-    /// Stored days that are read on each side of a range: a wrong register may return to its values within a week.
+    /// Days with a moving register that are read on each side of a range: a wrong register may return within a week.
     private static let contextDays = 8
+    /// The same including days on which it stood still.
+    private static let contextDaysMax = 400
+
+    /// Stores readings from before their floors' newest, whose register an import has summed up. That register has its own
+    /// origin, so it is kept apart from the meter's, and only fills in what the meter's samples know less well.
+    func archive(fileReadings readings: [Reading]) async throws(ClientError) {
+        let register = SampleDay.filePrefix + EnergyTime.text(EnergyTime.nowMs())
+        for (floor, readings) in Dictionary(grouping: readings, by: \.piano) {
+            try await archive(
+                RegisterSamples(readings.map { .init(atMs: $0.timestampMs, kwh: $0.kwh) }), of: register, floor: floor,
+                generation: detectorDocument(floor: floor)?.state.removedMs)
+        }
+    }
 
     /// Merges samples into a floor's stored days. Repeating the call changes nothing.
-    func archive(_ samples: RegisterSamples, floor: Int, generation: Int64?) async throws(ClientError) {
+    func archive(_ samples: RegisterSamples, of register: String = SampleDay.imported, floor: Int, generation: Int64?)
+        async throws(ClientError)
+    {
         let days = Dictionary(grouping: samples.samples) { CivilTime.floorDivide($0.atMs, CivilTime.dayMs) }
         _ = try await pipelined(Array(days), inFlightMax: settings.sampleDaysInFlightMax) {
             day, samples throws(ClientError) in
@@ -29,7 +56,7 @@ extension EnergyStore {
                 guard known?.generation ?? 0 <= generation ?? 0 else { return .keep }
                 var merged =
                     known.flatMap { $0.generation == generation ? $0 : nil } ?? SampleDay(generation: generation)
-                merged.registers[SampleDay.imported, default: RegisterSamples()].merge(RegisterSamples(samples))
+                merged.merge(RegisterSamples(samples), into: register)
                 guard merged != known, let value = bytes(of: merged) else { return .keep }
                 return .set(value)
             }
@@ -50,8 +77,15 @@ extension EnergyStore {
         let registers = days.map { $0.registers[SampleDay.imported] } + [document?.samples]
         let curve = EnergyCurve(RegisterSamples(registers.flatMap { $0?.samples ?? [] }))
         let released = try await releasedConsumption(floor: floor, in: range, waiting: document?.released)
-        return Consumption.list(
-            released.quarters(continuedBy: curve, in: range), by: period, fromMs: fromMs, toMs: toMs, zone: zone)
+        var files: [String: [RegisterSamples.Sample]] = [:]
+        for day in days {
+            for name in day.files { files[name, default: []] += day.registers[name]?.samples ?? [] }
+        }
+        var quarters = released.quarters(continuedBy: curve, in: range)
+        for (_, samples) in files.sorted(by: { $0.key > $1.key }) {
+            quarters = quarters.refined(by: EnergyCurve(cumulative: samples.sorted()).quarters(in: range))
+        }
+        return Consumption.list(quarters, by: period, fromMs: fromMs, toMs: toMs, zone: zone)
     }
 
     /// Reads the days of a range, and the nearest stored ones on both sides, however long the gap to them is.
@@ -60,14 +94,18 @@ extension EnergyStore {
         let last = EnergyKeys.samples(floor: floor, atMs: range.upperBound)
         var days: [SampleDay] = []
         for isDescending in [true, false] {
-            var (after, outside) = (Optional(first.bytes + [0]), 0)
-            while let from = after, outside <= Self.contextDays {
+            var (after, outside, values) = (Optional(first.bytes + [0]), 0, Set<Double?>())
+            var needsMore: Bool { values.count <= Self.contextDays && outside < Self.contextDaysMax }
+            while let from = after, needsMore {
                 let page = try await client.scan(
-                    prefix: Array(EnergyKeys.samplesPrefix(floor: floor).utf8), after: from,
-                    limit: isDescending ? Self.contextDays + 1 : 32, isDescending: isDescending)
-                for item in page.items where outside <= Self.contextDays {
-                    if isDescending || item.key > last { outside += 1 }
-                    if let day = decode(SampleDay.self, VersionedValue(item.cell)?.value, item.key) { days.append(day) }
+                    prefix: Array(EnergyKeys.samplesPrefix(floor: floor).utf8), after: from, limit: 16,
+                    isDescending: isDescending)
+                for item in page.items where needsMore {
+                    guard let day = decode(SampleDay.self, VersionedValue(item.cell)?.value, item.key) else { continue }
+                    days.append(day)
+                    guard isDescending || item.key > last else { continue }
+                    outside += 1
+                    values.insert(day.registers[SampleDay.imported]?.samples.last?.kwh)
                 }
                 after = page.resumeAfter
             }

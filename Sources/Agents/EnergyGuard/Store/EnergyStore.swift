@@ -40,18 +40,22 @@ package struct EnergyStore: Sendable {
     /// Publishes readings that have been validated, keyed by floor, in the order of time. Durable when it returns. After
     /// `outcomeUnknown` some of them may be in the topic, after any other error none is.
     ///
-    /// Old ones are marked as history, of which nobody is notified; a replay (`isReplay`) pretends to be the present.
-    package func publish(_ readings: [Reading], isReplay: Bool = false) async throws(ClientError) {
+    /// Old ones are marked as history, of which nobody is notified; a replay (`isReplay`) pretends to be the present. The
+    /// detector takes no samples from readings that are `archived` already.
+    package func publish(_ readings: [Reading], isReplay: Bool = false, archived: Bool = false)
+        async throws(ClientError)
+    {
         var records: [Record] = []
         records.reserveCapacity(readings.count)
         // When they were received: a meter's own clock may be wrong.
         let nowMs = EnergyTime.nowMs()
         let history = [Record.Header(name: EnergyTopics.historyHeader, value: [])]
+        let marks = archived ? [Record.Header(name: EnergyTopics.archivedHeader, value: [])] : []
         for reading in Self.distinct(readings.sorted { $0.timestampMs < $1.timestampMs }) {
             records.append(
                 Record(
                     key: Array(String(reading.piano).utf8), value: ReadingDocument(reading).encoded(),
-                    headers: !isReplay && nowMs - reading.timestampMs > settings.historyAgeMs ? history : [],
+                    headers: !isReplay && nowMs - reading.timestampMs > settings.historyAgeMs ? history + marks : marks,
                     timestampMs: UInt64(clamping: nowMs)))
         }
         try await client.publish(EnergyTopics.readings, records)
@@ -74,10 +78,10 @@ package struct EnergyStore: Sendable {
 
     /// Publishes readings however long the cluster does not answer; some may be published twice, which changes nothing. Throws what the
     /// cluster refuses for good.
-    package func publishPatiently(_ readings: [Reading]) async throws {
+    package func publishPatiently(_ readings: [Reading], archived: Bool = false) async throws {
         let refusal: ClientError? = try await untilReachable(pausesMs: settings.pausesMs, logger) {
             () throws(ClientError) in
-            do throws(ClientError) { try await publish(readings) } catch {
+            do throws(ClientError) { try await publish(readings, archived: archived) } catch {
                 guard case .refused(let code, _) = error, code.isPermanent else { throw error }
                 return error
             }

@@ -12,7 +12,7 @@ package struct EnergyCurve: Sendable {
     }
 
     /// A border between samples that are further apart is an estimate.
-    private static let measuredGapMs: Int64 = 3_600_000
+    static let measuredGapMs: Int64 = 3_600_000
     /// Over a longer gap almost any step is possible, so the register after it may belong to another meter.
     private static let sameMeterGapMs = CivilTime.dayMs
     /// The mean power over such a gap may be this many times the highest power shown.
@@ -84,6 +84,7 @@ package struct EnergyCurve: Sendable {
                 }
                 quarters[quarters.count - 1].kwh += kwh * Double(untilMs - atMs) / Double(to.atMs - from.atMs)
                 quarters[quarters.count - 1].end = border(atMs: untilMs)
+                quarters[quarters.count - 1].gapMs = max(quarters.last?.gapMs ?? 0, to.atMs - from.atMs)
                 atMs = untilMs
             }
         }

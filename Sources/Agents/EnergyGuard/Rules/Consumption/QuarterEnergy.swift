@@ -21,6 +21,8 @@ package struct QuarterEnergy: Equatable, Sendable {
     package var start: Border
     /// The border to the next quarter.
     package var end: Border
+    /// The longest time between two samples from which the quarter is interpolated; nil if that is not known.
+    package var gapMs: Int64?
 
     /// Creates a quarter.
     package init(startMs: Int64, kwh: Double, start: Border, end: Border) {
@@ -29,4 +31,25 @@ package struct QuarterEnergy: Equatable, Sendable {
 
     /// Whether the samples cover only a part of the quarter.
     package var isPartial: Bool { start == .unknown || end == .unknown }
+
+    /// Lower is better. Gaps of up to an hour count as measured alike.
+    fileprivate var coarseness: Int64 {
+        if isPartial { return .max }
+        return max(EnergyCurve.measuredGapMs, gapMs ?? (start == .measured && end == .measured ? 0 : .max - 1))
+    }
+}
+
+extension [QuarterEnergy] {
+    /// Adds the quarters of another source, and returns all in order. One replaces a known quarter only if its samples are
+    /// closer together, or as close where no energy was known.
+    package func refined(by others: [QuarterEnergy]) -> [QuarterEnergy] {
+        var quarters = Dictionary(map { ($0.startMs, $0) }) { first, _ in first }
+        for other in others {
+            let isBetter = quarters[other.startMs].map {
+                other.coarseness < $0.coarseness || other.coarseness == $0.coarseness && $0.kwh == 0
+            }
+            if isBetter ?? true { quarters[other.startMs] = other }
+        }
+        return quarters.values.sorted { $0.startMs < $1.startMs }
+    }
 }
