@@ -131,7 +131,10 @@ import Wire
         }
         let journal = try whole.copy()
         try damage(journal)
-        try flip(journal.path + "/journal/0000.journal", at: 8_192 + 50)
+        // Which segment has the last entries depends on when the spare one was ready.
+        for name in try PosixDirectory.names(journal.path + "/journal") where name.hasSuffix(".journal") {
+            try flip(journal.path + "/journal/" + name, at: 8_192 + 50)
+        }
         #expect(isIdentityLost(openError(journal, salvage: true)))
     }
 
