@@ -9,8 +9,11 @@ package struct GatewayContext: Sendable {
     package let client: StormoClient
     /// Where the gateway logs.
     package let logger: Logger
+    /// The requests that wait for something (`wait_ms`). A handler holds a slot while it waits, so that one client's waiting requests
+    /// cannot fill `requestsInFlightMax`.
+    package let waits: ClientSlots
     let metrics = GatewayMetrics()
-    let watchers = WatcherCount()
+    let watchers: ClientSlots
     /// Set when the gateway shuts down and takes no new work.
     let draining = StreamEnd()
 
@@ -22,6 +25,19 @@ package struct GatewayContext: Sendable {
         self.configuration = configuration
         self.client = client
         self.logger = logger
+        let limits = configuration.limits
+        watchers = ClientSlots("watches", capacity: limits.watchersMax, clientPercent: limits.clientSharePercent) {
+            [metrics] in metrics.count(.watchersRefused)
+        }
+        waits = ClientSlots(
+            "waiting requests", capacity: limits.requestsInFlightMax, clientPercent: limits.clientSharePercent
+        ) { [metrics] in metrics.count(.requestsShed) }
+    }
+
+    /// Throws 403 for the audit topic, which only gateways write. Call it for every topic that a request makes the gateway publish to.
+    package func refuseWrite(toTopic topic: String) throws(Problem) {
+        guard topic == configuration.auditTopic else { return }
+        throw .forbidden("\(topic) is the audit topic, which only gateways write")
     }
 
     /// A stream of the events in some topics. The gateway follows them while it has clients, once the stream is part of a

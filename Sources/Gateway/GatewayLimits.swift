@@ -13,6 +13,8 @@ package struct GatewayLimits: Sendable, Hashable {
     package var quickBodyBytesMax = 64 << 10
     /// Requests being answered at once; above it the gateway sheds load instead of queueing without end.
     package var requestsInFlightMax = 4_096
+    /// The share of the watches, the streams and the waiting requests that one client may hold, in percent.
+    package var clientSharePercent = 80
     /// Open connections; beyond it new ones wait in the socket's queue.
     package var connectionsMax = 16_384
     /// Silence while a request is being read, and between requests, in ms: half a request must not hold a connection.
@@ -28,7 +30,7 @@ package struct GatewayLimits: Sendable, Hashable {
     /// How long a client may take to close a connection after its last answer, in ms.
     package var lingerMs: UInt64 = 1_000
     /// Open event streams.
-    package var streamsMax = 4_096
+    package var streamsMax = 5_120
     /// Events waiting for one client of a stream: three ticks of a fleet of 10,000. A client that is further behind does not read
     /// and is dropped.
     package var streamQueueMax = 32_768
@@ -43,9 +45,9 @@ package struct GatewayLimits: Sendable, Hashable {
     /// How long the topics of a stream are still followed after the last client has gone, in ms.
     package var streamLingerMs: UInt64 = 30_000
     /// Open watches: each holds a request at a node.
-    package var watchersMax = 256
+    package var watchersMax = 320
     /// Partitions that all streams of topics follow together: each holds a request at a node.
-    package var topicStreamPartitionsMax = 4_096
+    package var topicStreamPartitionsMax = 5_120
     /// Bytes of batches in one answer to a stream of a topic: what one client may hold in memory for each partition.
     package var topicStreamBytesMax = 256 << 10
     /// How long a stream's request for records waits for some, in ms.

@@ -16,9 +16,10 @@ final class GatewayServices: Sendable {
     let files: StaticFiles
     /// Nil when no topic is configured for it.
     let audit: AuditTrail?
-    let topicStreams = WatcherCount()
+    /// One slot for each partition that a stream of a topic follows.
+    let topicStreams: ClientSlots
     /// See ``BodyAllowance``.
-    let largeBodies = WatcherCount()
+    let largeBodies: ClientSlots
     /// Milliseconds of a monotonic clock, by which attempts to sign in are counted.
     let monotonicMs: @Sendable () -> Int64
     private let openAPI = Mutex<[UInt8]?>(nil)
@@ -34,6 +35,12 @@ final class GatewayServices: Sendable {
         self.extensions = extensions
         computedKeys = extensions.compactMap(\.computedKeys)
         self.monotonicMs = monotonicMs
+        topicStreams = ClientSlots(
+            "followed partitions", capacity: limits.topicStreamPartitionsMax, clientPercent: limits.clientSharePercent
+        ) { context.metrics.count(.streamsRefused) }
+        largeBodies = ClientSlots(
+            "requests with a body over \(limits.bodyBytesMax) bytes", capacity: limits.largeBodiesMax,
+            clientPercent: limits.clientSharePercent)
         health = HealthMonitor(client: client, maxAgeMs: limits.healthMs)
         self.accounts = AccountDirectory(
             configured: configuration.users, maxAgeMs: limits.accountsMs, load: accounts)

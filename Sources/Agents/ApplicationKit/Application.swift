@@ -16,6 +16,8 @@ package protocol Application: Sendable {
     static var benchmarks: [any ParsableCommand.Type] { get }
     /// Its pages for people.
     static var pages: [Page] { get }
+    /// The kinds of resource that its routes declare, which grants can then name.
+    static var resourceKinds: [ResourceKind] { get }
     /// All its settings, in the order of the reference. They stand in a section of its own.
     static var settings: [SettingDefinition] { get }
     /// Those of its settings that a gateway takes.
@@ -32,6 +34,8 @@ extension Application {
     package static var commands: [any ParsableCommand.Type] { [] }
     /// An application has no benchmarks unless it lists some.
     package static var benchmarks: [any ParsableCommand.Type] { [] }
+    /// An application has no kinds of its own unless it lists some.
+    package static var resourceKinds: [ResourceKind] { [] }
 
     /// The folder `Web` of the target that declares the application; nil when it is not beside the program.
     package static var webDirectory: String? {

@@ -35,17 +35,19 @@ package enum GuestBookApplication: Application {
         var addition = GatewayExtension(pagesOf: Self.self)
         addition.streams = [stream]
         addition.routes = [
-            Route(.post, "/guests", .client, body: .json) { call in
+            Route(.post, "/guests", .client, body: .json, touches: .closed) { call in
                 var fields = try FieldReader(call)
                 let name = fields.text("name", bytesMax: nameMax) ?? ""
                 try fields.check()
                 try await GuestStore.publishVisit(of: name, to: client)
                 return .object(status: .accepted) { $0.member("name", name) }
             },
-            Route(.get, "/guests", .client) { _ in
+            Route(.get, "/guests", .client, touches: .everything) { _ in
                 .list(try await GuestStore.guests(in: client).map { StoredJSON.encode($0) })
             },
-            Route(.get, "/guests/stream", .client, isStream: true) { try await stream.response(to: $0) },
+            Route(.get, "/guests/stream", .client, isStream: true, touches: .everything) {
+                try await stream.response(to: $0)
+            },
         ]
         return addition
     }

@@ -37,6 +37,18 @@ package struct Identity: Sendable, Hashable {
     package let name: String
     /// What it may.
     package let role: AccessRole
+    /// Nil for a client whose role decides. A client with grants has the role `open`, which permits nothing by itself.
+    package let grants: Grants?
+
+    /// Grants take the place of the role.
+    package init(name: String, role: AccessRole, grants: Grants? = nil) {
+        self.name = name
+        self.role = grants == nil ? role : .open
+        self.grants = grants
+    }
+
+    /// The role as responses, lists and the audit log show it.
+    package var roleName: String { grants == nil ? role.name : "limited" }
 
     /// Nobody in particular.
     static let anonymous = Identity(name: "anonymous", role: .open)
@@ -61,9 +73,10 @@ struct Caller: Sendable {
     /// The identity that it has proved; nil for none.
     var known: Identity? { if case .identity(let identity) = credential { identity } else { nil } }
 
-    /// The identity under which it may call a route. Throws 401 or 403.
+    /// The identity under which it may call a route. Throws 401 or 403. Grants are checked later, by ``Resources``.
     func identity(for route: Route) throws(Problem) -> Identity {
-        try AccessPolicy.identity(for: route.role, showing: credential, isOpen: isTrusted)
+        if case .identity(let identity) = credential, identity.grants != nil { return identity }
+        return try AccessPolicy.identity(for: route.role, showing: credential, isOpen: isTrusted)
     }
 }
 
@@ -77,9 +90,7 @@ enum AccessPolicy {
         switch credential {
         case .identity(let identity):
             if identity.role >= required { return identity }
-            throw Problem(
-                .forbidden, "forbidden", "The token does not permit this call",
-                "\(identity.name) is \(identity.role.name), this call needs \(required.name)")
+            throw .forbidden("\(identity.name) is \(identity.roleName), this call needs \(required.name)")
         case .none:
             if required == .open { return .anonymous }
             if isOpen, required <= .operator { return Identity(name: "developer", role: .operator) }

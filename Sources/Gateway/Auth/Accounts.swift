@@ -8,16 +8,16 @@ import WireTransport
 package struct Accounts: Sendable, Hashable {
     /// What a program shows in place of a name and a password.
     package struct Token: Sendable, Hashable {
-        /// Who or what it was made for.
-        package let name: String
-        /// What it permits.
-        package let role: AccessRole
+        /// Its name and what it permits.
+        package fileprivate(set) var identity: Identity
         /// When it was made, in milliseconds since 1970.
         package let createdMs: UInt64
         /// When it ends; nil: never.
         package let expiresMs: UInt64?
         /// The token itself is not kept.
         fileprivate let digest: [UInt8]
+
+        package var name: String { identity.name }
 
         /// Whether it has ended.
         package func isExpired(nowMs: UInt64) -> Bool { expiresMs.map { $0 <= nowMs } ?? false }
@@ -53,7 +53,7 @@ package struct Accounts: Sendable, Hashable {
         guard let token = tokens.first(where: { ConstantTime.areEqual($0.digest, digest) }),
             !token.isExpired(nowMs: nowMs)
         else { return nil }
-        return Identity(name: token.name, role: token.role)
+        return token.identity
     }
 
     private static func digest(_ token: String) -> [UInt8] {
@@ -66,12 +66,15 @@ package struct Accounts: Sendable, Hashable {
 extension Accounts {
     /// Adds somebody. Takes about 0.3 s, to hash the password.
     package mutating func add(
-        _ name: String, role: AccessRole, password: String, nowMs: UInt64
+        _ name: String, role: AccessRole = .open, grants: Grants? = nil, password: String, nowMs: UInt64
     ) throws(AccountError) {
         try Self.check(name: name)
         guard user(name) == nil else { throw .nameTaken(name) }
         guard users.count < Self.entriesMax else { throw .tooMany("users") }
-        users.append(GatewayUser(name: name, role: role, password: try Self.hash(password, of: name), sinceMs: nowMs))
+        try Self.check(grants)
+        users.append(
+            GatewayUser(
+                name: name, role: role, grants: grants, password: try Self.hash(password, of: name), sinceMs: nowMs))
         users.sort { $0.name < $1.name }
     }
 
@@ -79,14 +82,35 @@ extension Accounts {
     package mutating func setPassword(_ password: String, of name: String, nowMs: UInt64) throws(AccountError) {
         let index = try index(ofUser: name)
         users[index] = GatewayUser(
-            name: name, role: users[index].role, password: try Self.hash(password, of: name), sinceMs: nowMs)
+            name: name, role: users[index].role, grants: users[index].grants,
+            password: try Self.hash(password, of: name), sinceMs: nowMs)
     }
 
-    /// Permits somebody more or less; running sessions follow.
+    /// Sets a user's role, which replaces any grants. Running sessions follow.
     package mutating func setRole(_ role: AccessRole, of name: String) throws(AccountError) {
         let index = try index(ofUser: name)
         let user = users[index]
         users[index] = GatewayUser(name: name, role: role, password: user.password, sinceMs: user.sinceMs)
+    }
+
+    /// Changes a user's grants and returns them. Running sessions follow.
+    package mutating func changeGrants(ofUser name: String, _ change: GrantChange) throws(AccountError) -> Grants {
+        let index = try index(ofUser: name)
+        let user = users[index]
+        let grants = try change.applied(to: user.identity)
+        try Self.check(grants)
+        users[index] = GatewayUser(
+            name: name, role: .open, grants: grants, password: user.password, sinceMs: user.sinceMs)
+        return grants
+    }
+
+    /// Changes a token's grants and returns them.
+    package mutating func changeGrants(ofToken name: String, _ change: GrantChange) throws(AccountError) -> Grants {
+        let index = try index(ofToken: name)
+        let grants = try change.applied(to: tokens[index].identity)
+        try Self.check(grants)
+        tokens[index].identity = Identity(name: name, role: .open, grants: grants)
+        return grants
     }
 
     /// Whether nobody can show anything.
@@ -97,17 +121,19 @@ extension Accounts {
 
     /// Makes a token, which is shown this once.
     package mutating func addToken(
-        _ name: String, role: AccessRole, nowMs: UInt64, lifetimeMs: UInt64?
+        _ name: String, role: AccessRole = .open, grants: Grants? = nil, nowMs: UInt64, lifetimeMs: UInt64?
     ) throws(AccountError) -> String {
         try Self.check(name: name)
         guard !tokens.contains(where: { $0.name == name }) else { throw .nameTaken(name) }
         guard tokens.count < Self.entriesMax else { throw .tooMany("tokens") }
+        try Self.check(grants)
         var generator = SystemRandomNumberGenerator()
         let bytes = (0..<32).map { _ in UInt8.random(in: .min ... .max, using: &generator) }
         let text = Self.tokenPrefix + Base64URL.encode(bytes)
         tokens.append(
             Token(
-                name: name, role: role, createdMs: nowMs, expiresMs: lifetimeMs.map { nowMs + $0 },
+                identity: Identity(name: name, role: role, grants: grants), createdMs: nowMs,
+                expiresMs: lifetimeMs.map { nowMs + $0 },
                 digest: Self.digest(text)))
         tokens.sort { $0.name < $1.name }
         return text
@@ -115,10 +141,14 @@ extension Accounts {
 
     /// Ends a token.
     package mutating func removeToken(_ name: String) throws(AccountError) {
+        tokens.remove(at: try index(ofToken: name))
+    }
+
+    private func index(ofToken name: String) throws(AccountError) -> Int {
         guard let index = tokens.firstIndex(where: { $0.name == name }) else {
             throw .unknown(name, known: tokens.map(\.name))
         }
-        tokens.remove(at: index)
+        return index
     }
 
     private func index(ofUser name: String) throws(AccountError) -> Int {
@@ -126,6 +156,10 @@ extension Accounts {
             throw .unknown(name, known: users.map(\.name))
         }
         return index
+    }
+
+    private static func check(_ grants: Grants?) throws(AccountError) {
+        if let count = grants?.all.count, count > Grants.countMax { throw .tooManyGrants(count) }
     }
 
     private static func check(name: String) throws(AccountError) {
@@ -156,6 +190,12 @@ package enum AccountError: Error, Sendable, Hashable, CustomStringConvertible {
     case badName(String)
     case weakPassword(String)
     case tooMany(String)
+    case tooManyGrants(Int)
+    /// The document would not fit into one value.
+    case tooLarge
+    /// Grants were to be added to or removed from an account that has a role.
+    case hasRole(Identity)
+    case lacksGrant(Grant, Identity)
     /// The document is of a later version, or damaged.
     case unreadable
 
@@ -168,6 +208,14 @@ package enum AccountError: Error, Sendable, Hashable, CustomStringConvertible {
         case .badName(let name): "'\(name)' cannot be a name: expected 1 to 64 bytes without spaces"
         case .weakPassword(let why): "the password is not good enough: \(why)"
         case .tooMany(let what): "there are \(Accounts.entriesMax) \(what) already, the most there may be"
+        case .tooManyGrants(let count):
+            "that makes \(count) grants, expected at most \(Grants.countMax): use a prefix, as in write:key:billing/*"
+        case .tooLarge:
+            "all users, tokens and grants together would exceed \(WireLimits.valueBytesMax) bytes: remove some, or use prefixes"
+        case .hasRole(let identity):
+            "'\(identity.name)' has the role \(identity.roleName) and no grants: allow --replace gives it grants in place of the role"
+        case .lacksGrant(let grant, let identity):
+            "'\(identity.name)' has no grant \(grant): it has \(identity.grants?.summary ?? "none")"
         case .unreadable: "the list of users was written by a later version: use that one"
         }
     }
@@ -185,7 +233,9 @@ extension Accounts {
             guard let name = user["name"]?.text, let role = user["role"]?.text.flatMap(AccessRole.init(name:)),
                 let password = user["password"]?.text.flatMap({ PasswordHash($0) }), let since = user["since_ms"]?.whole
             else { return nil }
-            self.users.append(GatewayUser(name: name, role: role, password: password, sinceMs: since))
+            self.users.append(
+                GatewayUser(
+                    name: name, role: role, grants: Self.grants(of: user, role), password: password, sinceMs: since))
         }
         for token in tokens {
             guard let name = token["name"]?.text, let role = token["role"]?.text.flatMap(AccessRole.init(name:)),
@@ -193,8 +243,16 @@ extension Accounts {
             else { return nil }
             self.tokens.append(
                 Token(
-                    name: name, role: role, createdMs: created, expiresMs: token["expires_ms"]?.whole, digest: digest))
+                    identity: Identity(name: name, role: role, grants: Self.grants(of: token, role)),
+                    createdMs: created, expiresMs: token["expires_ms"]?.whole, digest: digest))
         }
+    }
+
+    /// An account with grants is stored with the role `open`. Release 0.1.0 ignores `grants` and permits that role nothing; when it
+    /// rewrites the document, the account is left with no grants. A grant that this version cannot parse permits nothing.
+    private static func grants(of account: JSONValue, _ role: AccessRole) -> Grants? {
+        guard case .array(let texts)? = account["grants"] else { return role == .open ? Grants([]) : nil }
+        return Grants(texts.compactMap { $0.text.flatMap { try? Grant($0) } })
     }
 
     /// The document.
@@ -208,6 +266,7 @@ extension Accounts {
                     writer.object {
                         $0.member("name", user.name)
                         $0.member("role", user.role.name)
+                        if let grants = user.grants { $0.strings("grants", grants.texts) }
                         $0.member("password", "\(user.password)")
                         $0.member("since_ms", user.sinceMs)
                     }
@@ -218,7 +277,8 @@ extension Accounts {
                 for token in tokens {
                     writer.object {
                         $0.member("name", token.name)
-                        $0.member("role", token.role.name)
+                        $0.member("role", token.identity.role.name)
+                        if let grants = token.identity.grants { $0.strings("grants", grants.texts) }
                         $0.member("digest", Hex.text(token.digest))
                         $0.member("created_ms", token.createdMs)
                         if let expiresMs = token.expiresMs { $0.member("expires_ms", expiresMs) }
@@ -245,7 +305,9 @@ extension Accounts {
             guard var accounts = present.map({ Accounts($0.value) }) ?? Accounts() else { return .keep }
             do throws(AccountError) {
                 result = .success(try change(&accounts))
-                return .set(accounts.bytes)
+                let bytes = accounts.bytes
+                guard bytes.count <= WireLimits.valueBytesMax else { throw .tooLarge }
+                return .set(bytes)
             } catch {
                 result = .failure(error)
                 return .keep

@@ -62,7 +62,7 @@ struct Authenticator: Sendable {
             // A token has whole seconds.
             UInt64(clamping: session.issued + 1) * 1_000 > user.sinceMs
         else { return nil }
-        return Identity(name: user.name, role: user.role)
+        return user.identity
     }
 
     /// The token of an `Authorization` header; nil for another scheme.

@@ -102,15 +102,20 @@ package struct GatewayUser: Sendable, Hashable {
     package let name: String
     /// What they may.
     package let role: AccessRole
+    /// See ``Identity/grants``.
+    package let grants: Grants?
     /// Their password's hash.
     package let password: PasswordHash
     /// Since when they have it, in milliseconds since 1970. Sessions from before have ended.
     package let sinceMs: UInt64
 
-    package init(name: String, role: AccessRole, password: PasswordHash, sinceMs: UInt64 = 0) {
+    package init(name: String, role: AccessRole, grants: Grants? = nil, password: PasswordHash, sinceMs: UInt64 = 0) {
         self.name = name
-        self.role = role
+        self.role = grants == nil ? role : .open
+        self.grants = grants
         self.password = password
         self.sinceMs = sinceMs
     }
+
+    package var identity: Identity { Identity(name: name, role: role, grants: grants) }
 }

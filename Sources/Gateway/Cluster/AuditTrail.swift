@@ -52,7 +52,7 @@ final class AuditTrail: Sendable {
             json.member("time", Timestamp.rfc3339(milliseconds: entry.timeMs))
             json.member("source", name)
             json.member("user", entry.identity.name)
-            json.member("role", entry.identity.role.name)
+            json.member("role", entry.identity.roleName)
             json.member("call", "\(entry.method) \(entry.path)")
             json.member("status", entry.status)
             json.member("outcome", entry.outcome.rawValue)
@@ -152,7 +152,7 @@ extension RequestRecord {
         let address = address(by: channel)
         let outcome = AuditOutcome(status: status, isReplayed: isReplayed)
         logger.notice(
-            "audit: \(identity.name) (\(identity.role.name)) at \(address): \(method.rawValue) \(path): \(status) \(outcome.rawValue)"
+            "audit: \(identity.name) (\(identity.roleName)) at \(address): \(method.rawValue) \(path): \(status) \(outcome.rawValue)"
         )
         trail?.add(
             .init(

@@ -18,6 +18,9 @@ package enum HTTPReference {
             "- **Authentication.** Send `Authorization: Bearer TOKEN`, with a token from `POST /login` or `stormo token create`. A gateway",
             "  on 127.0.0.1 needs a token only for `admin` requests while the cluster has no users or tokens, or if it has",
             "  `trust-this-host`, which `stormo up` sets.",
+            "- **Grants.** A token or user has either a role or [grants](operations/gateways.md#limit-a-token-with-grants) such as",
+            "  `write:key:billing/*`. Each request below names the role and the grant that permit it; others get a 403. `write` includes",
+            "  `read`. Lists, watches and streams show only what is granted, and a change of the grants ends open streams.",
             "- **Errors** are `application/problem+json` with a stable `code`. A 422 lists every invalid field in `errors`.",
             "- **Retries.** A 503 changed nothing: retry after `Retry-After`. A 504 `outcome_unknown` may have taken effect: read before",
             "  you write again.",
@@ -74,7 +77,8 @@ package enum HTTPReference {
         guard let operation = route.operation else { return [] }
         var lines = ["", "### `\(route.method.rawValue) \(route.openPath)`", ""]
         let role = route.role == .open ? "Needs no token." : "Role: \(route.role.name)."
-        lines.append([operation.summary, operation.details, role].filter { !$0.isEmpty }.joined(separator: " "))
+        lines.append(
+            [operation.summary, operation.details, role, route.grantText].filter { !$0.isEmpty }.joined(separator: " "))
         let parameters = route.describedParameters
         if !parameters.isEmpty { lines.append("") }
         for parameter in parameters {

@@ -87,7 +87,7 @@ enum OpenAPIDocument {
             writer.member("summary", operation.summary)
             let role = route.role == .open ? "" : "Needs the role \(route.role.name)."
             writer.member(
-                "description", [operation.details, role].filter { !$0.isEmpty }.joined(separator: " "))
+                "description", [operation.details, role, route.grantText].filter { !$0.isEmpty }.joined(separator: " "))
             writer.name("security")
             writer.array {
                 guard route.role != .open else { return }
@@ -223,7 +223,7 @@ extension Route {
         if role != .open {
             add(.unauthorized, "unauthorized", "no token was sent")
             add(.unauthorized, "invalid_token", "the token is invalid, expired or revoked")
-            add(.forbidden, "forbidden", "the token's role does not permit the request")
+            add(.forbidden, "forbidden", "the token's role or grants do not permit the request")
             add(.tooManyRequests, "rate_limited", "too many requests")
         }
         if operation.body != nil {

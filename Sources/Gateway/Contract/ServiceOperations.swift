@@ -12,7 +12,7 @@ extension Schema {
     /// Statistics by name.
     fileprivate static let statistics = map(number).named("Statistics")
 
-    fileprivate static let role = words(["client", "operator", "admin"])
+    fileprivate static let role = words(["client", "operator", "admin", "limited"])
 }
 
 // Calls of ServiceRoutes and SessionRoutes.
@@ -87,12 +87,13 @@ extension Operation {
         "signOut", .service, "Ends a browser's session.", answers: [.empty("the cookie is cleared")])
 
     static let session = Operation(
-        "getSession", .service, "Returns the user and role of this request.",
+        "getSession", .service, "Returns the user, role and grants of this request.",
         answers: [
             .json(
                 .object([
                     .required("username", .text.orNull, "Null without a valid token."),
                     .required("role", .role.orNull),
+                    .optional("grants", .list(.text), "Present if the role is `limited`."),
                 ]))
         ])
 }

@@ -28,6 +28,8 @@ final class Exchange {
     private var audited: Identity?
     /// Set on admission.
     private var call: Call?
+    /// The client's grants at admission. A stream ends when they change.
+    private var grants: Grants?
     private var allowance: BodyAllowance?
 
     init(_ head: RequestHead, channel: any Channel, pipeline: Pipeline) {
@@ -39,7 +41,7 @@ final class Exchange {
 
     // MARK: Admission
 
-    /// Checks the head in this order: load, host and origin, route, role, rate, query, type and length of the body. Throws the refusal.
+    /// Checks the head in this order: load, host and origin, route, role, rate, query, grants, type and length of the body. Throws the refusal.
     /// - Parameter caller: the result of ``lookUpCaller(on:_:)``; nil in the first call.
     func admit(caller: Caller?) throws(Problem) -> Admission {
         let headers = head.headers
@@ -60,18 +62,24 @@ final class Exchange {
             throw error
         }
         try limitRate(of: caller.known, route)
-        if route.isStream, headers.method == .head { return .answered(.events { _ in }) }
         let query = try Query(record.query)
         try route.operation?.check(query)
         if route.isAdministrative { audited = identity }
+        let call = Call(
+            head: head, parameters: parameters, query: query, identity: identity, record: record, channel: channel)
+        if let grants = identity.grants {
+            try (route.resources ?? .closed).authorizeHead(of: call, grants)
+            self.grants = grants
+        }
+        if route.isStream, headers.method == .head { return .answered(.events { _ in }) }
         if route.body == .json {
             if let problem = headers.bodyProblem { throw problem }
             allowance = BodyAllowance(
-                for: route.operation, limits: pipeline.configuration.limits, largeBodies: pipeline.largeBodies)
+                for: route.operation, client: identity.name, limits: pipeline.configuration.limits,
+                largeBodies: pipeline.largeBodies)
             try allowance?.admit(headers.bodyBytes ?? 0)
         }
-        call = Call(
-            head: head, parameters: parameters, query: query, identity: identity, record: record, channel: channel)
+        self.call = consume call
         return .admitted(readsBody: route.body == .json)
     }
 
@@ -138,11 +146,7 @@ final class Exchange {
         if isInFlight { pipeline.endRequest(record, response.status) }
         pipeline.decorate(&response.headers, head.headers, record)
         if let stream = response.stream, let route = record.route, route.role != .open {
-            response.stream = { [pipeline, head] writer in
-                var writer = writer
-                writer.authorize = { try await pipeline.authorizeAgain(head.headers, for: route) }
-                try await stream(writer)
-            }
+            response.stream = pipeline.authorizing(stream, head.headers, for: route, grants: grants)
         }
         return response
     }

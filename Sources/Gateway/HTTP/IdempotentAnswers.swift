@@ -78,8 +78,12 @@ struct IdempotentAnswers: Sendable {
 
     /// What distinguishes a request from others, without its body.
     private static func request(of call: Call) -> [UInt8] {
-        let conditions = [HTTPField.Name.ifMatch, .ifNoneMatch].compactMap { name in
+        var conditions = [HTTPField.Name.ifMatch, .ifNoneMatch].compactMap { name in
             call.header(name).map { "\(name.canonicalName): \($0)\n" }
+        }
+        // A response that the handler shaped by the grants must not be replayed under other grants.
+        if let grants = call.identity.grants, call.record.route?.resources?.isLeftToHandler == true {
+            conditions.append("grants: \(grants.digest)\n")
         }
         return Array("\(call.head.headers.method.rawValue) \(call.head.target)\n\(conditions.joined())".utf8)
     }

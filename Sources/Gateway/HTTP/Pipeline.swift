@@ -22,7 +22,7 @@ final class Pipeline: Sendable {
     private let date = DateHeader()
     private let hosts: HostCheck
     /// See ``BodyAllowance``.
-    let largeBodies: WatcherCount
+    let largeBodies: ClientSlots
     /// See ``ResponseWriter/commonHeaders(servedBy:)``.
     let commonHeaders: [UInt8]
 
@@ -43,6 +43,7 @@ final class Pipeline: Sendable {
         client = services.client
         hosts = HostCheck(configuration)
         largeBodies = services.largeBodies
+        services.context.waits.resize(to: configuration.limits.requestsInFlightMax)
         commonHeaders = ResponseWriter.commonHeaders(servedBy: configuration.name)
     }
 
@@ -145,10 +146,37 @@ final class Pipeline: Sendable {
         return configuration.trustsHost ? true : nil
     }
 
-    /// Throws if the client of a stream has lost its role: its token was revoked or has expired, or its user was removed. While the
-    /// cluster cannot be asked, the stream goes on.
-    func authorizeAgain(_ headers: RequestHeaders, for route: Route) async throws(Problem) {
-        _ = try (try? await caller(headers))?.identity(for: route)
+    /// Makes a stream end when its client loses the rights with which it began. Every stream checks before it sends; that of a client
+    /// with grants also checks while it is silent.
+    func authorizing(
+        _ stream: @escaping Response.Stream, _ headers: RequestHeaders, for route: Route, grants: Grants?
+    ) -> Response.Stream {
+        let authorize: @Sendable () async throws -> Void = { [self] in
+            try await authorizeAgain(headers, for: route, grants: grants)
+        }
+        let pauseMs = configuration.limits.watchPauseMs
+        return { plain in
+            let writer = ResponseWriter(channel: plain.channel, framing: plain.framing, authorize: authorize)
+            guard grants != nil else { return try await stream(writer) }
+            try await withThrowingTaskGroup(of: Void.self) { group in
+                defer { group.cancelAll() }
+                group.addTask { try await stream(writer) }
+                group.addTask {
+                    while true {
+                        try await Task.sleep(for: .milliseconds(pauseMs))
+                        try await authorize()
+                    }
+                }
+                try await group.next()
+            }
+        }
+    }
+
+    /// Throws if the token was revoked or has expired, its user was removed or has lost the role, or the grants are no longer `grants`.
+    /// While the cluster cannot be asked, the stream goes on.
+    private func authorizeAgain(_ headers: RequestHeaders, for route: Route, grants: Grants?) async throws(Problem) {
+        guard let identity = try (try? await caller(headers))?.identity(for: route) else { return }
+        guard identity.grants == grants else { throw .forbidden("the grants of \(identity.name) have changed") }
     }
 
     // MARK: The handler
@@ -160,6 +188,7 @@ final class Pipeline: Sendable {
             (call.body, call.json) = try JSONBody.parse(
                 call.body, takingNonFinite: route.operation?.takesNonFinite ?? false)
         }
+        if call.identity.grants != nil { try route.resources?.authorizeBody(of: call) }
         guard let key = call.head.headers.idempotencyKey, route.idempotencyKey != .ignored else {
             return try route.handler(call)
         }

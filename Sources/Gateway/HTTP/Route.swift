@@ -34,6 +34,8 @@ package final class Route: Sendable {
     package let path: String
     /// Who may.
     package let role: AccessRole
+    /// The resources that it touches, which decide for clients with grants. Nil refuses them, like ``Resources/closed``.
+    package let resources: Resources?
     /// What clients have to know of it; nil for pages and what they load.
     package let operation: Operation?
     /// What it takes.
@@ -58,21 +60,24 @@ package final class Route: Sendable {
     /// - Parameter operation: says the body and whether the answer is a stream too.
     package convenience init(
         _ method: HTTPRequest.Method, _ path: String, _ role: AccessRole, _ operation: Operation? = nil,
-        body: Body = .none, isStream: Bool = false, _ handler: @escaping @Sendable (Call) async throws -> Response
+        body: Body = .none, isStream: Bool = false, touches resources: Resources? = nil,
+        _ handler: @escaping @Sendable (Call) async throws -> Response
     ) {
         self.init(
-            method, path, role, operation, body: body, isStream: isStream,
+            method, path, role, operation, body: body, isStream: isStream, touches: resources,
             replying: { call in .task { try await handler(call) } })
     }
 
     /// A route whose handler chooses for each call whether it needs a task.
     init(
         _ method: HTTPRequest.Method, _ path: String, _ role: AccessRole, _ operation: Operation?, body: Body = .none,
-        isStream: Bool = false, replying handler: @escaping @Sendable (Call) throws -> Reply
+        isStream: Bool = false, touches resources: Resources? = nil,
+        replying handler: @escaping @Sendable (Call) throws -> Reply
     ) {
         self.method = method
         self.path = path
         self.role = role
+        self.resources = resources
         self.operation = operation
         self.body = operation?.body == nil ? body : .json
         self.isStream = isStream || operation?.isStream == true

@@ -28,9 +28,14 @@ struct ClusterRoutes {
     var routes: [Route] {
         let (overview, history, events) = (overview, history, events)
         return [
-            Route(.get, "/cluster", .client, .overview) { _ in .json(try await overview.value()) },
-            Route(.get, "/cluster/history", .client, .history) { _ in .json(try await history.value()) },
-            Route(.get, "/cluster/events", .client, .events) { _ in .json(try await events.value()) },
+            Route(.get, "/cluster", .client, .overview, touches: .everything) { _ in .json(try await overview.value())
+            },
+            Route(.get, "/cluster/history", .client, .history, touches: .everything) { _ in
+                .json(try await history.value())
+            },
+            Route(.get, "/cluster/events", .client, .events, touches: .everything) { _ in
+                .json(try await events.value())
+            },
         ]
     }
 

@@ -9,10 +9,10 @@ struct GroupRoutes {
 
     var routes: [Route] {
         [
-            Route(.get, "/groups", .client, .listGroups(services.configuration.limits), list),
-            Route(.get, "/groups/{group}", .client, .readGroup, describe),
-            Route(.post, "/groups/{group}/seek", .admin, .seekGroup, seek),
-            Route(.delete, "/groups/{group}", .admin, .deleteGroup, delete),
+            Route(.get, "/groups", .client, .listGroups(services.configuration.limits), touches: .everything, list),
+            Route(.get, "/groups/{group}", .client, .readGroup, touches: .everything, describe),
+            Route(.post, "/groups/{group}/seek", .admin, .seekGroup, touches: .closed, seek),
+            Route(.delete, "/groups/{group}", .admin, .deleteGroup, touches: .closed, delete),
         ]
     }
 

@@ -25,11 +25,21 @@ struct KeyRoutes {
         Self.prefixes.flatMap { prefix in
             func named(_ operation: Operation) -> Operation { prefix == Self.prefixes[0] ? operation : operation.alias }
             return [
-                Route(.get, prefix, .client, named(.listKeys(services.configuration.limits)), list),
-                Route(.get, "\(prefix)/{key...}", .client, named(Operation.readKey.quick), replying: read),
-                Route(.put, "\(prefix)/{key...}", .operator, named(Operation.writeKey.quick), replying: write),
-                Route(.delete, "\(prefix)/{key...}", .operator, named(Operation.deleteKey.quick), delete),
-                Route(.post, "\(prefix)/cas", .operator, named(Operation.compareAndSetKey.quick), compareAndSet),
+                Route(
+                    .get, prefix, .client, named(.listKeys(services.configuration.limits)), touches: .filtered(.key),
+                    list),
+                Route(
+                    .get, "\(prefix)/{key...}", .client, named(Operation.readKey.quick),
+                    touches: .path(.read, .key, "key"), replying: read),
+                Route(
+                    .put, "\(prefix)/{key...}", .operator, named(Operation.writeKey.quick),
+                    touches: .path(.write, .key, "key"), replying: write),
+                Route(
+                    .delete, "\(prefix)/{key...}", .operator, named(Operation.deleteKey.quick),
+                    touches: .path(.write, .key, "key"), delete),
+                Route(
+                    .post, "\(prefix)/cas", .operator, named(Operation.compareAndSetKey.quick),
+                    touches: .body(.write, .key, "key"), compareAndSet),
             ]
         }
     }
@@ -126,6 +136,7 @@ struct KeyRoutes {
             throw Problem.invalidParameter(
                 "prefix", "expected at most \(WireLimits.keyBytesMax) bytes that do not begin with byte 0")
         }
+        let patterns = try call.identity.readableKeys(under: prefix)
         var next: [UInt8]? = try PageCursor.place(.keys, in: call.query) ?? []
         var found: [ScanItem] = []
         // Deleted keys take up room in what a scan reads, and none on a page.
@@ -133,7 +144,7 @@ struct KeyRoutes {
             guard let after = next, found.count < limit else { break }
             let room = limit - found.count
             let page = try await services.client.scan(
-                prefix: prefix, after: after, limit: scans == 0 ? room : max(room, Self.scannedMin), keysOnly: keysOnly)
+                patterns, after: after, limit: scans == 0 ? room : max(room, Self.scannedMin), keysOnly: keysOnly)
             let keys = page.items.filter { !$0.key.isSystem }
             found += keys.prefix(room)
             next = keys.count > room ? found.last?.key.bytes : page.resumeAfter

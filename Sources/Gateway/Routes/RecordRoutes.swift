@@ -10,9 +10,14 @@ struct RecordRoutes {
 
     var routes: [Route] {
         [
-            Route(.post, "/topics/{topic}/records", .client, Operation.publishRecords.quick.carryingValues(1), publish),
-            Route(.get, "/topics/{topic}/records", .client, .readRecords(limits), read),
-            Route(.get, "/topics/{topic}/stream", .client, .followTopic, stream),
+            Route(
+                .post, "/topics/{topic}/records", .client, Operation.publishRecords.quick.carryingValues(1),
+                touches: .path(.write, .topic, "topic"), publish),
+            Route(
+                .get, "/topics/{topic}/records", .client, .readRecords(limits), touches: .path(.read, .topic, "topic"),
+                read),
+            Route(
+                .get, "/topics/{topic}/stream", .client, .followTopic, touches: .path(.read, .topic, "topic"), stream),
         ]
     }
 
@@ -20,6 +25,7 @@ struct RecordRoutes {
 
     private func publish(_ call: Call) async throws -> Response {
         let topic = try TopicRoutes.name(call)
+        try services.context.refuseWrite(toTopic: topic)
         let records = try RecordDocument.records(of: call, limits: limits, nowMs: SystemClock.wallMs)
         let client = services.client
         let outcome: PublishOutcome
@@ -59,6 +65,8 @@ struct RecordRoutes {
         }
         let limit = try call.query.integer("limit", in: 1...limits.pageMax) ?? limits.pageDefault
         let waitMs = try call.query.integer("wait_ms", in: 0...Int(Fetch.waitMsMax)) ?? 0
+        let slot = waitMs > 0 ? try services.context.waits.acquire(for: call) : nil
+        defer { slot?.release() }
         let place = Place(client: services.client, topic: topic, partition: UInt32(partition))
         var from: Offset
         if let offset {
@@ -136,6 +144,6 @@ struct RecordRoutes {
         let stream = TopicStream(services: services, topic: topic)
         let beginning = try await stream.beginning(
             at: start == .earliest ? .earliest : .latest, lastEventID: call.lastEventID)
-        return try stream.response(from: beginning)
+        return try stream.response(to: call, from: beginning)
     }
 }

@@ -9,13 +9,13 @@ struct RingRoutes {
 
     var routes: [Route] {
         [
-            Route(.get, "/sharding/info", .client, .ringInfo, info),
-            Route(.get, "/sharding/locate", .client, .locateKey, locate),
-            Route(.post, "/sharding/add-node", .admin, .addNode, addNode),
-            Route(.post, "/sharding/remove-node", .admin, .removeNode, removeNode),
-            Route(.post, "/sharding/replace-node", .admin, .replaceNode, replaceNode),
-            Route(.post, "/sharding/reconfigure", .admin, .reconfigureRing, reconfigure),
-            Route(.post, "/sharding/abort", .admin, .abortRingChange, abort),
+            Route(.get, "/sharding/info", .client, .ringInfo, touches: .everything, info),
+            Route(.get, "/sharding/locate", .client, .locateKey, touches: .everything, locate),
+            Route(.post, "/sharding/add-node", .admin, .addNode, touches: .closed, addNode),
+            Route(.post, "/sharding/remove-node", .admin, .removeNode, touches: .closed, removeNode),
+            Route(.post, "/sharding/replace-node", .admin, .replaceNode, touches: .closed, replaceNode),
+            Route(.post, "/sharding/reconfigure", .admin, .reconfigureRing, touches: .closed, reconfigure),
+            Route(.post, "/sharding/abort", .admin, .abortRingChange, touches: .closed, abort),
         ]
     }
 

@@ -15,8 +15,8 @@ struct ServiceRoutes {
             Route(.get, "/ready", .open, Operation.ready.quick, ready),
             Route(.get, "/metrics", .open, .metrics, metrics),
             Route(.get, "/openapi.json", .open, .document) { _ in .json(services.document) },
-            Route(.get, "/stats", .client, .statistics, statistics),
-            Route(.get, "/nodes/{id}/stats", .client, .nodeStatistics, nodeStatistics),
+            Route(.get, "/stats", .client, .statistics, touches: .everything, statistics),
+            Route(.get, "/nodes/{id}/stats", .client, .nodeStatistics, touches: .everything, nodeStatistics),
         ]
     }
 

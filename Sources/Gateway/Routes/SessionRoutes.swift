@@ -39,7 +39,7 @@ struct SessionRoutes {
         let user = try await services.accounts.user(name)
         guard try await services.passwords.check(user, password: password), let user else {
             services.metrics.count(.signInsFailed)
-            let claimed = Identity(name: name, role: user?.role ?? .open)
+            let claimed = user?.identity ?? Identity(name: name, role: .open)
             call.record.audit(claimed, HTTPResponse.Status.unauthorized.code, at: call.channel, in: services.audit)
             throw Problem(
                 .unauthorized, "wrong_credentials", "Name or password is wrong", "check both",
@@ -48,14 +48,14 @@ struct SessionRoutes {
         services.signIns.withLock { $0.succeeded(name: name, address: call.network) }
         let token = try await services.tokens.issue(to: user)
         services.metrics.count(.signIns)
-        let identity = Identity(name: user.name, role: user.role)
+        let identity = user.identity
         call.record.audit(identity, HTTPResponse.Status.ok.code, at: call.channel, in: services.audit)
         let lifetime = services.configuration.tokenLifetimeSeconds
         return Response.object(headers: [.setCookie: cookie(token)]) {
             $0.member("token", token)
             $0.member("token_type", "Bearer")
             $0.member("expires_in", lifetime)
-            $0.member("role", user.role.name)
+            $0.member("role", identity.roleName)
         }
     }
 
@@ -67,7 +67,8 @@ struct SessionRoutes {
         }
         return Response.object {
             $0.member("username", identity?.name)
-            $0.member("role", identity?.role.name)
+            $0.member("role", identity?.roleName)
+            if let grants = identity?.grants { $0.strings("grants", grants.texts) }
         }
     }
 

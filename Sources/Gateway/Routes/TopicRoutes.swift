@@ -9,10 +9,11 @@ struct TopicRoutes {
 
     var routes: [Route] {
         [
-            Route(.get, "/topics", .client, .listTopics(services.configuration.limits), list),
-            Route(.get, "/topics/{topic}", .client, .readTopic, describe),
-            Route(.put, "/topics/{topic}", .admin, .putTopic, put),
-            Route(.delete, "/topics/{topic}", .admin, .deleteTopic, delete),
+            Route(
+                .get, "/topics", .client, .listTopics(services.configuration.limits), touches: .filtered(.topic), list),
+            Route(.get, "/topics/{topic}", .client, .readTopic, touches: .path(.read, .topic, "topic"), describe),
+            Route(.put, "/topics/{topic}", .admin, .putTopic, touches: .closed, put),
+            Route(.delete, "/topics/{topic}", .admin, .deleteTopic, touches: .closed, delete),
         ]
     }
 
@@ -20,7 +21,9 @@ struct TopicRoutes {
         let limits = services.configuration.limits
         let limit = try call.query.integer("limit", in: 1...limits.pageMax) ?? limits.pageDefault
         let after = try PageCursor.place(.topics, in: call.query).map { String(decoding: $0, as: UTF8.self) }
-        let rest = try await services.client.topics().filter { topic in after.map { topic.name > $0 } ?? true }
+        let rest = try await services.client.topics().filter { topic in
+            call.identity.may(.read, .topic, topic.name) && (after.map { topic.name > $0 } ?? true)
+        }
         let page = rest.prefix(limit)
         let labels = NodeLabels(of: Array(page), in: services.client.cluster)
         return Response.object(capacity: 256 + page.count * 1_024) {
@@ -81,6 +84,9 @@ struct TopicRoutes {
         if let cleanup { wanted.cleanup = cleanup.wire }
         Self.check(Int(wanted.minInSync), of: Int(wanted.replicationFactor), &fields)
         try fields.check()
+        if !Self.suitsAuditTopic(wanted, replacing: present?.configuration) {
+            try services.context.refuseWrite(toTopic: name)
+        }
         if let present {
             guard wanted != present.configuration else { return document(present) }
             return document(try await services.client.alterTopic(name, wanted))
@@ -93,6 +99,13 @@ struct TopicRoutes {
         return document(made, status: .created, headers: [.location: "/topics/\(PercentCoding.encoded(name))"])
     }
 
+    /// Whether the audit topic may be configured so: it can be created without compaction, and afterwards only its retention changes.
+    private static func suitsAuditTopic(_ wanted: TopicConfiguration, replacing present: TopicConfiguration?) -> Bool {
+        guard var allowed = present else { return wanted.cleanup == .delete }
+        (allowed.retentionMs, allowed.retentionBytes) = (wanted.retentionMs, wanted.retentionBytes)
+        return wanted == allowed
+    }
+
     /// A partition cannot have more replicas in sync than it has.
     private static func check(_ minInSync: Int, of factor: Int, _ fields: inout FieldReader) {
         guard minInSync > factor else { return }
@@ -103,7 +116,9 @@ struct TopicRoutes {
     private static let wholeMax = 1 << 53 - 1
 
     private func delete(_ call: Call) async throws -> Response {
-        try await services.client.deleteTopic(try Self.name(call))
+        let name = try Self.name(call)
+        try services.context.refuseWrite(toTopic: name)
+        try await services.client.deleteTopic(name)
         return Response(status: .noContent)
     }
 

@@ -7,7 +7,7 @@ import Wire
 struct WatchRoutes {
     let services: GatewayServices
 
-    var routes: [Route] { [Route(.get, "/watch", .client, .watchKeys, watch)] }
+    var routes: [Route] { [Route(.get, "/watch", .client, .watchKeys, touches: .filtered(.key), watch)] }
 
     private func watch(_ call: Call) async throws -> Response {
         let prefix = call.query["prefix"] ?? ""
@@ -15,7 +15,15 @@ struct WatchRoutes {
             throw Problem.invalidParameter(
                 "prefix", "expected at most \(WireLimits.keyBytesMax) bytes that do not begin with byte 0")
         }
-        return try WatchStream(services.context, prefix: Array(prefix.utf8), event: Self.event).response(to: call)
+        let patterns = try call.identity.readableKeys(under: Array(prefix.utf8))
+        return try WatchStream(services.context, prefix: NamePattern.commonPrefix(of: patterns)) { change in
+            switch change {
+            case .put(let key, _), .delete(let key, _):
+                guard patterns.contains(where: { $0.matches(key.bytes) }) else { return nil }
+            default: break
+            }
+            return Self.event(change)
+        }.response(to: call)
     }
 
     @Sendable private static func event(_ change: WatchEvent.Change) -> WatchStream.Event? {

@@ -12,6 +12,8 @@ struct StreamRecord: Sendable {
     let json: [UInt8]
     /// The trace in which it was published.
     var trace: TraceContext?
+    /// The name of the resource that it is about; nil if it has none, or if no client filters.
+    var resource: String?
 }
 
 /// Records of one partition that came together.

@@ -10,7 +10,8 @@ import WireTransport
 /// buffer that all clients share.
 ///
 /// Clients are level with the feed, or not yet: somebody who resumes behind (or, coming from a gateway that is ahead,
-/// before) the feed's position gets the records one by one until it is level.
+/// before) the feed's position gets the records one by one until it is level. A client whose grants hide some events is
+/// never level.
 package final class StreamFeed: Sendable {
     /// What a join gives: the client, and where the records begin that it missed.
     struct Membership: Sendable {
@@ -24,12 +25,15 @@ package final class StreamFeed: Sendable {
         let missedUntil: StreamPosition?
         /// Whether the position it gave cannot be resumed.
         let isReset: Bool
+        /// The client whose grants filter the events; nil if it sees all.
+        let reader: Identity?
     }
 
     private struct Member {
         let client: StreamClient
         let channel: any Channel
-        var isLevel: Bool
+        let isFiltered: Bool
+        var isLevel = false
     }
 
     private struct State {
@@ -59,6 +63,7 @@ package final class StreamFeed: Sendable {
     let metrics: GatewayMetrics
     private let makeTopics: @Sendable () async throws(ClientError) -> Void
     private let logger: Logger
+    let slots: ClientSlots
     private let state: Mutex<State>
 
     init(
@@ -72,15 +77,20 @@ package final class StreamFeed: Sendable {
         self.limits = limits
         self.metrics = metrics
         self.logger = logger
+        slots = ClientSlots("open streams", capacity: limits.streamsMax, clientPercent: limits.clientSharePercent) {
+            metrics.count(.streamsRefused)
+        }
         state = Mutex(State(recent: RecentIDs(capacity: limits.streamRecentEventsMax)))
     }
 
     // MARK: Clients
 
     /// Adds a client, at the present or behind the event whose id it gives. Waits for the feed to begin.
-    func join(lastEventID: String?, channel: any Channel) async throws(Problem) -> Membership {
+    func join(lastEventID: String?, channel: any Channel, filteredFor reader: Identity? = nil) async throws(Problem)
+        -> Membership
+    {
         let waiting = StreamClient(eventsMax: limits.streamQueueMax, bytesMax: limits.streamQueueBytesMax)
-        let number = try enter(waiting, channel)
+        let number = enter(Member(client: waiting, channel: channel, isFiltered: reader != nil))
         // Whatever becomes of the answer, the end of the connection is the end of the membership.
         channel.closeFuture.whenComplete { [self] _ in
             leave(number)
@@ -90,7 +100,7 @@ package final class StreamFeed: Sendable {
             let outcome = state.withLock { state -> Result<Membership, Problem>? in
                 if state.isClosed { return .failure(Problem(.closed)) }
                 if let present = state.position {
-                    return .success(place(&state, waiting, number, lastEventID, present))
+                    return .success(place(&state, waiting, number, lastEventID, present, reader))
                 }
                 return state.failure.map { .failure(Problem($0)) }
             }
@@ -104,25 +114,21 @@ package final class StreamFeed: Sendable {
         }
     }
 
-    private func enter(_ waiting: StreamClient, _ channel: any Channel) throws(Problem) -> Int {
-        let (number, sleepers) = state.withLock { state -> (Int?, [CheckedContinuation<Void, Never>]) in
-            guard state.members.count < limits.streamsMax else { return (nil, []) }
+    private func enter(_ member: Member) -> Int {
+        let (number, sleepers) = state.withLock { state -> (Int, [CheckedContinuation<Void, Never>]) in
             state.lastNumber += 1
             state.failure = nil
             // Not level until it is placed: it must not get text from before.
-            state.members[state.lastNumber] = Member(client: waiting, channel: channel, isLevel: false)
+            state.members[state.lastNumber] = member
             return (state.lastNumber, state.wakeAll())
         }
         for sleeper in sleepers { sleeper.resume() }
-        guard let number else {
-            metrics.count(.streamsRefused)
-            throw .overloaded("\(limits.streamsMax) streams are open already")
-        }
         return number
     }
 
     private func place(
-        _ state: inout State, _ waiting: StreamClient, _ number: Int, _ lastEventID: String?, _ present: StreamPosition
+        _ state: inout State, _ waiting: StreamClient, _ number: Int, _ lastEventID: String?, _ present: StreamPosition,
+        _ reader: Identity?
     ) -> Membership {
         let last = lastEventID.flatMap { StreamPosition($0, topics: sources.count) }
         let resumed = last.flatMap {
@@ -134,10 +140,10 @@ package final class StreamFeed: Sendable {
         if isReset { metrics.count(.streamResets) }
         let position = resumed ?? present
         let isLevel = position.isLevel(with: present)
-        state.members[number]?.isLevel = isLevel
+        state.members[number]?.isLevel = isLevel && reader == nil
         return Membership(
             client: waiting, number: number, position: position, missedUntil: isLevel ? nil : present,
-            isReset: isReset)
+            isReset: isReset, reader: reader)
     }
 
     /// Removes a client.
@@ -313,13 +319,15 @@ package final class StreamFeed: Sendable {
             var text: [UInt8] = []
             let hasLevel = state.members.values.contains { $0.isLevel }
             let hasOthers = state.members.values.contains { !$0.isLevel }
+            let hasFiltered = state.members.values.contains { $0.isFiltered }
             for record in records where record.position.offset >= position[topic, record.position.partition] {
                 position[topic, record.position.partition] = record.position.offset + 1
                 if let id = source.identity(record.record), !state.recent.insert("\(topic):\(id)") { continue }
                 guard hasLevel || hasOthers,
                     let event = source.event(
                         of: .init(
-                            offset: record.position.offset, value: record.record.value, trace: record.record.trace))
+                            offset: record.position.offset, value: record.record.value, trace: record.record.trace),
+                        findsResource: hasFiltered)
                 else { continue }
                 reported.append(event)
                 if hasLevel {

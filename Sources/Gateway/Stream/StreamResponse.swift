@@ -8,9 +8,20 @@ extension StreamFeed {
 
     /// Answers a request with this feed's events.
     package func response(to call: Call) async throws(Problem) -> Response {
-        let membership = try await join(lastEventID: call.lastEventID, channel: call.channel)
+        let slot = try slots.acquire(for: call)
+        let reader = call.identity.grants?.readsEverything == false ? call.identity : nil
+        let membership: Membership
+        do {
+            membership = try await join(lastEventID: call.lastEventID, channel: call.channel, filteredFor: reader)
+        } catch {
+            slot.release()
+            throw error
+        }
         return .events { [self] writer in
-            defer { leave(membership.number) }
+            defer {
+                leave(membership.number)
+                slot.release()
+            }
             do {
                 try await withTaskCancellationHandler {
                     try await stream(membership, to: writer)
@@ -32,27 +43,27 @@ extension StreamFeed {
             ServerSentEvent.append(id: position.text, name: "reset", json: Array("{}".utf8), to: &opening)
         }
         try await writer.send(opening)
+        let reader = membership.reader
         var isLevel = membership.missedUntil == nil
         if let until = membership.missedUntil {
-            try await streamMissed(from: &position, until: until, to: writer)
-            isLevel = level(membership.number, at: position)
+            try await streamMissed(from: &position, until: until, for: reader, to: writer)
         }
         while true {
+            if !isLevel, reader == nil { isLevel = level(membership.number, at: position) }
             switch await membership.client.next() {
             case .end: return
             case .text(let buffers): try await writer.send(buffers)
             case .batches(let batches):
                 var text: [UInt8] = []
-                for batch in batches { append(batch, from: &position, to: &text) }
+                for batch in batches { append(batch, from: &position, for: reader, to: &text) }
                 try await writer.send(text)
             }
-            if !isLevel { isLevel = level(membership.number, at: position) }
         }
     }
 
     /// Reads and sends the records between two positions.
     private func streamMissed(
-        from position: inout StreamPosition, until: StreamPosition, to writer: ResponseWriter
+        from position: inout StreamPosition, until: StreamPosition, for reader: Identity?, to writer: ResponseWriter
     ) async throws {
         for (topic, source) in sources.enumerated() {
             for partition in 0..<UInt32(until.offsets[topic].count) {
@@ -75,12 +86,13 @@ extension StreamFeed {
                     let records = fetched.records.filter { $0.position.offset < end }.compactMap {
                         source.event(
                             of: .init(
-                                offset: $0.position.offset, value: $0.record.value, trace: $0.record.trace))
+                                offset: $0.position.offset, value: $0.record.value, trace: $0.record.trace),
+                            findsResource: reader != nil)
                     }
                     let batch = StreamBatch(
                         topic: topic, partition: partition, records: records, next: min(end, fetched.nextOffset))
                     var text: [UInt8] = []
-                    append(batch, from: &position, to: &text)
+                    append(batch, from: &position, for: reader, to: &text)
                     try await writer.send(text)
                 }
             }
@@ -99,9 +111,12 @@ extension StreamFeed {
     }
 
     /// Sends the records of a batch that lie behind a client's own position.
-    private func append(_ batch: StreamBatch, from position: inout StreamPosition, to text: inout [UInt8]) {
+    private func append(
+        _ batch: StreamBatch, from position: inout StreamPosition, for reader: Identity?, to text: inout [UInt8]
+    ) {
         for record in batch.records where record.offset >= position[batch.topic, batch.partition] {
             position[batch.topic, batch.partition] = record.offset + 1
+            if let reader, !sources[batch.topic].shows(record, to: reader) { continue }
             ServerSentEvent.append(
                 id: position.text, name: record.name, json: record.json, trace: record.trace, to: &text)
         }

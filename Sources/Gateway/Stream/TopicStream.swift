@@ -63,15 +63,10 @@ struct TopicStream: Sendable {
     }
 
     /// Answers a request with the topic's records from `beginning` on; refused when too many are followed.
-    func response(from beginning: Beginning) throws(Problem) -> Response {
-        let followed = beginning.position.offsets[0].count
-        guard services.topicStreams.enter(most: limits.topicStreamPartitionsMax, by: followed) else {
-            services.metrics.count(.streamsRefused)
-            throw .overloaded(
-                "\(limits.topicStreamPartitionsMax) partitions are followed: try again later, or at another gateway")
-        }
+    func response(to call: Call, from beginning: Beginning) throws(Problem) -> Response {
+        let slot = try services.topicStreams.acquire(for: call, count: beginning.position.offsets[0].count)
         return .events { writer in
-            defer { services.topicStreams.leave(by: followed) }
+            defer { slot.release() }
             try await stream(from: beginning, to: writer)
         }
     }

@@ -23,7 +23,9 @@ package struct WatchStream: Sendable {
     private let context: GatewayContext
     private let prefix: [UInt8]
     /// Distinguishes positions in what this stream watches from those of other prefixes.
-    private let prefixTag: String
+    private var prefixTag: String
+    /// Whether the client has grants, so that an id must not name any key but its event's.
+    private var hidesOtherKeys = false
     private let event: @Sendable (WatchEvent.Change) -> Event?
 
     /// A stream of what `event` makes of the changes; nil for those that nobody hears of.
@@ -58,14 +60,17 @@ package struct WatchStream: Sendable {
 
     /// The stream for a caller; refused when too many are open.
     package func response(to call: Call) throws -> Response {
-        guard context.watchers.enter(most: limits.watchersMax) else {
-            context.metrics.count(.watchersRefused)
-            throw Problem.overloaded("\(limits.watchersMax) watches are open: try again later, or at another gateway")
+        let slot = try context.watchers.acquire(for: call)
+        var watch = self
+        if let grants = call.identity.grants {
+            // A client that resumes under other grants gets `reset`, and then every key that it may read now.
+            watch.prefixTag += "-" + String(UInt32(truncatingIfNeeded: grants.digest), radix: 16)
+            watch.hidesOtherKeys = true
         }
         let lastEventID = call.lastEventID.flatMap { $0 == Self.beginning ? nil : $0 }
-        return .events { writer in
-            defer { context.watchers.leave() }
-            try await stream(after: lastEventID, to: writer)
+        return .events { [watch] writer in
+            defer { slot.release() }
+            try await watch.stream(after: lastEventID, to: writer)
         }
     }
 
@@ -119,7 +124,8 @@ package struct WatchStream: Sendable {
                         if let event = event(found.change) {
                             let mark = event.mark.map { "\(Self.markSeparator)\($0)" } ?? ""
                             ServerSentEvent.append(
-                                id: id(found.position, found.last) + mark, name: event.name,
+                                id: id(hidesOtherKeys ? found.ownPosition : found.position, found.last) + mark,
+                                name: event.name,
                                 json: event.json, to: &text)
                         }
                         group.addTask { .event(try await events.next()) }
@@ -139,6 +145,19 @@ package struct WatchStream: Sendable {
         } catch let error as ClientError where error == .closed {
             return
         }
+    }
+}
+
+extension WatchEvent {
+    /// A position to resume at that names no key but this event's. The last event of a scan's page has the end of the page, which can
+    /// be another key.
+    var ownPosition: WatchPosition? {
+        guard var own = position, own.after != nil else { return position }
+        switch change {
+        case .put(let key, _), .delete(let key, _): own.after = key.bytes
+        default: own.after = []
+        }
+        return own
     }
 }
 
@@ -164,21 +183,4 @@ final class StreamEnd: Sendable {
     var isSet: Bool { flag.load(ordering: .relaxed) }
 
     func set() { flag.store(true, ordering: .relaxed) }
-}
-
-/// How many watches are open.
-final class WatcherCount: Sendable {
-    private let count = Mutex(0)
-
-    /// Counts one more, or as many as one takes, unless there would be more than `most`.
-    func enter(most: Int, by more: Int = 1) -> Bool {
-        count.withLock { count in
-            guard count + more <= most else { return false }
-            count += more
-            return true
-        }
-    }
-
-    /// One has ended.
-    func leave(by less: Int = 1) { count.withLock { $0 -= less } }
 }

@@ -13,7 +13,8 @@ struct TokenCommand: AsyncParsableCommand {
             A token is sent as a bearer: curl -H "Authorization: Bearer $TOKEN" … It holds for all gateways of the cluster until it \
             ends or is revoked, which takes a second.
             """,
-        subcommands: [List.self, Create.self, Revoke.self], defaultSubcommand: List.self)
+        subcommands: [List.self, Create.self, AllowCommand<Self>.self, DisallowCommand<Self>.self, Revoke.self],
+        defaultSubcommand: List.self)
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
@@ -28,15 +29,17 @@ struct TokenCommand: AsyncParsableCommand {
             let nowMs = SystemClock.wallMs
             let tokens = accounts.tokens.map {
                 ListedToken(
-                    name: $0.name, role: $0.role.name, created: Timestamp.rfc3339(milliseconds: $0.createdMs),
+                    name: $0.name, role: $0.identity.roleName, grants: $0.identity.grants?.texts,
+                    created: Timestamp.rfc3339(milliseconds: $0.createdMs),
                     expires: $0.expiresMs.map { Timestamp.rfc3339(milliseconds: $0) },
                     isExpired: $0.isExpired(nowMs: nowMs))
             }
-            var table = TextTable([.init("NAME"), .init("ROLE"), .init("CREATED"), .init("EXPIRES")])
+            var table = TextTable([.init("NAME"), .init("ROLE"), .init("CREATED"), .init("EXPIRES"), .init("GRANTS")])
             for token in tokens {
                 table.add([
                     token.name, token.role, token.created,
                     token.expires.map { token.isExpired ? "\($0) (ended)" : $0 } ?? "never",
+                    token.grants?.joined(separator: " ") ?? "",
                 ])
             }
             format.print(tokens, items: tokens, lines: tokens.isEmpty ? ["there are no tokens"] : table.lines)
@@ -48,10 +51,12 @@ struct TokenCommand: AsyncParsableCommand {
             abstract: "Make a token, and print it once.",
             discussion: """
                   export TOKEN=$(stormo token create billing --role client --lifetime 90d)
+                  stormo token create invoices --allow 'write:key:billing/*' --allow write:topic:invoices
+                  stormo token create dashboard --read-only
                 """)
 
         @Argument(help: "What it is for.") var name: String
-        @Option(help: "What it permits: client, operator or admin.") var role: AccessRole
+        @OptionGroup var rights: RightsOptions
         @Option(help: "How long it holds, as in 90d; for ever by default.") var lifetime: String?
         @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
@@ -64,11 +69,15 @@ struct TokenCommand: AsyncParsableCommand {
                 return ms
             }
             let session = try ClientSession(flags, name: "token create \(name)")
-            let (name, role) = (name, role)
+            let account = rights.identity(name)
             let token = try await session.changeAccounts { accounts throws(AccountError) in
-                try accounts.addToken(name, role: role, nowMs: SystemClock.wallMs, lifetimeMs: lifetimeMs)
+                try accounts.addToken(
+                    account.name, role: account.role, grants: account.grants, nowMs: SystemClock.wallMs,
+                    lifetimeMs: lifetimeMs)
             }
-            format.print(MadeToken(name: name, role: role.name, token: token), lines: [token])
+            format.print(
+                MadeToken(name: name, role: account.roleName, grants: account.grants?.texts, token: token),
+                lines: [token])
         }
     }
 
@@ -95,12 +104,14 @@ struct TokenCommand: AsyncParsableCommand {
 private struct MadeToken: Encodable, Sendable {
     let name: String
     let role: String
+    let grants: [String]?
     let token: String
 }
 
 private struct ListedToken: Encodable, Sendable {
     let name: String
     let role: String
+    let grants: [String]?
     let created: String
     let expires: String?
     let isExpired: Bool

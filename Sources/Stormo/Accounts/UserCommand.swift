@@ -11,9 +11,13 @@ struct UserCommand: AsyncParsableCommand {
         commandName: "user", abstract: "Add, change and remove people who sign in at gateways.",
         discussion: """
             Users are kept in the cluster and hold for all of its gateways within a second. Roles: client (uses the applications), \
-            operator (runs them), admin (runs the cluster); each includes the one before.
+            operator (runs them), admin (runs the cluster); each includes the one before. A user with grants has no role and can do \
+            only what they permit.
             """,
-        subcommands: [List.self, Add.self, Password.self, Role.self, Remove.self], defaultSubcommand: List.self)
+        subcommands: [
+            List.self, Add.self, Password.self, Role.self, AllowCommand<Self>.self, DisallowCommand<Self>.self,
+            Remove.self,
+        ], defaultSubcommand: List.self)
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(abstract: "List users.")
@@ -26,10 +30,13 @@ struct UserCommand: AsyncParsableCommand {
             let accounts = try await session.run { try await Accounts.load(from: $0) }
             let users = accounts.users.map {
                 ListedUser(
-                    name: $0.name, role: $0.role.name, passwordSince: Timestamp.rfc3339(milliseconds: $0.sinceMs))
+                    name: $0.name, role: $0.identity.roleName, grants: $0.grants?.texts,
+                    passwordSince: Timestamp.rfc3339(milliseconds: $0.sinceMs))
             }
-            var table = TextTable([.init("NAME"), .init("ROLE"), .init("PASSWORD SINCE")])
-            for user in users { table.add([user.name, user.role, user.passwordSince]) }
+            var table = TextTable([.init("NAME"), .init("ROLE"), .init("PASSWORD SINCE"), .init("GRANTS")])
+            for user in users {
+                table.add([user.name, user.role, user.passwordSince, user.grants?.joined(separator: " ") ?? ""])
+            }
             let none = ["the cluster has no users yet: stormo user add NAME --role admin"]
             format.print(users, items: users, lines: users.isEmpty ? none : table.lines)
         }
@@ -43,24 +50,30 @@ struct UserCommand: AsyncParsableCommand {
 
                   stormo user add ada --role admin
                   stormo user add grafana --role client --generate
+                  stormo user add guest --read-only
                 """)
 
         @Argument(help: "The name to sign in with.") var name: String
-        @Option(help: "What the user may: client, operator or admin.") var role: AccessRole
+        @OptionGroup var rights: RightsOptions
         @OptionGroup var password: PasswordOptions
         @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
         func run() async throws {
-            let session = try ClientSession(flags, name: "user add \(name) as \(role.name)")
-            let (name, role) = (name, role)
+            let account = rights.identity(name)
+            let session = try ClientSession(flags, name: "user add \(name) as \(account.roleName)")
             let chosen = try password.read(for: name)
             try await session.changeAccounts { accounts throws(AccountError) in
-                try accounts.add(name, role: role, password: chosen, nowMs: SystemClock.wallMs)
+                try accounts.add(
+                    account.name, role: account.role, grants: account.grants, password: chosen,
+                    nowMs: SystemClock.wallMs)
             }
             format.print(
-                ChangedUser(name: name, role: role.name, password: password.shown(chosen)),
-                lines: password.lines(chosen) + ["\(name) can sign in as \(role.name)"])
+                ChangedUser(
+                    name: name, role: account.roleName, grants: account.grants?.texts, password: password.shown(chosen)),
+                lines: password.lines(chosen) + [
+                    "\(name) can sign in " + (account.grants.map { "with \($0.summary)" } ?? "as \(account.roleName)")
+                ])
         }
     }
 
@@ -87,7 +100,8 @@ struct UserCommand: AsyncParsableCommand {
     }
 
     struct Role: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Give a user another role, at once.")
+        static let configuration = CommandConfiguration(
+            abstract: "Give a user another role, at once. It replaces any grants.")
 
         @Argument(help: "The user's name.") var name: String
         @Argument(help: "client, operator or admin.") var role: AccessRole
@@ -143,6 +157,7 @@ extension ClientSession {
 private struct ListedUser: Encodable, Sendable {
     let name: String
     let role: String
+    let grants: [String]?
     let passwordSince: String
 }
 
@@ -150,6 +165,7 @@ private struct ListedUser: Encodable, Sendable {
 private struct ChangedUser: Encodable, Sendable {
     let name: String
     var role: String?
+    var grants: [String]?
     /// Only one that was made here.
     var password: String?
     var isRemoved: Bool?

@@ -22,6 +22,12 @@ struct ReferenceCommand: ParsableCommand {
 
     /// The calls of a gateway with all applications and no settings. Nothing is opened.
     static func http() throws -> String {
+        let (context, extensions) = try gateway()
+        return HTTPReference.markdown(context, extensions)
+    }
+
+    /// The parts of that gateway.
+    static func gateway() throws -> (GatewayContext, [GatewayExtension]) {
         let settings = try ResolvedSettings(
             GatewayCommand.Scope.definitions, catalogue: SettingCatalogue.all, flags: [:], environment: [:])
         let logger = Logger(label: "reference") { _ in SwiftLogNoOpLogHandler() }
@@ -30,6 +36,6 @@ struct ReferenceCommand: ParsableCommand {
                 seeds: [], clusterName: "", credentials: Credentials(secret: []), role: .tool, name: "reference"),
             logger: logger)
         let gateway = GatewayContext(configuration: GatewayConfiguration(), client: client, logger: logger)
-        return HTTPReference.markdown(gateway, try Applications.all.map { try $0.gatewayExtension(gateway, settings) })
+        return (gateway, try Applications.all.map { try $0.gatewayExtension(gateway, settings) })
     }
 }

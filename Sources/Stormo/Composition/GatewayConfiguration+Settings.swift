@@ -52,6 +52,7 @@ extension GatewayConfiguration {
         ).connections
         limits.streamsMax = try settings.value(GatewaySettings.streamsMax)
         limits.watchersMax = try settings.value(GatewaySettings.watchesMax)
+        limits.clientSharePercent = try settings.value(GatewaySettings.clientShare)
     }
 }
 

@@ -26,7 +26,7 @@ enum GatewaySettings {
     static let auditTopic = Setting.text(
         .gateway, "audit-topic", bytesMax: 249,
         "Topic into which the audit log is copied: administrative calls with who made them, and what the nodes report. "
-            + "Default: only the logs have it.")
+            + "No client of this gateway can publish to it or delete it. Default: only the logs have it.")
     static let corsOrigins = Setting.list(
         .gateway, "cors-origins", of: "https://host[:port]", countMax: 64,
         "Origins of web pages on other sites that may call this gateway; * allows all of them, without cookies."
@@ -93,12 +93,16 @@ enum GatewaySettings {
         "Open connections. Further ones wait until one closes. Default: what the limit of open files allows, at most 16384."
     )
     static let streamsMax = Setting.integer(
-        .gateway, "streams-max", default: 4_096, in: 1...1_000_000, unit: "streams",
+        .gateway, "streams-max", default: 5_120, in: 1...1_000_000, unit: "streams",
         "Open event streams of the applications. Further ones are refused as overloaded. Those of topics hold a partition each, of which there are "
-            + "4,096.")
+            + "5,120.")
     static let watchesMax = Setting.integer(
-        .gateway, "watches-max", default: 256, in: 1...1_000_000, unit: "watches",
+        .gateway, "watches-max", default: 320, in: 1...1_000_000, unit: "watches",
         "Open watches of keys. Further ones are refused as overloaded; each holds a request at a node.")
+    static let clientShare = Setting.integer(
+        .gateway, "client-share", default: 80, in: 1...100, unit: "percent",
+        "Share of watches-max and streams-max that one token or user may hold, and of requests-max that it may fill with requests that "
+            + "wait (wait_ms). The rest stays free for other clients; 100 reserves nothing.")
 
     /// Those that a running gateway takes over.
     static let reloaded: [SettingDefinition] = [
@@ -116,5 +120,6 @@ enum GatewaySettings {
         tokenLifetime.definition, web.definition, leaflet.definition, chart.definition, drain.definition,
         rate.definition, burst.definition, callerRate.definition, callerBurst.definition,
         requestsMax.definition, connectionsMax.definition, streamsMax.definition, watchesMax.definition,
+        clientShare.definition,
     ]
 }

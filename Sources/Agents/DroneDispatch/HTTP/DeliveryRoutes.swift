@@ -13,10 +13,12 @@ struct DeliveryRoutes {
 
     var routes: [Route] {
         [
-            Route(.post, "/deliveries", .client, Operation.placeOrder(fleet.rules).quick, order),
-            Route(.get, "/deliveries", .client, .listDeliveries(gateway.configuration.limits), deliveries),
-            Route(.get, "/deliveries/{id}", .client, Operation.readDelivery.quick, delivery),
-            Route(.post, "/deliveries/{id}/cancel", .client, .cancelDelivery, cancel),
+            Route(.post, "/deliveries", .client, Operation.placeOrder(fleet.rules).quick, touches: .closed, order),
+            Route(
+                .get, "/deliveries", .client, .listDeliveries(gateway.configuration.limits), touches: .everything,
+                deliveries),
+            Route(.get, "/deliveries/{id}", .client, Operation.readDelivery.quick, touches: .everything, delivery),
+            Route(.post, "/deliveries/{id}/cancel", .client, .cancelDelivery, touches: .closed, cancel),
         ]
     }
 

@@ -13,9 +13,10 @@ struct DroneRoutes {
 
     var routes: [Route] {
         [
-            Route(.get, "/drones", .client, .listDrones(gateway.configuration.limits), drones),
-            Route(.get, "/drones/{id}", .client, .readDrone, drone),
-            Route(.patch, "/drones/{id}", .operator, .changeDrone, patch),
+            Route(
+                .get, "/drones", .client, .listDrones(gateway.configuration.limits), touches: .filtered(.drone), drones),
+            Route(.get, "/drones/{id}", .client, .readDrone, touches: .path(.read, .drone, "id"), drone),
+            Route(.patch, "/drones/{id}", .operator, .changeDrone, touches: .closed, patch),
         ]
     }
 
@@ -25,13 +26,14 @@ struct DroneRoutes {
         let status = try call.query.word("status", DroneStatus.self)
         let type = try call.query.word("type", DroneClass.self)
         var after = try PageCursor.place(.drones, in: call.query) ?? []
+        let readable = call.identity.readable(.drone)
         var items: [[UInt8]] = []
         var lookedAt = 0
         var next: [UInt8]?
         // Documents are passed on as they are stored, if they are drones.
         repeat {
             let page = try await gateway.client.scan(
-                prefix: Array(FleetNames.dronePrefix.utf8), after: after, limit: limit - items.count)
+                readable, base: Array(FleetNames.dronePrefix.utf8), after: after, limit: limit - items.count)
             for item in page.items {
                 guard case .value(let bytes) = item.cell.content,
                     let drone = try? StoredJSON.decode(DroneDocument.self, from: bytes, key: "").drone,

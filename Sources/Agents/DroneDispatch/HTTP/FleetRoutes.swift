@@ -19,16 +19,18 @@ struct FleetRoutes {
         [
             Route(.get, "/zones", .open, .readCity, zones),
             Route(.get, "/fleet/base-map", .open, .baseMap, showBaseMap),
-            Route(.get, "/fleet/stats", .client, .fleetStatistics, showStatistics),
-            Route(.get, "/fleet/service-levels", .client, .serviceLevels, serviceLevels),
-            Route(.get, "/fleet/alerts", .client, .fleetAlerts, alerts),
-            Route(.get, "/fleet/stream", .client, .followFleet) { try await stream.response(to: $0) },
+            Route(.get, "/fleet/stats", .client, .fleetStatistics, touches: .everything, showStatistics),
+            Route(.get, "/fleet/service-levels", .client, .serviceLevels, touches: .everything, serviceLevels),
+            Route(.get, "/fleet/alerts", .client, .fleetAlerts, touches: .everything, alerts),
+            Route(.get, "/fleet/stream", .client, .followFleet, touches: .filtered(.drone)) {
+                try await stream.response(to: $0)
+            },
         ]
     }
 
     /// The output of `/fleet/stream`.
     static let sources = [
-        StreamSource(topic: FleetNames.droneUpdates, event: "drone"),
+        StreamSource(topic: FleetNames.droneUpdates, event: "drone", about: .init(.drone, namedBy: "id")),
         StreamSource(topic: FleetNames.deliveryRequests, event: "delivery") {
             FleetEvent.header(FleetEvent.idHeader, of: $0)
         },

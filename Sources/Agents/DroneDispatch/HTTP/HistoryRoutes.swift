@@ -14,8 +14,8 @@ struct HistoryRoutes {
 
     var routes: [Route] {
         [
-            Route(.get, "/fleet/history", .client, .fleetHistory, overview),
-            Route(.get, "/drones/{id}/trail", .client, .trail, trail),
+            Route(.get, "/fleet/history", .client, .fleetHistory, touches: .everything, overview),
+            Route(.get, "/drones/{id}/trail", .client, .trail, touches: .path(.read, .drone, "id"), trail),
         ]
     }
 

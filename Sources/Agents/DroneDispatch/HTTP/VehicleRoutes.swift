@@ -23,12 +23,17 @@ struct VehicleRoutes {
 
     var routes: [Route] {
         [
-            Route(.put, "/drones/{id}", .operator, .joinFleet(fleet.rules), join),
-            Route(.delete, "/drones/{id}", .operator, .leaveFleet, leave),
-            Route(.post, "/drones/{id}/telemetry", .client, Operation.report.quick, report),
-            Route(.get, "/drones/{id}/mission", .client, .readMission, mission),
-            Route(.get, "/drones/{id}/missions", .client, .followMissions, missions),
-            Route(.post, "/drones/{id}/mission", .client, Operation.advanceMission.quick, advance),
+            Route(.put, "/drones/{id}", .operator, .joinFleet(fleet.rules), touches: .path(.write, .drone, "id"), join),
+            Route(.delete, "/drones/{id}", .operator, .leaveFleet, touches: .closed, leave),
+            Route(
+                .post, "/drones/{id}/telemetry", .client, Operation.report.quick, touches: .path(.write, .drone, "id"),
+                report),
+            Route(.get, "/drones/{id}/mission", .client, .readMission, touches: .path(.read, .drone, "id"), mission),
+            Route(
+                .get, "/drones/{id}/missions", .client, .followMissions, touches: .path(.read, .drone, "id"), missions),
+            Route(
+                .post, "/drones/{id}/mission", .client, Operation.advanceMission.quick,
+                touches: .path(.write, .drone, "id"), advance),
         ]
     }
 
@@ -40,9 +45,10 @@ struct VehicleRoutes {
 
     /// Bytes of a vehicle's name, at most.
     private static let nameMax = 64
+    static let expectedName = "up to \(nameMax) letters, digits, '-', '_' and '.', the first a letter or a digit"
 
     /// Whether a vehicle may have a name: one that fits into an address and a line as it is.
-    private static func isName(_ id: String) -> Bool {
+    @Sendable static func isName(_ id: String) -> Bool {
         func isPlain(_ byte: UInt8) -> Bool {
             (48...57).contains(byte) || (65...90).contains(byte) || (97...122).contains(byte)
         }
@@ -53,9 +59,7 @@ struct VehicleRoutes {
     private func join(_ call: Call) async throws -> Response {
         let id = try id(call)
         guard Self.isName(id) else {
-            let detail =
-                "expected up to \(Self.nameMax) letters, digits, '-', '_' and '.', the first a letter or a digit"
-            throw Problem.invalidBody([FieldError(field: "id", detail: detail)])
+            throw Problem.invalidBody([FieldError(field: "id", detail: "expected \(Self.expectedName)")])
         }
         // Two vehicles of one name would fight for it; who asks for a new one learns that it is taken.
         if case .absent = try WriteCondition(call), let present = try await fleet.drone(id) {
@@ -143,7 +147,11 @@ struct VehicleRoutes {
         let waitMs = try call.query.integer("wait_ms", in: 0...Self.waitMsMax) ?? 0
         guard let drone = try await fleet.drone(id) else { throw Self.noDrone(id) }
         var mission = try await document(drone.value)
-        if mission == nil, waitMs > 0 { mission = try await nextMission(id, waitMs: waitMs) }
+        if mission == nil, waitMs > 0 {
+            let slot = try gateway.waits.acquire(for: call)
+            defer { slot.release() }
+            mission = try await nextMission(id, waitMs: waitMs)
+        }
         return mission.map { .json($0) } ?? Response(status: .noContent)
     }
 

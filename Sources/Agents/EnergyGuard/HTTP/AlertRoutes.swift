@@ -16,7 +16,9 @@ struct AlertRoutes {
 
     var routes: [Route] {
         [
-            Route(.get, "/anomalies/stream", .client, .followAlerts) { try await stream.response(to: $0) },
+            Route(.get, "/anomalies/stream", .client, .followAlerts, touches: .filtered(.floor)) {
+                try await stream.response(to: $0)
+            },
             Route(.post, "/internal/broadcast", .open, .broadcast, broadcast),
         ]
     }
@@ -24,7 +26,7 @@ struct AlertRoutes {
     /// The output of `/anomalies/stream`.
     static let sources = [
         // An alert has an event for each of its changes.
-        StreamSource(topic: EnergyTopics.alerts, event: "anomaly") { record in
+        StreamSource(topic: EnergyTopics.alerts, event: "anomaly", about: .init(.floor, namedBy: "piano")) { record in
             guard let document = try? JSONValue(parsing: record.value), case .string(let id)? = document["id"] else {
                 return nil
             }

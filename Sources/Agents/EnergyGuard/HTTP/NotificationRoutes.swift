@@ -12,11 +12,14 @@ struct NotificationRoutes {
     var routes: [Route] {
         let limits = gateway.configuration.limits
         return [
-            Route(.get, "/notifications", .client, .listNotifications(energy.settings.rules, limits), list),
-            Route(.get, "/notifications/unread_count", .client, .countUnread, unreadCount),
-            Route(.get, "/notifications/{id}", .client, .readNotification, notification),
-            Route(.post, "/notifications/mark_read", .client, .markRead(limits), markRead),
-            Route(.post, "/notifications/{id}/acknowledge", .operator, .acknowledge, acknowledge),
+            Route(
+                .get, "/notifications", .client, .listNotifications(energy.settings.rules, limits),
+                touches: .filtered(.floor), list),
+            Route(
+                .get, "/notifications/unread_count", .client, .countUnread, touches: .all(.read, .floor), unreadCount),
+            Route(.get, "/notifications/{id}", .client, .readNotification, touches: .filtered(.floor), notification),
+            Route(.post, "/notifications/mark_read", .client, .markRead(limits), touches: .closed, markRead),
+            Route(.post, "/notifications/{id}/acknowledge", .operator, .acknowledge, touches: .closed, acknowledge),
         ]
     }
 
@@ -27,6 +30,7 @@ struct NotificationRoutes {
         wanted.sinceMs = try call.query.moment("since_ts")
         wanted.unread = try call.query.flag("unread")
         wanted.piano = try call.query.integer("piano", in: energy.settings.rules.reading.floors)
+        wanted.floors = call.identity.readableFloors
         wanted.type = try call.query.word("type", AlertType.self)?.rawValue
         wanted.excludedType = try call.query.word("exclude_type", AlertType.self)?.rawValue
         wanted.state = try call.query.word("state", AlertDocument.State.self)
@@ -36,7 +40,8 @@ struct NotificationRoutes {
 
     private func notification(_ call: Call) async throws -> Response {
         let id = call.parameter("id")
-        guard let alert = try await energy.notification(id: id) else {
+        guard let alert = try await energy.notification(id: id), call.identity.may(.read, .floor, String(alert.piano))
+        else {
             throw Problem.notFound("notification", "there is no notification \(id)")
         }
         return .json(try alert.encoded())

@@ -17,17 +17,33 @@ struct ReadingRoutes {
         return [
             Route(
                 .post, "/readings", .client,
-                Operation.takeReadings(rules, most: energy.settings.inputMax).quick.takingNonFinite, take),
-            Route(.get, "/floors", .client, .listFloors(rules, pages), floors),
-            Route(.get, "/floors/{n}/readings", .client, .readReadings(rules, pages), readings),
-            Route(.get, "/floors/{n}/baseline", .client, .readBaseline(rules), baseline),
-            Route(.get, "/floors/{n}/consumption", .client, .readConsumption(rules), consumption),
-            Route(.put, "/floors/{n}", .operator, .changeFloor(rules), change),
-            Route(.delete, "/floors/{n}", .operator, .removeFloor(rules), remove),
+                Operation.takeReadings(rules, most: energy.settings.inputMax).quick.takingNonFinite,
+                touches: .bodyNames(.write, .floor, Self.floorNames), take),
+            Route(.get, "/floors", .client, .listFloors(rules, pages), touches: .filtered(.floor), floors),
+            Route(
+                .get, "/floors/{n}/readings", .client, .readReadings(rules, pages), touches: .path(.read, .floor, "n"),
+                readings),
+            Route(
+                .get, "/floors/{n}/baseline", .client, .readBaseline(rules), touches: .path(.read, .floor, "n"),
+                baseline),
+            Route(
+                .get, "/floors/{n}/consumption", .client, .readConsumption(rules), touches: .path(.read, .floor, "n"),
+                consumption),
+            Route(.put, "/floors/{n}", .operator, .changeFloor(rules), touches: .closed, change),
+            Route(.delete, "/floors/{n}", .operator, .removeFloor(rules), touches: .closed, remove),
         ]
     }
 
     private var limits: ReadingLimits { energy.settings.rules.reading }
+
+    /// The floors that a body reports for, read as ``ReadingInput`` reads them. A reading without a valid floor is never stored.
+    @Sendable private static func floorNames(in body: JSONValue) -> [String] {
+        let readings = if case .array(let elements) = body { elements } else { [body] }
+        return readings.compactMap { reading in
+            var fields = FieldReader(reading)
+            return fields?.integer("piano").map(String.init)
+        }
+    }
 
     private func take(_ call: Call) async throws -> Response {
         let invalid = try call.query.word("invalid", ReadingDocument.Invalid.self) ?? .refuse
@@ -48,7 +64,7 @@ struct ReadingRoutes {
         let limit = try call.query.integer("limit", in: 1...pageLimits.pageMax) ?? pageLimits.pageDefault
         let after = try PageCursor.place(.floors, in: call.query).flatMap { Int(String(decoding: $0, as: UTF8.self)) }
         let find = call.query["find"]
-        let page: [ListedFloor]
+        var wanted = call.identity.readableFloors
         if let text = call.query["floors"] {
             let parts = text.split(separator: ",", omittingEmptySubsequences: false)
             let numbers = parts.compactMap { $0.count <= 7 && $0.allSatisfy(\.isNumber) ? Int($0) : nil }
@@ -56,7 +72,11 @@ struct ReadingRoutes {
                 throw Problem.invalidParameter(
                     "floors", "expected at most \(ListedFloor.namedMax) numbers, as in 1,2,7")
             }
-            page = try await energy.floors(numbers: Set(numbers).filter { $0 > after ?? -1 }.sorted())
+            wanted = wanted?.intersection(numbers) ?? Set(numbers)
+        }
+        let page: [ListedFloor]
+        if let wanted {
+            page = try await energy.floors(numbers: wanted.filter { $0 > after ?? -1 }.sorted())
                 .filter { find.map($0.isCalled) ?? true }
         } else {
             page = try await energy.floors(after: after, limit: limit + 1, find: find)

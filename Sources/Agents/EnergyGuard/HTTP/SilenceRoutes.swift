@@ -9,9 +9,9 @@ struct SilenceRoutes {
     var routes: [Route] {
         let rules = energy.settings.rules
         return [
-            Route(.get, "/silences", .client, .listSilences(rules), list),
-            Route(.post, "/silences", .operator, .addSilence(rules), add),
-            Route(.delete, "/silences/{id}", .operator, .removeSilence, remove),
+            Route(.get, "/silences", .client, .listSilences(rules), touches: .all(.read, .floor), list),
+            Route(.post, "/silences", .operator, .addSilence(rules), touches: .closed, add),
+            Route(.delete, "/silences/{id}", .operator, .removeSilence, touches: .closed, remove),
         ]
     }
 

@@ -17,8 +17,12 @@ struct ThresholdRoutes {
 
     var routes: [Route] {
         [
-            Route(.get, "/admin/thresholds", .client, .readThresholds(energy.settings.rules), thresholds),
-            Route(.put, "/admin/thresholds", .admin, .setThresholds(energy.settings.rules), setThresholds),
+            Route(
+                .get, "/admin/thresholds", .client, .readThresholds(energy.settings.rules),
+                touches: .all(.read, .floor), thresholds),
+            Route(
+                .put, "/admin/thresholds", .admin, .setThresholds(energy.settings.rules), touches: .closed,
+                setThresholds),
         ]
     }
 

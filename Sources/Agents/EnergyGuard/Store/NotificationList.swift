@@ -8,6 +8,8 @@ package struct NotificationFilter: Sendable {
     package var unread: Bool?
     /// Of this floor.
     package var piano: Int?
+    /// Of one of these floors.
+    package var floors: Set<Int>?
     /// Of this type.
     package var type: String?
     /// Of any type but this one.
@@ -23,6 +25,7 @@ package struct NotificationFilter: Sendable {
 
     func includes(_ alert: AlertDocument) -> Bool {
         alert.timestampMs >= sinceMs ?? .min && alert.isUnread == unread ?? alert.isUnread
+            && floors?.contains(alert.piano) != false
             && alert.piano == piano ?? alert.piano && alert.type == type ?? alert.type
             && alert.type != excludedType && (state == nil || alert.state == state)
     }

@@ -1,0 +1,21 @@
+extension Route {
+    /// A sentence for the reference about the grant that opens the route; empty for a route that needs no token.
+    var grantText: String {
+        guard role != .open else { return "" }
+        func grant(_ access: Access, _ kind: ResourceKind, _ name: String) -> String {
+            "`\(access.word):\(kind.name):\(name)`"
+        }
+        return switch resources ?? .closed {
+        case .closed: "No grant permits it."
+        case .everything: "Grant: `\(Grant.readEverything)`."
+        case .all(let access, let kind): "Grant: \(grant(access, kind, "*"))."
+        case .path(let access, let kind, let name), .query(let access, let kind, let name),
+            .body(let access, let kind, let name):
+            "Grant: \(grant(access, kind, "{\(name)}"))."
+        case .queryPrefix(let access, let kind, let name): "Grant: \(grant(access, kind, "{\(name)}*"))."
+        case .bodyNames(let access, let kind, _), .eachChecked(let access, let kind):
+            "Grant: \(grant(access, kind, "NAME")) for each \(kind.name)."
+        case .filtered(let kind): "With grants, it shows only what \(grant(.read, kind, "NAME")) permits."
+        }
+    }
+}

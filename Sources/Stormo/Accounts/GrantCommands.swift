@@ -1,0 +1,87 @@
+import ArgumentParser
+import CommandKit
+import Gateway
+
+/// A command whose subcommands `allow` and `disallow` change the grants of its accounts.
+protocol GrantHolder: SendableMetatype {
+    /// "token" or "user".
+    static var noun: String { get }
+    static func changeGrants(of name: String, _ change: GrantChange, in accounts: inout Accounts) throws(AccountError)
+        -> Grants
+}
+
+extension TokenCommand: GrantHolder {
+    static let noun = "token"
+
+    static func changeGrants(of name: String, _ change: GrantChange, in accounts: inout Accounts) throws(AccountError)
+        -> Grants
+    {
+        try accounts.changeGrants(ofToken: name, change)
+    }
+}
+
+extension UserCommand: GrantHolder {
+    static let noun = "user"
+
+    static func changeGrants(of name: String, _ change: GrantChange, in accounts: inout Accounts) throws(AccountError)
+        -> Grants
+    {
+        try accounts.changeGrants(ofUser: name, change)
+    }
+}
+
+/// `stormo token allow` and `stormo user allow`.
+struct AllowCommand<Holder: GrantHolder>: AsyncParsableCommand {
+    static var configuration: CommandConfiguration {
+        CommandConfiguration(
+            commandName: "allow", abstract: "Add grants to a \(Holder.noun).",
+            discussion: "  stormo \(Holder.noun) allow billing 'write:key:billing/*' read:topic:orders")
+    }
+
+    @OptionGroup var arguments: GrantArguments
+    @Flag(help: "Replace its present grants, or its role, with these grants.") var replace = false
+
+    func run() async throws {
+        let grants = arguments.grants
+        try await arguments.apply(
+            replace ? .replace(grants) : .add(grants), as: replace ? "allow only" : "allow", to: Holder.self)
+    }
+}
+
+/// `stormo token disallow` and `stormo user disallow`.
+struct DisallowCommand<Holder: GrantHolder>: AsyncParsableCommand {
+    static var configuration: CommandConfiguration {
+        CommandConfiguration(
+            commandName: "disallow", abstract: "Remove grants from a \(Holder.noun), and end its open streams.",
+            discussion: "Without its last grant the \(Holder.noun) may do nothing.")
+    }
+
+    @OptionGroup var arguments: GrantArguments
+
+    func run() async throws { try await arguments.apply(.remove(arguments.grants), as: "disallow", to: Holder.self) }
+}
+
+/// The arguments of both commands.
+struct GrantArguments: ParsableArguments {
+    private struct Result: Encodable, Sendable {
+        let name: String
+        let grants: [String]
+    }
+
+    @Argument(help: "Its name.") var name: String
+    @Argument(help: ArgumentHelp(Grant.help), transform: Grant.parse) var grants: [Grant]
+    @OptionGroup var flags: ClientFlags
+    @OptionGroup var format: OutputOptions
+
+    /// - Parameter verb: names the change in the audit log.
+    func apply<Holder: GrantHolder>(_ change: GrantChange, as verb: String, to _: Holder.Type) async throws {
+        let name = name
+        // The session's name is cut at 255 bytes, and must keep its end, which says who ran the command.
+        let summary = String(decoding: Grants(grants).summary.utf8.prefix(100), as: UTF8.self)
+        let session = try ClientSession(flags, name: "\(Holder.noun) \(verb) \(name) \(summary)")
+        let result = try await session.changeAccounts { accounts throws(AccountError) in
+            try Holder.changeGrants(of: name, change, in: &accounts)
+        }
+        format.print(Result(name: name, grants: result.texts), lines: ["the grants of \(name): \(result.summary)"])
+    }
+}
