@@ -229,7 +229,7 @@ let package = Package(
         tests("NodeShellTests", ["NodeShell", "NodeCore", "Membership", "Wire"]),
         tests(
             "GatewayTests",
-            [
+            applicationModules + [
                 "JSON", "Gateway", "ApplicationKit", "GuestBook", "Settings", "StormoClient", "NodeShell", "NodeCore",
                 "Wire",
                 "WireTransport", "TestKit", httpTypes, nioCore, nioHTTP1, nioEmbedded, logging, lifecycle,
