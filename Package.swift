@@ -120,8 +120,10 @@ let package = Package(
             ["Wire", "Certificates", "COpenSSL", nioCore, nioPosix, nioSSL, logging, deque]),
         library("WireProbe", "Wire/WireProbe", ["Wire", "WireTransport", "JSON", nioCore, nioPosix]),
         library(
+            "ClusterAccess", "Wire/ClusterAccess", ["Settings", "Wire", "Certificates", "WireTransport", logging]),
+        library(
             "StormoClient", "Wire/StormoClient",
-            ["Wire", "WireTransport", "Membership", nioCore, nioPosix, logging, deque]),
+            ["Wire", "WireTransport", "ClusterAccess", "Settings", "Membership", nioCore, nioPosix, logging, deque]),
 
         // Node: what a cluster member decides, keeps and does.
         .systemLibrary(
@@ -164,7 +166,7 @@ let package = Package(
         // CommandKit: what a command needs to find the cluster and print its result.
         library(
             "CommandKit", "CommandKit",
-            ["Settings", "JSON", "Wire", "Certificates", "WireTransport", "StormoClient", arguments, logging, yams]),
+            ["Settings", "JSON", "Wire", "ClusterAccess", "WireTransport", "StormoClient", arguments, logging, yams]),
 
         // Agents: the applications. Each has its rules, its agents, and what it adds to gateways and settings.
         library(
@@ -219,7 +221,10 @@ let package = Package(
         tests("WireTransportTests", ["WireTransport", "Certificates", "Wire", "TestKit", nioCore, nioPosix]),
         tests(
             "StormoClientTests",
-            ["StormoClient", "Wire", "WireTransport", "TestKit", nioCore, nioPosix, nioEmbedded, logging]),
+            [
+                "StormoClient", "ClusterAccess", "Certificates", "Wire", "WireTransport", "TestKit", nioCore, nioPosix,
+                nioEmbedded, logging,
+            ]),
         tests("MembershipTests", ["Membership", "Wire"]),
         tests("NodeCoreTests", ["NodeCore", "Simulation", "Membership", "Wire"], exclude: ["Golden"]),
         tests(

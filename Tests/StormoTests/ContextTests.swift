@@ -30,6 +30,23 @@ import Testing
         }
     }
 
+    @Test(arguments: ["prod", "it's", "'", "a: b # c", " [ü] ", "\"\\n\""])
+    func `a value that is written is read back, also as YAML`(value: String) throws {
+        let text = "# Comment\r\n\n\(ContextFile.line(key: "cluster", value: value))\r\nseeds: a:1,b:2\n"
+        let entries = try ContextFile.entries(text: text, path: "x")
+        #expect(entries["cluster"] == FileValue(text: value, place: "x:3"))
+        #expect(try entries == ConfigurationFile(text: text, path: "x", known: SettingCatalogue.all).entries)
+    }
+
+    @Test(arguments: [
+        "cluster: a # b", "cluster: \"a\"", "cluster: 'a' 'b'", "cluster: 'a", "cluster: ''", "cluster:a",
+        "cluster: a:",
+        "cluster: a\n  b", "cluster: a\ncluster: b", "seeds: [a:1]", "node:\n  name: a", "secret: a", "cluster",
+    ])
+    func `other YAML is left to the YAML parser`(text: String) {
+        #expect(throws: ConfigurationError.self) { try ContextFile.entries(text: text, path: "x") }
+    }
+
     @Test(arguments: ["", "../up", ".hidden", "a/b", "a b"])
     func namesAreFileNames(name: String) throws {
         try withContexts { contexts, _ in

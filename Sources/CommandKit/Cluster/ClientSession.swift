@@ -80,6 +80,7 @@ package struct ClientSession: Sendable {
             seeds: addresses.map(\.description), clusterName: up?.cluster ?? cluster,
             credentials: Credentials(contents), role: .tool, name: name)
         configuration.findsLostWrites = true
+        configuration.connectTimeoutMs = timeoutMs
         self.configuration = configuration
     }
 
@@ -142,23 +143,6 @@ package struct ClientSession: Sendable {
     package func run<Result: Sendable>(
         needsRing: Bool = true, _ body: @escaping @Sendable (StormoClient) async throws -> Result
     ) async throws -> Result {
-        let client = StormoClient(configuration: configuration, logger: logger)
-        return try await withThrowingTaskGroup(of: Result?.self) { group in
-            group.addTask {
-                try await client.run()
-                return nil
-            }
-            group.addTask {
-                do throws(ClientError) { try await client.waitUntilReady(timeoutMs: timeoutMs) } catch {
-                    guard !needsRing, client.cluster != nil else { throw error }
-                }
-                return try await body(client)
-            }
-            defer { group.cancelAll() }
-            while let result = try await group.next() {
-                if let result { return result }
-            }
-            throw ClientError.closed
-        }
+        try await StormoClient.connect(to: configuration, logger: logger, needsRing: needsRing, body)
     }
 }

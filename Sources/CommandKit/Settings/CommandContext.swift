@@ -65,10 +65,13 @@ package struct CommandContext: Sendable {
     ) throws(ConfigurationError) -> ResolvedSettings {
         let setting = CommonSettings.configuration.definition
         var file: [String: FileValue] = [:]
-        var path = flags[setting.key] ?? environment[setting.variable]
-        if path == nil { path = try contextFile(definitions, flags: flags, environment: environment) }
-        if let path {
+        if let path = flags[setting.key] ?? environment[setting.variable] {
             file = try ConfigurationFile(path: path, known: catalogue).entries
+        } else if let path = try contextFile(definitions, flags: flags, environment: environment) {
+            // The host's file, and a context that was edited by hand, may use all of YAML and all settings.
+            do { file = try ContextFile.entries(path: path) } catch {
+                file = try ConfigurationFile(path: path, known: catalogue).entries
+            }
         } else if isBesideUp {
             file = try settingsOfUp(flags: flags, environment: environment)
         }

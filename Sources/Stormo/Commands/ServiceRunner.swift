@@ -87,9 +87,7 @@ enum ServiceRunner {
     ) async throws -> (Credentials, any Service) {
         let files = CredentialFiles(context.settings)
         let credentials = Credentials(try await files.cluster(reachedAt: host))
-        for path in try files.exposedSecrets(otherKey: context.settings.optional(GatewaySettings.key)) {
-            logger.warning("other users can read a secret; chmod 600 its file", metadata: ["file": "\(path)"])
-        }
+        try files.warnOfExposedSecrets(otherKey: context.settings.optional(GatewaySettings.key), to: logger)
         let renewal = CredentialRenewal(credentials, logger: logger) { () async throws(ConfigurationError) in
             try await files.cluster(reachedAt: host)
         }

@@ -26,10 +26,7 @@ struct ContextCommand: ParsableCommand {
         subcommands: [List.self, Add.self, Use.self, Remove.self], defaultSubcommand: List.self)
 
     private static func contexts() throws -> Contexts {
-        guard let contexts = Contexts(environment: ProcessInfo.processInfo.environment) else {
-            throw ConfigurationError.refused("there is no home directory for contexts: set HOME or XDG_CONFIG_HOME")
-        }
-        return contexts
+        try Contexts.required(environment: ProcessInfo.processInfo.environment)
     }
 
     private struct Listed: Encodable, Sendable {
@@ -73,9 +70,8 @@ struct ContextCommand: ParsableCommand {
             let contexts = try ContextCommand.contexts()
             let lines = Scope.definitions.compactMap { definition in
                 flags.given[definition.key].map { text in
-                    let value = definition.type == "path" ? Files.absolute(text) : text
-                    return
-                        "\(definition.key): '\(value.split(separator: "'", omittingEmptySubsequences: false).joined(separator: "''"))'"
+                    ContextFile.line(
+                        key: definition.key, value: definition.type == "path" ? Files.absolute(text) : text)
                 }
             }
             let isFirst = contexts.names.isEmpty

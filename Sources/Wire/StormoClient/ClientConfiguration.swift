@@ -1,3 +1,4 @@
+import ClusterAccess
 public import Wire
 public import WireTransport
 
@@ -8,11 +9,15 @@ public struct ClientConfiguration: Sendable {
     /// The cluster's name; a cluster of another name refuses.
     public var clusterName: String
     /// What this process proves itself with to the cluster, and what it accepts of nodes.
-    public var credentials: Credentials
+    public var credentials: Credentials { didSet { credentialFiles = nil } }
+    /// The files that ``credentials`` were read from, and from which a running client renews them.
+    var credentialFiles: CredentialFiles?
     /// What this process is.
     public var role: Role
     /// Its name, shown to operators.
     public var name: String
+    /// How long `StormoClient.connect` waits for the cluster, in milliseconds.
+    public var connectTimeoutMs: UInt64 = 5_000
     /// How long an operation may take in all, in milliseconds, retries included.
     public var operationTimeoutMs: UInt64 = 2_000
     /// Whether a plain write whose node went away waits until it can be found out what became of it, and is done if it was not: half

@@ -1,10 +1,13 @@
+import ClusterAccess
 public import Logging
+import Settings
 public import Wire
 
 /// A client of the cluster: it finds the nodes by a seed list, keeps the ring, sends every operation to the node that
 /// coordinates it, pipelines what is waiting on one connection per node, and tries again only where that is safe.
 ///
-/// Thread-safe; one per process is enough. `run()` must be running for operations to be answered.
+/// Thread-safe; one per process is enough. `connect(to:logger:_:)` makes one and runs it. A client that is made by its
+/// initializer answers operations only while `run()` is running.
 public final class StormoClient: Sendable {
     let router: Router
 
@@ -12,14 +15,24 @@ public final class StormoClient: Sendable {
     public let configuration: ClientConfiguration
 
     /// Makes a client; nothing is connected before `run()`.
-    public init(configuration: ClientConfiguration, logger: Logger) {
+    public init(configuration: ClientConfiguration, logger: Logger = Logger(label: "stormo")) {
         self.configuration = configuration
         router = Router(configuration: configuration, logger: logger)
     }
 
     /// Connects and keeps connected until the task is cancelled. Then all operations end: writes that a node may have taken
     /// with `outcomeUnknown`, all others with `closed`.
-    public func run() async throws { try await router.run() }
+    public func run() async throws {
+        guard let files = configuration.credentialFiles else { return try await router.run() }
+        let logger = router.engine.logger
+        try files.warnOfExposedSecrets(to: logger)
+        let renewal = CredentialRenewal(
+            configuration.credentials, logger: logger, read: { () throws(ConfigurationError) in try files.cluster() })
+        try await withThrowingDiscardingTaskGroup { group in
+            group.addTask { await renewal.renewUntilCancelled() }
+            try await router.run()
+        }
+    }
 
     /// Returns when the client has a ring and a live node. Throws `unreachable` after `timeoutMs`, and `refused` as soon as
     /// every seed refuses this side for its secret, cluster or version, or the seeds belong to two clusters; both say what the
@@ -105,6 +118,7 @@ public final class StormoClient: Sendable {
     }
 
     /// Gives a lock back by its token. Not applied: it is no longer held under this token.
+    @discardableResult
     public func release(_ name: String, token: Ballot) async throws(ClientError) -> WriteAnswer {
         try await write(Self.lockKey(name), .release(token: token), consistency: .serial)
     }

@@ -39,7 +39,7 @@ public struct GroupConsumer: Sendable {
     public init(
         client: StormoClient, topic: String, group: String, start: StartPosition = .earliest,
         deadLetters: DeadLetterPolicy? = nil, commitMs: UInt64 = 0, partMax: Int? = nil, isStaticMember: Bool = false,
-        logger: Logger
+        logger: Logger = Logger(label: "stormo")
     ) {
         self.client = client
         self.topic = topic
@@ -89,7 +89,7 @@ public struct TopicTail: Sendable {
     public let logger: Logger
 
     /// A tail; nothing happens before `run`.
-    public init(client: StormoClient, topic: String, logger: Logger) {
+    public init(client: StormoClient, topic: String, logger: Logger = Logger(label: "stormo")) {
         self.client = client
         self.topic = topic
         self.logger = logger

@@ -9,6 +9,8 @@ package struct SystemError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The error number, as in errno(3).
     package let number: Int32
 
+    package init(number: Int32) { self.number = number }
+
     package var description: String { Files.text(ofError: number) }
 }
 

@@ -23,7 +23,8 @@ package enum CommonSettings {
     package static let secret = Setting.text(
         .common, "secret", channels: .environment,
         "The cluster secret itself, instead of secret-file. Needed to listen beyond this host.")
-    static let acceptedSecretFile = Setting.path(
+    /// Need not exist.
+    package static let acceptedSecretFile = Setting.path(
         .common, "accepted-secret-file",
         "File with another secret that is accepted of others, while the cluster changes from one to the next. Counts as soon "
             + "as it exists.")
@@ -32,7 +33,8 @@ package enum CommonSettings {
         "Directory with stormo.crt, stormo.key and ca.crt, as 'stormo cert' makes it: connections are encrypted, and both "
             + "sides must have a certificate of the cluster's authority. New files are taken over while the process runs."
     )
-    static let tlsOptional = Setting.toggle(
+    /// Counts only together with ``tls``.
+    package static let tlsOptional = Setting.toggle(
         .common, "tls-optional",
         "Accept and make connections without TLS too, while a running cluster changes over to it.")
     package static let insecure = Setting.toggle(

@@ -1,11 +1,10 @@
 import Certificates
-import Logging
-import ServiceLifecycle
-import Settings
-import WireTransport
+package import Logging
+package import Settings
+package import WireTransport
 
 /// Replaces a process's credentials when their files change, so that certificates and secrets are renewed without a restart.
-struct CredentialRenewal: Service {
+package struct CredentialRenewal: Sendable {
     /// How often the files are looked at.
     static let interval: Duration = .seconds(5)
 
@@ -14,7 +13,7 @@ struct CredentialRenewal: Service {
     private let read: @Sendable () async throws(ConfigurationError) -> Credentials.Contents?
 
     /// Renews `credentials` by what `read` gives.
-    init(
+    package init(
         _ credentials: Credentials, logger: Logger,
         read: @escaping @Sendable () async throws(ConfigurationError) -> Credentials.Contents?
     ) {
@@ -23,10 +22,10 @@ struct CredentialRenewal: Service {
         self.read = read
     }
 
-    func run() async throws {
+    /// Rereads the files until the task is cancelled. Files that cannot be used leave the present credentials in place.
+    package func renewUntilCancelled() async {
         var problem = (text: "", times: 0)
-        while !Task.isShuttingDownGracefully, !Task.isCancelled {
-            try? await cancelWhenGracefulShutdown { try await Task.sleep(for: Self.interval) }
+        while (try? await Task.sleep(for: Self.interval)) != nil {
             do throws(ConfigurationError) {
                 if let new = try await read() { replace(with: new) }
                 problem = ("", 0)

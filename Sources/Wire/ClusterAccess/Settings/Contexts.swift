@@ -21,6 +21,14 @@ package struct Contexts: Sendable {
         path = "\(base)/stormo/contexts"
     }
 
+    /// The present user's. Throws without a home directory.
+    package static func required(environment: [String: String]) throws(ConfigurationError) -> Contexts {
+        guard let contexts = Contexts(environment: environment) else {
+            throw .refused("there is no home directory for contexts: set HOME or XDG_CONFIG_HOME")
+        }
+        return contexts
+    }
+
     private var currentPath: String { "\(path)/current" }
 
     /// The path of a context's file, which need not exist.
@@ -43,7 +51,7 @@ package struct Contexts: Sendable {
     package func existing(_ name: String) throws(ConfigurationError) -> String {
         guard names.contains(name) else {
             let known = names.isEmpty ? "there are none" : "there are \(names.joined(separator: ", "))"
-            throw .refused("no context is called '\(name)': \(known); 'stormo context add' makes one")
+            throw .refused("no context is called '\(name)' in \(path): \(known); 'stormo context add' makes one")
         }
         return file(name)
     }

@@ -1,4 +1,5 @@
 import Certificates
+package import Logging
 package import Settings
 import Wire
 package import WireTransport
@@ -52,6 +53,13 @@ package struct CredentialFiles: Sendable {
         ]
         return (secrets + keys).compactMap { $0 }.filter {
             Files.exists($0) && Files.isReadableByOthers($0) && !$0.hasPrefix("/run/secrets/")
+        }
+    }
+
+    /// Logs a warning for each of ``exposedSecrets(otherKey:)``.
+    package func warnOfExposedSecrets(otherKey: String? = nil, to logger: Logger) throws(ConfigurationError) {
+        for path in try exposedSecrets(otherKey: otherKey) {
+            logger.warning("other users can read a secret; chmod 600 its file", metadata: ["file": "\(path)"])
         }
     }
 

@@ -190,7 +190,7 @@ package enum Files {
     }
 
     /// Whether everybody may read the file. One of root's that a service reads by its group is safe.
-    static func isReadableByOthers(_ path: String) -> Bool {
+    package static func isReadableByOthers(_ path: String) -> Bool {
         let permissions = (try? FileManager.default.attributesOfItem(atPath: path))?[.posixPermissions] as? UInt
         return (permissions ?? 0) & 0o007 != 0
     }
