@@ -21,7 +21,8 @@ struct LimitedAccount {
     /// Requests a stream, and returns what has arrived once the head of the response is complete.
     func open(_ target: String) async throws -> (socket: HTTPSocket, head: String) {
         let socket = try send(target)
-        return (socket, await socket.receive(until: "\r\n\r\n"))
+        let head = await socket.receive(until: "\r\n\r\n")
+        return (socket, head)
     }
 
     /// Requests a stream without reading any of it.

@@ -17,6 +17,7 @@ package enum DroneDispatchApplication: Application {
         AssignmentBenchCommand.self, DispatchBenchCommand.self,
     ]
     package static let pages = [Page(path: "/dashboard", title: "Fleet", file: "fleet.html")]
+    /// Grants can name a drone by its id.
     package static let resourceKinds: [ResourceKind] = [.drone]
     package static let settings = DroneDispatchSettings.all
     /// The rules that gateways and agents share.

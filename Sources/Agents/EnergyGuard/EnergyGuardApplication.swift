@@ -10,6 +10,7 @@ package enum EnergyGuardApplication: Application {
     package static let agents: [any Agent.Type] = [IngestorAgent.self, DetectorAgent.self, SensorSimulatorAgent.self]
     package static let commands: [any ParsableCommand.Type] = [EnergyCommand.self]
     package static let pages = [Page(path: "/dashboard/energy", title: "Energy", file: "energy.html")]
+    /// Grants can name a floor by its number.
     package static let resourceKinds: [ResourceKind] = [.floor]
     package static let settings = EnergyGuardSettings.all
     /// What gateways and agents share, and the token of alerts from other systems.

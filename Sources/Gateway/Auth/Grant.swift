@@ -66,6 +66,7 @@ extension Grant {
 /// One name, or all names that begin with a prefix.
 package struct NamePattern: Sendable, Hashable, CustomStringConvertible {
     package let bytes: [UInt8]
+    /// Whether longer names that begin with `bytes` match too.
     package let isPrefix: Bool
 
     package var description: String { String(decoding: bytes, as: UTF8.self) + (isPrefix ? "*" : "") }

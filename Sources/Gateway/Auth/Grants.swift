@@ -9,6 +9,7 @@ package struct Grants: Sendable, Hashable {
     /// The most grants of one account. A request checks each of them.
     package static let countMax = 64
 
+    /// Sorts the grants and drops duplicates, so that equal sets compare equal.
     package init(_ grants: [Grant]) {
         all = Set(grants).sorted { $0.description.utf8.lexicographicallyPrecedes($1.description.utf8) }
     }

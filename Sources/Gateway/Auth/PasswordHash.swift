@@ -109,6 +109,7 @@ package struct GatewayUser: Sendable, Hashable {
     /// Since when they have it, in milliseconds since 1970. Sessions from before have ended.
     package let sinceMs: UInt64
 
+    /// Grants take the place of the role.
     package init(name: String, role: AccessRole, grants: Grants? = nil, password: PasswordHash, sinceMs: UInt64 = 0) {
         self.name = name
         self.role = grants == nil ? role : .open

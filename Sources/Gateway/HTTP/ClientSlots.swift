@@ -12,6 +12,7 @@ package final class ClientSlots: Sendable {
         fileprivate let client: String
         fileprivate let count: Int
 
+        /// Returns the slots to the gateway and to their client.
         package func release() { slots.release(count, of: client) }
     }
 
