@@ -125,8 +125,9 @@ else
 	STORMO_BINARY=$(CURDIR)/$(RELEASE) STORMO_EARLIER_BINARY=$(EARLIER) $(TEST) --no-parallel --filter '^ProcessTests\..*UpgradeTests'
 endif
 
-# These start the program that users run: the release build.
+# These start the program that users run: the release build. The first build of the outside package can take longer than a test may.
 test-long: tests
+	! grep -Eq $(PROCESSES) <<< ProcessTests.SwiftPackageTests/ || Tests/SwiftClient/build.py
 	STORMO_BINARY=$(CURDIR)/$(RELEASE) Tests/run-lanes --lanes $(LANES) .build/release/stormoPackageTests.xctest $(PROCESSES)
 
 test-tools: test-packages
