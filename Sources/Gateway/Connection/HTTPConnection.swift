@@ -59,8 +59,8 @@ struct HTTPConnection {
     /// Of the present request; nil between requests and for one without a valid head.
     private var headers: RequestHeaders?
     private var unread = Unread.nothing
-    private var isInputClosed = false
-    private var isDraining = false
+    private(set) var isInputClosed = false
+    private(set) var isDraining = false
     /// When the present state times out, on the clock of `nowMs`; nil while the connection waits for the gateway.
     private(set) var deadlineMs: UInt64?
 

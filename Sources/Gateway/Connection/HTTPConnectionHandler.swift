@@ -16,6 +16,8 @@ final class HTTPConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
     private var stream: Task<Void, Never>?
     /// Fires at or before the connection's deadline. It is moved only to an earlier time, so most requests do not touch it.
     private var timer: (task: Scheduled<Void>, atMs: UInt64)?
+    /// Ends the wait of the present request's handler; see ``LongWait``.
+    private var interrupt: ((_ hasClientLeft: Bool) -> Void)?
     private var isReadHeld = false
     private var isAdvancing = false
 
@@ -32,6 +34,18 @@ final class HTTPConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
         let decoder = RequestDecoder(authenticator: pipeline.value.authenticator) { handler.connection.receive($0) }
         try channel.pipeline.syncOperations.addHandlers(decoder.handlers + [handler])
         try HTTPSNegotiation.install(in: channel, by: pipeline.value.configuration.https)
+    }
+
+    /// Calls `interrupt` once, on the channel's event loop, if the client stops sending or the connection drains before the present
+    /// request has its response.
+    static func onInterruption(
+        of channel: any Channel, _ interrupt: @escaping @Sendable (_ hasClientLeft: Bool) -> Void
+    ) {
+        channel.pipeline.handler(type: HTTPConnectionHandler.self).whenComplete { found in
+            // A closed channel has no handlers.
+            guard let handler = try? found.get() else { return interrupt(true) }
+            handler.advance { handler.interrupt = interrupt }
+        }
     }
 
     // MARK: Events of the channel
@@ -66,6 +80,7 @@ final class HTTPConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
         let nowMs = SystemClock.monotonicMs
         while let action = connection.nextAction(nowMs: nowMs, isWritable: channel.isWritable) { perform(action) }
         isAdvancing = false
+        if connection.isInputClosed || connection.isDraining { interrupt.take()?(connection.isInputClosed) }
         updateTimer(nowMs: nowMs)
         if isReadHeld, connection.wantsInput {
             isReadHeld = false
@@ -122,6 +137,7 @@ final class HTTPConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
 
     private func respond(_ result: Result<Response, any Error>) {
         guard let exchange = exchange.take() else { preconditionFailure("a request has one response") }
+        interrupt = nil
         write(exchange.finish(result), exchange.pipeline)
     }
 

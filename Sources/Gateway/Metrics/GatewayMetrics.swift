@@ -103,6 +103,8 @@ final class GatewayMetrics: Sendable {
         var counters = [UInt64](repeating: 0, count: GatewayCounter.allCases.count)
         var requests: [Series: Requests] = [:]
         var inFlight = 0
+        /// The requests in flight that are in a ``LongWait``.
+        var waiting = 0
     }
 
     private let state = Mutex(State())
@@ -115,14 +117,20 @@ final class GatewayMetrics: Sendable {
         state.withLock { $0.counters[index] += amount }
     }
 
-    /// Begins a request, unless `most` are in flight.
+    /// Begins a request, unless `most` are in flight that do not wait.
     func begin(most: Int) -> Bool {
         state.withLock { state in
-            guard state.inFlight < most else { return false }
+            guard state.inFlight - state.waiting < most else { return false }
             state.inFlight += 1
             return true
         }
     }
+
+    /// Counts requests in flight that begin to wait, or with a negative `count` have ended their wait.
+    func addWaiting(_ count: Int) { state.withLock { $0.waiting += count } }
+
+    /// The requests in flight that wait.
+    var waiting: Int { state.withLock(\.waiting) }
 
     /// Ends a request.
     func end(_ series: Series, ms: Double) {

@@ -1,0 +1,30 @@
+import NIOCore
+import Synchronization
+
+/// One request's wait for something to happen, such as a message. The wait holds one of the gateway's slots for waiting requests instead
+/// of a place among the requests in flight, and uses no timer: the connection interrupts it.
+final class LongWait: Sendable {
+    private let isAbandoned = Atomic(false)
+
+    /// Whether the client stopped sending during ``run(for:in:_:)``. It will probably not read the response.
+    var hasClientLeft: Bool { isAbandoned.load(ordering: .relaxed) }
+
+    /// Runs `body` in a task that is cancelled when the client leaves or the gateway stops accepting connections. Throws 503 if the
+    /// gateway or this client has too many waiting requests.
+    func run<Value: Sendable>(
+        for call: Call, in context: GatewayContext, _ body: @escaping @Sendable () async throws -> Value
+    ) async throws -> Value {
+        let slot = try context.waits.acquire(for: call)
+        context.metrics.addWaiting(1)
+        defer {
+            context.metrics.addWaiting(-1)
+            slot.release()
+        }
+        let task = Task { try await body() }
+        HTTPConnectionHandler.onInterruption(of: call.channel) { [self] hasClientLeft in
+            isAbandoned.store(hasClientLeft, ordering: .relaxed)
+            task.cancel()
+        }
+        return try await task.value
+    }
+}
