@@ -1,7 +1,6 @@
+import StormoClient
 import Testing
 import Wire
-
-@testable import Gateway
 
 @Suite struct LockHolderTests {
     @Test func onlyTheSameRequestOfTheSameOwnerIsTheHolder() {

@@ -154,7 +154,12 @@ extension Operation {
         details:
             "A key never returns to an earlier version, but intermediate versions may be skipped. An expired key produces a `delete` with its last version. After `reset` the position is lost and the full state is sent again. An event may cover several writes, so it has no `traceparent`.",
         parameters: [.query("prefix", .text(0...WireLimits.keyBytesMax), "Only keys with this prefix.")]
-            + Parameter.lastEventID,
+            + [
+                .query(
+                    "synced", .flag,
+                    "Adds the event `synced`: once after the initial state, even an empty one, and again after the state that follows each `reset`."
+                )
+            ] + Parameter.lastEventID,
         answers: [
             .events([
                 (
@@ -163,19 +168,124 @@ extension Operation {
                         "KeyEvent")
                 ),
                 ("delete", .object([.required("key", .text), .required("version", .version)]).named("KeyDeletion")),
-                ("reset", .map(.any)),
+                ("reset", .map(.any)), ("synced", .map(.any)),
             ])
         ])
 }
 
+// Calls of KeyUpdateRoutes and KeyBatchRoutes.
+extension Operation {
+    private static let lifetime = Schema.seconds(WireLimits.ttlMsRange)
+    private static let batchSize = 1...KeyBatchRoutes.keysMax
+    private static let expectedVersion = Schema.Member.optional(
+        "if_version", .text(1...255), "Only if the key has this version.")
+
+    private static func results(_ members: [Schema.Member]) -> Answer {
+        let result = Schema.object(
+            [
+                .required("key", .text),
+                .required("status", .whole(200...599), "The status that a request for this key alone would have."),
+                .optional("code", .text, "For a failure, as in an error."), .optional("detail", .text),
+                .optional("version", .version.orNull), .optional("expires_at", .moment),
+            ] + members)
+        return .json(.object([.required("results", .list(result), "One for each entry, in order.")]))
+    }
+
+    static let incrementKey = Operation(
+        "incrementKey", .keys, "Adds to the integer in a key, atomically.",
+        details:
+            "Values are signed 64-bit integers, and a key that does not exist counts as 0. An existing key keeps its expiry to within about a second. A retry with the same `Idempotency-Key` is never applied twice: it gets the first response, or 504 if that is not known.",
+        body: .closed([
+            .required("key", .keyName),
+            .optional("by", .whole(Int.min...Int.max), "The amount. Default: 1."),
+            .optional("ttl", lifetime, "Seconds until the key expires, if this request creates it."),
+        ]).example(#"{"key":"visits","by":1}"#),
+        answers: [
+            .json(
+                .object([
+                    .required("key", .text), .required("value", .number, "The integer after this increment."),
+                    .required("version", .version.orNull, "Null if a later increment was part of the same write."),
+                    .optional("expires_at", .moment),
+                ]).named("Counter")),
+            .problem(.conflict, "not_an_integer", "the value is not a signed 64-bit integer"),
+            .problem(.conflict, "overflow", "the sum does not fit into a signed 64-bit integer"), computedKey,
+            invalidKey,
+        ])
+
+    static let touchKey = Operation(
+        "touchKey", .keys, "Sets the time to live of a key.", details: "The value stays and gets a new version.",
+        body: .closed([
+            .required("key", .keyName),
+            .required("ttl", lifetime.orNull, "Seconds until the key expires; null for never."),
+        ]).example(#"{"key":"session/ada","ttl":1800}"#),
+        answers: [
+            .json(.written, headers: ["ETag"]), .problem(.notFound, "key_not_found", "the key does not exist"),
+            computedKey, invalidKey,
+        ])
+
+    static let deleteKeys = Operation(
+        "deleteKeys", .keys, "Deletes keys that begin with a prefix.",
+        details:
+            "Repeat it with `cursor` until `next_cursor` is null. It is not atomic: a key that is written meanwhile may remain, and after a 504 some keys may be gone.",
+        parameters: [
+            .query("prefix", .keyName, "It must not be empty.", isRequired: true),
+            .query("limit", .whole(batchSize), "The most keys to delete. Default: \(batchSize.upperBound)."), .cursor,
+        ],
+        answers: [
+            .json(
+                .object([
+                    .required("deleted", .count),
+                    .required("next_cursor", .text.orNull, "Null when no keys are left."),
+                ]).named("DeletedKeys"))
+        ])
+
+    static let readKeys = Operation(
+        "readKeys", .keys, "Reads many keys, each with its own outcome.",
+        details:
+            "Each is a quorum read; together they are not a snapshot. Once the response has \(KeyBatchRoutes.responseBytesMax >> 20) MiB, further keys get status 413 and the code `response_too_large`: ask for them again.",
+        body: .closed([.required("keys", .list(.keyName, batchSize))]).example(#"{"keys":["a","b"]}"#),
+        idempotencyKey: .ignored,
+        answers: [results([.optional("value", .any), .optional("value_base64", .base64)])])
+
+    static let writeKeys = Operation(
+        "writeKeys", .keys, "Writes and deletes many keys, each with its own outcome.",
+        details:
+            "It is not a transaction. A key may appear once. If any entry is invalid, nothing is written.",
+        body: .closed([
+            .required(
+                "writes",
+                .list(
+                    .either(
+                        [
+                            Schema.Member.required("value", .any, "Any JSON."),
+                            .required("value_base64", .base64, "A value that is not JSON."),
+                        ].map { value in
+                            .closed([
+                                .required("key", .keyName), value, Schema.timeToLive, expectedVersion,
+                                .optional("if_absent", .flag, "Only if the key does not exist."),
+                            ])
+                        } + [
+                            .closed([.required("key", .keyName), .required("delete", .flag, "True."), expectedVersion])
+                        ]
+                    ), batchSize))
+        ]).example(#"{"writes":[{"key":"a","value":1,"ttl":60},{"key":"b","delete":true}]}"#),
+        answers: [results([]), computedKey])
+}
+
 // Calls of LockRoutes.
 extension Operation {
-    private static let lockName = Schema.Member.required("name", .text(1...LockRoutes.nameBytesMax))
-    private static let leaseTime: [Schema.Member] = [
-        .optional(
-            "ttl_sec", .seconds(WireLimits.leaseMsRange), "Seconds until the lock expires. Default: 30."),
-        .optional("ttl", .seconds(WireLimits.leaseMsRange), "An alias of `ttl_sec`."),
-    ]
+    private static let lockName = Schema.Member.required("name", .text(1...StormoClient.lockNameBytesMax))
+    private static let lockInQuery = Parameter.query(
+        "name", .text(1...StormoClient.lockNameBytesMax), "The lock's name.", isRequired: true)
+
+    private static func leaseTime(default text: String) -> [Schema.Member] {
+        [
+            .optional(
+                "ttl_sec", .seconds(WireLimits.leaseMsRange), "Seconds until the lock expires. Default: \(text)."),
+            .optional("ttl", .seconds(WireLimits.leaseMsRange), "An alias of `ttl_sec`."),
+        ]
+    }
+
     private static let fencingToken = Schema.Member.required(
         "token", .text(32...32, pattern: "^[0-9a-f]{32}$"), "The token from `POST /lock/acquire`.")
     private static let held = Answer.json(
@@ -185,22 +295,24 @@ extension Operation {
                 "token", .text,
                 "The fencing token. Tokens have a fixed width and sort in the order of acquisition."
             ),
-            .optional("expires_at", .moment),
+            .optional("expires_at", .moment), .optional("ttl_sec", .number, "The length of the lease."),
+            .optional("waited_ms", .count, "The lease began at least this long after the request was first sent."),
         ]).named("Lock"))
     private static let lost = Answer.problem(.conflict, "lock_lost", "this token no longer holds the lock")
 
     static let acquireLock = Operation(
-        "acquireLock", .keys, "Acquires a free lock.",
+        "acquireLock", .keys, "Acquires a lock, optionally waiting for it.",
         details:
-            "A retry with the same `Idempotency-Key` gets the first response. Renew the lock to check that you still hold it.",
+            "The waiters at one gateway are served in order of arrival, and one that disconnects loses its place. A retry with the same `Idempotency-Key` gets the first response. Renew the lock to check that you still hold it.",
         body: .closed(
             [
                 lockName,
                 .required(
                     "owner", .text(1...WireLimits.nameBytesMax), "The lock's owner, shown to clients that find it held."
                 ),
+                .optional("wait_ms", .whole(0...LockRoutes.waitMsMax), "How long to wait for a held lock. Default: 0."),
             ]
-                + leaseTime
+                + leaseTime(default: "30")
         ).example(#"{"name":"report","owner":"worker-1","ttl_sec":30}"#), idempotencyKey: .resumes,
         answers: [
             held,
@@ -208,11 +320,35 @@ extension Operation {
         ])
 
     static let renewLock = Operation(
-        "renewLock", .keys, "Extends the lease of a lock.", body: .closed([lockName, fencingToken] + leaseTime),
+        "renewLock", .keys, "Extends the lease of a lock.",
+        body: .closed([lockName, fencingToken] + leaseTime(default: "the lease's present length")),
         idempotencyKey: .isRepeatable,
         answers: [held, lost])
 
     static let releaseLock = Operation(
         "releaseLock", .keys, "Releases a lock.", body: .object([lockName, fencingToken]),
         idempotencyKey: .isRepeatable, answers: [held, lost])
+
+    static let readLock = Operation(
+        "readLock", .keys, "Reads who holds a lock.", details: "The response never contains the token.",
+        parameters: [lockInQuery],
+        answers: [
+            .json(
+                .object([
+                    .required("name", .text), .required("held", .flag), .required("owner", .text.orNull),
+                    .required("expires_at", .moment.orNull),
+                ]).named("LockState"))
+        ])
+
+    static let watchLock = Operation(
+        "watchLock", .keys, "Streams the state of a lock, then every change of its holder.",
+        details:
+            "Renewals are not reported, and a short holding may be skipped. Events have no `id`: every connection begins with the present state.",
+        parameters: [lockInQuery],
+        answers: [
+            .events([
+                ("held", .object([.required("name", .text), .required("owner", .text)]).named("LockHeld")),
+                ("free", .object([.required("name", .text)]).named("LockFree")),
+            ])
+        ])
 }

@@ -193,6 +193,7 @@ extension Schema {
         case .boolean: writeType("boolean", to: &writer)
         case .whole(let range):
             writeType("integer", to: &writer)
+            guard range != .min ... .max else { return writer.member("format", "int64") }
             writer.member("minimum", range.lowerBound)
             writer.member("maximum", min(range.upperBound, Self.wholeMax))
         case .number(let bounds):

@@ -3,76 +3,95 @@ import JSON
 import StormoClient
 import Wire
 
-/// Locks of the table *Keys*: leases with fencing tokens.
+/// Locks: leases with fencing tokens. The token releases a lock, so only the request that acquires it is told the token.
 struct LockRoutes {
     let services: GatewayServices
 
-    /// How long a lock is held when the request does not say, in ms.
-    private static let ttlMsDefault: UInt64 = 30_000
-    /// A lock's key is a key, with a prefix.
-    static let nameBytesMax = WireLimits.keyBytesMax - StormoClient.lockKey("").bytes.count
+    /// The longest wait of one request, in ms. Proxies commonly end a request that is silent for longer.
+    static let waitMsMax = 60_000
 
     var routes: [Route] {
-        [
-            Route(.post, "/lock/acquire", .operator, Operation.acquireLock.quick, acquire),
-            Route(.post, "/lock/renew", .operator, Operation.renewLock.quick, renew),
-            Route(.post, "/lock/release", .operator, Operation.releaseLock.quick, release),
+        let (named, changed) = (Resources.query(.read, .lock, "name"), Resources.body(.write, .lock, "name"))
+        return [
+            Route(.post, "/lock/acquire", .operator, Operation.acquireLock.quick, touches: changed, acquire),
+            Route(.post, "/lock/renew", .operator, Operation.renewLock.quick, touches: changed, renew),
+            Route(.post, "/lock/release", .operator, Operation.releaseLock.quick, touches: changed, release),
+            Route(.get, "/lock", .client, Operation.readLock.quick, touches: named, read),
+            Route(.get, "/lock/watch", .client, .watchLock, touches: named, watch),
         ]
     }
 
+    private var client: StormoClient { services.client }
+    private var terms: LeaseTerms { LeaseTerms(client: client) }
+
+    // MARK: Holding
+
     private func acquire(_ call: Call) async throws -> Response {
         var fields = try FieldReader(call)
-        let name = fields.text("name", bytesMax: Self.nameBytesMax)
+        let name = fields.text("name", bytesMax: StormoClient.lockNameBytesMax)
         let owner = fields.text("owner", bytesMax: WireLimits.nameBytesMax)
-        let ttlMs = Self.timeToLive(&fields)
+        let ttlMs = Self.leaseMs(&fields) ?? LeaseTerms.defaultMs
+        let waitMs = (fields.has("wait_ms") ? fields.whole("wait_ms", 0...Self.waitMsMax) : nil) ?? 0
         try fields.check()
-        guard let name, let owner, let ttlMs else { preconditionFailure("fields without errors are all there") }
-        let holder = LockHolder(owner: owner, request: call.idempotencyNumber)
-        let answer = try await services.client.acquire(name, owner: holder.text, ttlMs: ttlMs)
-        guard answer.applied, let token = answer.version else {
-            let current = VersionedValue(answer.current)
-            let lease = current.flatMap { try? Lease($0.value) }
-            // The first attempt of this very request has taken it, and could not say so.
-            if let lease, holder.text != owner, lease.owner == holder.text {
-                return Self.ok(lease.token, expiryMs: current?.expiryMs)
-            }
-            throw Self.held(answer, "lock_held", "the lock \(name) is held")
+        guard let name, let owner else { preconditionFailure("fields without errors are all there") }
+        let acquire: @Sendable () async throws -> LockOutcome = {
+            try await client.acquire(
+                name, owner: owner, ttlMs: ttlMs, waitMs: UInt64(waitMs), request: call.idempotencyNumber,
+                isResumed: call.unfinishedSince != nil)
         }
-        return Self.ok(token, expiryMs: answer.expiryMs)
+        let wait = LongWait()
+        let outcome: LockOutcome
+        do {
+            outcome = waitMs > 0 ? try await wait.run(for: call, in: services.context, acquire) : try await acquire()
+        } catch is CancellationError { throw wait.hasClientLeft ? Self.abandoned(name) : Problem(.closed) }
+        switch outcome {
+        case .held(let holder): throw Self.conflict("lock_held", "the lock \(name) is held", holder)
+        case .acquired(let lock, let waitedMs):
+            // The client holds the lock even if this fails, and the response to a renewal states the length that it got.
+            try? await terms.record(ttlMs, of: name, token: lock.token, replacing: nil)
+            guard !wait.hasClientLeft else {
+                await client.abandon(name, token: lock.token)
+                throw Self.abandoned(name)
+            }
+            return Self.granted(lock.token, expiryMs: lock.expiryMs, ttlMs: ttlMs, waitedMs: waitedMs)
+        }
     }
 
     private func renew(_ call: Call) async throws -> Response {
         var fields = try FieldReader(call)
-        let name = fields.text("name", bytesMax: Self.nameBytesMax)
+        let name = fields.text("name", bytesMax: StormoClient.lockNameBytesMax)
         let text = fields.text("token")
-        let ttlMs = Self.timeToLive(&fields)
+        let givenMs = Self.leaseMs(&fields)
         try fields.check()
-        guard let name, let text, let ttlMs else { preconditionFailure("fields without errors are all there") }
+        guard let name, let text else { preconditionFailure("fields without errors are all there") }
         let token = try Self.token(text)
-        let answer = try await services.client.renew(name, token: token, ttlMs: ttlMs)
+        let term = try await terms.term(of: name, token: token)
+        let ttlMs = givenMs ?? term?.ttlMs ?? LeaseTerms.defaultMs
+        let answer = try await client.renew(name, token: token, ttlMs: ttlMs)
         guard answer.applied else { throw Self.lost(answer, name) }
-        return Self.ok(token, expiryMs: answer.expiryMs)
+        do { try await terms.record(ttlMs, of: name, token: token, replacing: term) } catch {
+            throw Problem(.outcomeUnknown("the lock was renewed, but its lease's length may not be stored: \(error)"))
+        }
+        return Self.granted(token, expiryMs: answer.expiryMs, ttlMs: ttlMs)
     }
 
     private func release(_ call: Call) async throws -> Response {
         var fields = try FieldReader(call)
-        let name = fields.text("name", bytesMax: Self.nameBytesMax)
+        let name = fields.text("name", bytesMax: StormoClient.lockNameBytesMax)
         let text = fields.text("token")
         try fields.check()
         guard let name, let text else { preconditionFailure("fields without errors are all there") }
         let token = try Self.token(text)
-        let answer = try await services.client.release(name, token: token)
+        let answer = try await client.release(name, token: token)
         guard answer.applied else { throw Self.lost(answer, name) }
-        return Self.ok(token, expiryMs: nil)
+        return Self.granted(token)
     }
 
-    /// How long the lock is to be held, in ms.
-    private static func timeToLive(_ fields: inout FieldReader) -> UInt64? {
-        guard let name = fields.timeToLiveName else { return ttlMsDefault }
-        return fields.seconds(name, msRange: WireLimits.leaseMsRange)
+    /// The length of the lease in ms; nil if the request gives none, or an invalid one.
+    private static func leaseMs(_ fields: inout FieldReader) -> UInt64? {
+        fields.timeToLiveName.flatMap { fields.seconds($0, msRange: WireLimits.leaseMsRange) }
     }
 
-    /// A token; text that is none never held a lock.
     private static func token(_ text: String) throws(Problem) -> Ballot {
         guard let token = Ballot(text) else {
             throw .invalidBody([FieldError(field: "token", detail: "expected the token of /lock/acquire")])
@@ -80,28 +99,63 @@ struct LockRoutes {
         return token
     }
 
-    private static func ok(_ token: Ballot, expiryMs: UInt64?) -> Response {
+    private static func granted(
+        _ token: Ballot, expiryMs: UInt64? = nil, ttlMs: UInt64? = nil, waitedMs: UInt64? = nil
+    ) -> Response {
         Response.object {
             $0.member("ok", true)
             $0.member("token", token.description)
-            if let expiry = expiryMs { $0.member("expires_at", Timestamp.rfc3339(milliseconds: expiry)) }
+            if let expiryMs { $0.member("expires_at", Timestamp.rfc3339(milliseconds: expiryMs)) }
+            if let ttlMs { $0.member("ttl_sec", Double(ttlMs) / 1_000) }
+            if let waitedMs { $0.member("waited_ms", waitedMs) }
         }
     }
 
     private static func lost(_ answer: WriteAnswer, _ name: String) -> Problem {
-        held(answer, "lock_lost", "the lock \(name) is no longer held under this token")
+        conflict(
+            "lock_lost", "the lock \(name) is no longer held under this token",
+            HeldLock(VersionedValue(answer.current)))
     }
 
-    /// 409 with who holds the lock, when anybody does.
-    private static func held(_ answer: WriteAnswer, _ code: String, _ detail: String) -> Problem {
-        let current = VersionedValue(answer.current)
-        let lease = current.flatMap { try? Lease($0.value) }
+    /// Only a client that has closed its sending side and still reads sees this.
+    private static func abandoned(_ name: String) -> Problem {
+        conflict("lock_held", "the wait for the lock \(name) ended because the client closed the connection", nil)
+    }
+
+    private static func conflict(_ code: String, _ detail: String, _ holder: HeldLock?) -> Problem {
         var problem = Problem.conflict(code, detail)
         problem.members = { writer in
             writer.member("ok", false)
-            writer.member("owner", lease.map { LockHolder($0.owner).owner })
-            writer.member("expires_at", current?.expiryMs.map { Timestamp.rfc3339(milliseconds: $0) })
+            write(holder, to: &writer)
         }
         return problem
+    }
+
+    private static func write(_ holder: HeldLock?, to writer: inout JSONWriter) {
+        writer.member("owner", holder?.owner)
+        writer.member("expires_at", holder?.expiryMs.map { Timestamp.rfc3339(milliseconds: $0) })
+    }
+
+    // MARK: Observing
+
+    private static func name(in query: Query) throws(Problem) -> String {
+        guard let name = query["name"], (1...StormoClient.lockNameBytesMax).contains(name.utf8.count) else {
+            throw .invalidParameter("name", "expected a lock's name of 1 to \(StormoClient.lockNameBytesMax) bytes")
+        }
+        return name
+    }
+
+    private func read(_ call: Call) async throws -> Response {
+        let name = try Self.name(in: call.query)
+        let holder = try await client.holder(ofLock: name)
+        return Response.object {
+            $0.member("name", name)
+            $0.member("held", holder != nil)
+            Self.write(holder, to: &$0)
+        }
+    }
+
+    private func watch(_ call: Call) async throws -> Response {
+        try LockStream(context: services.context, name: Self.name(in: call.query)).response(to: call)
     }
 }

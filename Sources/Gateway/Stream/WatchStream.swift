@@ -60,6 +60,7 @@ package struct WatchStream: Sendable {
 
     /// The stream for a caller; refused when too many are open.
     package func response(to call: Call) throws -> Response {
+        let marksSync = try call.query.flag("synced") ?? false
         let slot = try context.watchers.acquire(for: call)
         var watch = self
         if let grants = call.identity.grants {
@@ -70,7 +71,7 @@ package struct WatchStream: Sendable {
         let lastEventID = call.lastEventID.flatMap { $0 == Self.beginning ? nil : $0 }
         return .events { [watch] writer in
             defer { slot.release() }
-            try await watch.stream(after: lastEventID, to: writer)
+            try await watch.stream(after: lastEventID, marksSync: marksSync, to: writer)
         }
     }
 
@@ -97,13 +98,20 @@ package struct WatchStream: Sendable {
         case pause
     }
 
-    private func stream(after lastEventID: String?, to writer: ResponseWriter) async throws {
+    /// Appends the event that ends the initial state.
+    private func appendSynced(at position: WatchPosition?, _ last: Ballot?, to text: inout [UInt8]) {
+        ServerSentEvent.append(id: id(position, last), name: "synced", json: Array("{}".utf8), to: &text)
+    }
+
+    private func stream(after lastEventID: String?, marksSync: Bool, to writer: ResponseWriter) async throws {
         let known = lastEventID.flatMap { place($0) }
         var text = ServerSentEvent.opening(id: id(known?.position, known?.last), retryMs: 2_000)
         if lastEventID != nil, known == nil {
             // A position that cannot be read is lost; everything follows.
             ServerSentEvent.append(id: Self.beginning, name: "reset", json: Array("{}".utf8), to: &text)
         }
+        var sync = WatchSync(from: known?.position)
+        if marksSync, sync.isSynced { appendSynced(at: known?.position, known?.last, to: &text) }
         try await writer.send(text)
         let events = WatchReader(context.client.watch(prefix: prefix, from: known?.position, last: known?.last))
         let pauseMs = limits.watchPauseMs
@@ -127,6 +135,9 @@ package struct WatchStream: Sendable {
                                 id: id(hidesOtherKeys ? found.ownPosition : found.position, found.last) + mark,
                                 name: event.name,
                                 json: event.json, to: &text)
+                        }
+                        if marksSync, sync.advance(past: found) {
+                            appendSynced(at: found.position, found.last, to: &text)
                         }
                         group.addTask { .event(try await events.next()) }
                     case .pause:

@@ -10,6 +10,8 @@ public import Wire
 /// initializer answers operations only while `run()` is running.
 public final class StormoClient: Sendable {
     let router: Router
+    let lockQueues = LockQueues()
+    let increments = IncrementQueues()
 
     /// The settings it was made with.
     public let configuration: ClientConfiguration

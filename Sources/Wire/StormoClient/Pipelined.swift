@@ -1,5 +1,3 @@
-package import StormoClient
-
 /// Runs an operation for every item with a bounded number of them in flight, and gives the results in the items'
 /// order. The first failure ends the rest and is thrown.
 package func pipelined<Item: Sendable, Value: Sendable>(

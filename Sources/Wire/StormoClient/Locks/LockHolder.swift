@@ -2,14 +2,14 @@ import Wire
 
 /// Who holds a lock, as it is stored: the owner's words, and behind them which request with an `Idempotency-Key` has taken it. Only that
 /// request may have the token once more.
-struct LockHolder {
+package struct LockHolder {
     /// The owner's own words.
-    let owner: String
+    package let owner: String
     /// What is stored.
-    let text: String
+    package let text: String
 
     /// - Parameter request: the number that all attempts at one request have; nil for one without a key.
-    init(owner: String, request: UInt64?) {
+    package init(owner: String, request: UInt64?) {
         self.owner = owner
         let mark = request.map { "\u{0}" + Hex.fixed($0) } ?? ""
         // The longest owners have no room for it: of those nobody can know.
@@ -17,7 +17,7 @@ struct LockHolder {
     }
 
     /// Reads what is stored.
-    init(_ text: String) {
+    package init(_ text: String) {
         self.text = text
         owner = String(text.prefix { $0 != "\u{0}" })
     }

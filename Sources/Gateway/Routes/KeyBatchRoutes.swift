@@ -1,0 +1,217 @@
+import HTTPTypes
+import JSON
+import StormoClient
+import Synchronization
+import Wire
+
+/// Requests for many keys. None of them is a transaction.
+struct KeyBatchRoutes {
+    let services: GatewayServices
+
+    /// Keys in one request.
+    static let keysMax = 1_000
+    /// The size of a response, in bytes, from which it takes no further values.
+    static let responseBytesMax = 4 << 20
+
+    var routes: [Route] {
+        let readKeys = Resources.bodyNames(.read, .key) { Self.names(in: $0["keys"]) { $0 } }
+        let writtenKeys = Resources.bodyNames(.write, .key) { Self.names(in: $0["writes"]) { $0["key"] } }
+        return Route.underKeyPrefixes(.post, "/batch/read", .client, .readKeys, readKeys, read)
+            + Route.underKeyPrefixes(.post, "/batch/write", .operator, .writeKeys, writtenKeys, write)
+            + Route.underKeyPrefixes(
+                .delete, "", .operator, .deleteKeys, .queryPrefix(.write, .key, "prefix"), deletePrefix)
+    }
+
+    /// The key names in a list. The handler refuses a body with any entry that this skips.
+    private static func names(in list: JSONValue?, _ name: (JSONValue) -> JSONValue?) -> [String] {
+        guard case .array(let entries)? = list else { return [] }
+        return entries.compactMap { if case .string(let text)? = name($0) { text } else { nil } }
+    }
+
+    // MARK: Reading
+
+    private struct Found: Sendable {
+        let value: [UInt8]
+        let version: String
+        var expiryMs: UInt64?
+    }
+
+    private func read(_ call: Call) async throws -> Response {
+        var fields = try FieldReader(call)
+        let keys = fields.batch("keys").enumerated().compactMap { fields.batchKey($1, field: "keys[\($0)]") }
+        try fields.check()
+        let readBytes = ByteCount()
+        let results = await StormoClient.outcomes(of: Array(keys.enumerated())) {
+            index, key throws(ClientError) -> Result<Found, Problem> in
+            guard index == 0 || readBytes.value < Self.responseBytesMax else { return .failure(Self.responseTooLarge) }
+            let result = try await find(key)
+            if case .success(let found) = result { readBytes.add(found.value.count) }
+            return result
+        }
+        return Self.response(keys, results.map { $0.mapError(Problem.init).flatMap(\.self) }) { found, writer in
+            guard writer.bytes.count < Self.responseBytesMax else {
+                return Self.write(Self.responseTooLarge, to: &writer)
+            }
+            writer.member("status", 200)
+            writer.storedValue(found.value)
+            writer.member("version", found.version)
+            if let expiryMs = found.expiryMs { writer.member("expires_at", Timestamp.rfc3339(milliseconds: expiryMs)) }
+        }
+    }
+
+    private func find(_ key: Key) async throws(ClientError) -> Result<Found, Problem> {
+        do {
+            if let document = try await services.computedKeys.value(of: key) {
+                return .success(Found(value: document, version: [any ComputedKeys].version(of: document)))
+            }
+        } catch { return .failure(Pipeline.problem(of: error)) }
+        guard let stored = try await services.client.get(key) else {
+            return .failure(.notFound("key", "there is no key \(key)"))
+        }
+        return .success(Found(value: stored.value, version: stored.version.description, expiryMs: stored.expiryMs))
+    }
+
+    private static let responseTooLarge = Problem(
+        .contentTooLarge, "response_too_large", "The response is too large",
+        "the response already has \(responseBytesMax) bytes of values: ask for this key again")
+
+    // MARK: Writing
+
+    private func write(_ call: Call) async throws -> Response {
+        var fields = try FieldReader(call)
+        var writes: [(key: Key, change: RegisterChange)] = []
+        var seen: Set<Key> = []
+        for (index, entry) in fields.batch("writes").enumerated() {
+            guard case .object(let object) = entry else {
+                fields.add("writes[\(index)]", "expected an object, found \(entry.kind)")
+                continue
+            }
+            var members = FieldReader(object, path: "writes[\(index)].")
+            let change = members.batchChange(of: call.body)
+            if let key = members.batchKey(object["key"] ?? .null, field: "key") {
+                if !seen.insert(key).inserted { members.add("key", "is written twice in this batch") }
+                writes.append((key, change))
+            }
+            fields.addErrors(of: members)
+        }
+        try fields.check()
+        for (key, change) in writes {
+            try services.computedKeys.refuseWrite(to: key)
+            if case .put(let value, _, _) = change { try services.computedKeys.check(value, for: key) }
+        }
+        let results = zip(writes, await services.client.writeEach(writes)).map { write, result in
+            result.mapError(Problem.init).flatMap { answer -> Result<WriteAnswer?, Problem> in
+                guard answer.applied else {
+                    return .failure(.preconditionFailed(version: VersionedValue(answer.current)?.version.description))
+                }
+                return if case .delete = write.change { .success(nil) } else { .success(answer) }
+            }
+        }
+        return Self.response(writes.map(\.key), results) { written, writer in
+            writer.member("status", written == nil ? 204 : 200)
+            if let written { writer.version(written.version, expiryMs: written.expiryMs) }
+        }
+    }
+
+    private func deletePrefix(_ call: Call) async throws -> Response {
+        let prefix = Array((call.query["prefix"] ?? "").utf8)
+        guard (1...WireLimits.keyBytesMax).contains(prefix.count), prefix.first != 0 else {
+            throw Problem.invalidParameter(
+                "prefix", "expected 1 to \(WireLimits.keyBytesMax) bytes that do not begin with byte 0")
+        }
+        let deletion = try await services.client.deleteKeys(
+            prefix: prefix, after: PageCursor.place(.keys, in: call.query) ?? [],
+            limit: call.query.integer("limit", in: 1...Self.keysMax) ?? Self.keysMax)
+        return .object {
+            $0.member("deleted", deletion.count)
+            $0.member("next_cursor", deletion.resumeAfter.map { PageCursor.text(.keys, $0) })
+        }
+    }
+
+    // MARK: Results
+
+    private static func response<Value>(
+        _ keys: [Key], _ results: [Result<Value, Problem>], success: (Value, inout JSONWriter) -> Void
+    ) -> Response {
+        .object(capacity: 64 + keys.count * 128) {
+            $0.name("results")
+            $0.array {
+                for (key, result) in zip(keys, results) {
+                    $0.object { writer in
+                        writer.member("key", key.description)
+                        switch result {
+                        case .success(let value): success(value, &writer)
+                        case .failure(let problem): write(problem, to: &writer)
+                        }
+                    }
+                }
+            }
+        }
+    }
+
+    private static func write(_ problem: Problem, to writer: inout JSONWriter) {
+        writer.member("status", problem.status.code)
+        writer.member("code", problem.code)
+        writer.member("detail", problem.detail)
+        problem.members?(&writer)
+    }
+}
+
+/// A sum that concurrent reads add to.
+private final class ByteCount: Sendable {
+    private let count = Atomic(0)
+
+    var value: Int { count.load(ordering: .relaxed) }
+
+    func add(_ bytes: Int) { count.add(bytes, ordering: .relaxed) }
+}
+
+extension FieldReader {
+    /// The entries of a batch; none after noting an error.
+    fileprivate mutating func batch(_ name: String) -> [JSONValue] {
+        guard let entries = elements(name) else { return [] }
+        guard (1...KeyBatchRoutes.keysMax).contains(entries.count) else {
+            add(name, "expected 1 to \(KeyBatchRoutes.keysMax) entries, found \(entries.count)")
+            return []
+        }
+        return entries
+    }
+
+    fileprivate mutating func batchKey(_ value: JSONValue, field: String) -> Key? {
+        guard case .string(let name) = value else {
+            add(field, "expected a string, found \(value.kind)")
+            return nil
+        }
+        do { return try KeyName.key(name, field: field) } catch {
+            add(field, error.detail)
+            return nil
+        }
+    }
+
+    /// The change that one entry of a batch asks for; meaningless if an error was noted.
+    fileprivate mutating func batchChange(of body: [UInt8]) -> RegisterChange {
+        var condition = Condition.none
+        if has("if_version"), let text = text("if_version") {
+            // As with If-Match, text that is not a version matches nothing. No value has version zero.
+            condition = .version(Ballot(text) ?? .zero)
+        }
+        if isSet("delete") {
+            refuseOthers(than: ["key", "delete", "if_version"])
+            return .delete(condition: condition)
+        }
+        refuseOthers(than: [
+            "key", "value", StoredValue.base64Name("value"), "ttl", "if_version", "if_absent", "delete",
+        ])
+        if isSet("if_absent") {
+            if condition != .none { add("if_absent", "cannot be combined with if_version") }
+            condition = .absent
+        }
+        let ttlMs = has("ttl") ? seconds("ttl", msRange: WireLimits.ttlMsRange) : nil
+        return .put(value: storedValue("value", of: body), ttlMs: ttlMs, condition: condition)
+    }
+
+    /// Whether an optional boolean member is true.
+    private mutating func isSet(_ name: String) -> Bool {
+        has(name) && member(name, "true or false") { if case .bool(let flag) = $0 { flag } else { nil } } == true
+    }
+}

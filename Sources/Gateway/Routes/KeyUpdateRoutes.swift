@@ -1,0 +1,90 @@
+import HTTPTypes
+import JSON
+import StormoClient
+import Wire
+
+/// Changes that build on a key's present value. They are `POST`s, so keys named like them can still be read, written and deleted.
+struct KeyUpdateRoutes {
+    let services: GatewayServices
+
+    var routes: [Route] {
+        let key = Resources.body(.write, .key, "key")
+        return Route.underKeyPrefixes(.post, "/increment", .operator, Operation.incrementKey.quick, key, increment)
+            + Route.underKeyPrefixes(.post, "/touch", .operator, Operation.touchKey.quick, key, touch)
+    }
+
+    private func increment(_ call: Call) async throws -> Response {
+        var fields = try FieldReader(call)
+        let amount = fields.has("by") ? fields.int64("by") : 1
+        let ttlMs = fields.has("ttl") ? fields.seconds("ttl", msRange: WireLimits.ttlMsRange) : nil
+        let key = try writableKey(&fields)
+        guard let amount else { preconditionFailure("fields without errors are all there") }
+        // An application that reads this key expects a document, and refuses one integer like any other.
+        try services.computedKeys.check(Array(String(amount).utf8), for: key)
+        let counter: CounterValue
+        do { counter = try await services.client.increment(key, by: amount, ttlMs: ttlMs) } catch let error
+            as CounterError
+        {
+            throw Problem.conflict(error == .notAnInteger ? "not_an_integer" : "overflow", "\(key): \(error)")
+        }
+        return .object {
+            $0.member("key", key.description)
+            $0.storedValue(Array(String(counter.value).utf8))
+            $0.version(counter.version, expiryMs: counter.expiryMs)
+        }
+    }
+
+    private func touch(_ call: Call) async throws -> Response {
+        var fields = try FieldReader(call)
+        // Only an explicit null removes the expiry.
+        let ttlMs = fields.object["ttl"] == .null ? nil : fields.seconds("ttl", msRange: WireLimits.ttlMsRange)
+        let key = try writableKey(&fields)
+        guard let touched = try await services.client.touch(key, ttlMs: ttlMs) else {
+            throw Problem.notFound("key", "there is no key \(key)")
+        }
+        return .object(headers: [.eTag: EntityTag.quoted(touched.version.description)]) {
+            $0.member("key", key.description)
+            $0.version(touched.version, expiryMs: touched.expiryMs)
+        }
+    }
+
+    /// Reads the member `key`, last of all: it throws for every bad field so far.
+    private func writableKey(_ fields: inout FieldReader) throws(Problem) -> Key {
+        let name = fields.text("key", bytesMax: WireLimits.keyBytesMax)
+        try fields.check()
+        let key = try KeyName.key(name ?? "", field: "key")
+        try services.computedKeys.refuseWrite(to: key)
+        return key
+    }
+}
+
+extension Route {
+    /// One route under `/kv` and its alias under `/key`.
+    static func underKeyPrefixes(
+        _ method: HTTPRequest.Method, _ path: String, _ role: AccessRole, _ operation: Operation,
+        _ resources: Resources, _ handler: @escaping @Sendable (Call) async throws -> Response
+    ) -> [Route] {
+        [("/kv", operation), ("/key", operation.alias)].map { prefix, operation in
+            Route(method, prefix + path, role, operation, touches: resources, handler)
+        }
+    }
+}
+
+extension JSONWriter {
+    /// Writes the members `version` and, for a key that expires, `expires_at`.
+    mutating func version(_ version: Ballot?, expiryMs: UInt64?) {
+        member("version", version?.description)
+        if let expiryMs { member("expires_at", Timestamp.rfc3339(milliseconds: expiryMs)) }
+    }
+}
+
+extension FieldReader {
+    /// A number whose exact value is a signed 64-bit integer. Beyond 2^53 it must be written in plain digits.
+    fileprivate mutating func int64(_ name: String) -> Int64? {
+        member(name, "a signed 64-bit integer") { value in
+            guard case .number(let number) = value, let whole = Int64(number.text) ?? Int64(exactly: number.double)
+            else { return nil }
+            return value == .number(JSONNumber(checked: String(whole))) ? whole : nil
+        }
+    }
+}

@@ -1,0 +1,191 @@
+package import Wire
+import WireTransport
+
+/// The result of waiting for a lock.
+public enum LockOutcome: Hashable, Sendable {
+    /// The caller holds the lock. Its lease began no earlier than `waitedMs` milliseconds after the call did.
+    case acquired(HeldLock, waitedMs: UInt64)
+    /// The wait ended first. The holder is nil if the lock was just passing to another waiter.
+    case held(by: HeldLock?)
+}
+
+extension StormoClient {
+    /// Acquires a lock, waiting up to `waitMs` milliseconds for it to become free. The waiters of one client are served in order of
+    /// arrival; those of different clients, and callers that do not wait, compete.
+    ///
+    /// While the cluster is unavailable the wait goes on, and the last error is thrown at its end. A cancelled task gets
+    /// `CancellationError` and does not hold the lock.
+    public func acquire(_ name: String, owner: String, ttlMs: UInt64, waitMs: UInt64) async throws -> LockOutcome {
+        try await acquire(name, owner: owner, ttlMs: ttlMs, waitMs: waitMs, request: nil, isResumed: false)
+    }
+
+    /// The same for a request that several processes may attempt.
+    /// - Parameters:
+    ///   - request: the number that all attempts share. Each of them takes over a lock that another has acquired.
+    ///   - isResumed: whether an earlier attempt may hold the lock already.
+    package func acquire(
+        _ name: String, owner: String, ttlMs: UInt64, waitMs: UInt64, request: UInt64?, isResumed: Bool
+    ) async throws -> LockOutcome {
+        let acquisition = LockAcquisition(
+            client: self, name: name, owner: owner, ttlMs: ttlMs, waitMs: waitMs, request: request)
+        return try await acquisition.run(isResumed: isResumed)
+    }
+
+    /// Releases a lock whose token nobody will use, unless another attempt at the same request has taken it over. A takeover renews
+    /// the lease, which changes the key's version. If this fails, the lease ends by itself.
+    package func abandon(_ name: String, token: Ballot) async {
+        _ = try? await delete(Self.lockKey(name), if: .version(token))
+    }
+
+    /// The number of this client's tasks that wait for a lock.
+    package func waiters(forLock name: String) -> Int { lockQueues.count(Self.lockKey(name)) }
+}
+
+/// One call's wait for a lock.
+private struct LockAcquisition: Sendable {
+    /// Pauses between reads of a held lock, in ms. The reads notice a short holding sooner than a new watch does, and replace a watch
+    /// that the node refuses.
+    private static let readPauseMs: ClosedRange<UInt64> = 4...2_000
+    /// How long a lock is held before its waiter opens a watch, in ms. A node keeps a limited number of watches, each for a minute.
+    private static let watchDelayMs: UInt64 = 100
+    /// Waits are cut to this, in ms (a century), so that adding them to a clock cannot overflow.
+    private static let waitMsMax: UInt64 = 36_500 * 86_400_000
+
+    private let client: StormoClient
+    private let name: String
+    private let holder: LockHolder
+    private let ttlMs: UInt64
+    private let waitMs: UInt64
+    /// Whether other processes may acquire the lock under the same holder text.
+    private let isShared: Bool
+    private let startMs = SystemClock.monotonicMs
+
+    init(client: StormoClient, name: String, owner: String, ttlMs: UInt64, waitMs: UInt64, request: UInt64?) {
+        self.client = client
+        self.name = name
+        self.ttlMs = ttlMs
+        self.waitMs = min(waitMs, Self.waitMsMax)
+        isShared = request != nil
+        // A waiter retries after a lost response, so it must be able to recognize its own lease.
+        holder = LockHolder(owner: owner, request: request ?? (waitMs > 0 ? .random(in: 1 ... .max) : nil))
+    }
+
+    private var key: Key { StormoClient.lockKey(name) }
+    private var elapsedMs: UInt64 { SystemClock.monotonicMs - startMs }
+    private var remainingMs: UInt64 { waitMs - min(waitMs, elapsedMs) }
+
+    func run(isResumed: Bool) async throws -> LockOutcome {
+        guard waitMs > 0 else {
+            let outcome = try await attempt()
+            if case .held = outcome { try Task.checkCancellation() }
+            return outcome
+        }
+        // The queue may be waiting for the very lease that the earlier attempt acquired.
+        if isResumed, let outcome = try await takeOver(client.get(key)) { return outcome }
+        let place = client.lockQueues.join(key)
+        defer { client.lockQueues.leave(place) }
+        if !client.lockQueues.isFirst(place) { await waitForAny([{ await place.waitForTurn() }]) }
+        try Task.checkCancellation()
+        guard client.lockQueues.isFirst(place) else { return .held(by: try await client.holder(ofLock: name)) }
+        return try await attemptUntilDeadline()
+    }
+
+    private func attemptUntilDeadline() async throws -> LockOutcome {
+        var backoff = Backoff(pauseMs: ClientLimits.roundPauseMs)
+        // Set while an attempt with a lost response may have acquired the lock.
+        var doubt: ClientError?
+        repeat {
+            do throws(ClientError) {
+                let outcome = try await attempt()
+                doubt = nil
+                if case .acquired = outcome { return outcome }
+                if remainingMs > 0 { await waitUntilFree() }
+                if remainingMs == 0, !Task.isCancelled { return await lastOutcome(after: outcome) }
+            } catch {
+                if error.isOutcomeUnknown { doubt = error }
+                guard mayRetry(after: error), remainingMs > 0 else { throw doubt ?? error }
+                try? await Task.sleep(for: .milliseconds(min(remainingMs, backoff.nextMs())))
+            }
+        } while !Task.isCancelled
+        // A shared lease may be the work of another attempt, whose client relies on it.
+        if let doubt, isShared { throw doubt }
+        if doubt != nil, let token = ownToken(in: try? await client.get(key, consistency: .serial)) {
+            _ = try? await client.release(name, token: token)
+        }
+        throw CancellationError()
+    }
+
+    private func mayRetry(after error: ClientError) -> Bool {
+        switch error {
+        case .noQuorum, .unreachable, .overloaded: true
+        case .outcomeUnknown: holder.text != holder.owner
+        case .refused, .closed: false
+        }
+    }
+
+    /// The holder may have changed since the last attempt.
+    private func lastOutcome(after outcome: LockOutcome) async -> LockOutcome {
+        (try? await client.holder(ofLock: name)).map { .held(by: $0) } ?? outcome
+    }
+
+    private func attempt() async throws(ClientError) -> LockOutcome {
+        let waitedMs = elapsedMs
+        let answer = try await client.acquire(name, owner: holder.text, ttlMs: ttlMs)
+        guard answer.applied, let token = answer.version else {
+            let current = VersionedValue(answer.current)
+            return try await takeOver(current) ?? .held(by: HeldLock(current))
+        }
+        guard !Task.isCancelled else {
+            await client.abandon(name, token: token)
+            return .held(by: nil)
+        }
+        return .acquired(HeldLock(owner: holder.owner, token: token, expiryMs: answer.expiryMs), waitedMs: waitedMs)
+    }
+
+    /// Renews a lease that an earlier attempt acquired; nil if the lock is not held under one.
+    private func takeOver(_ current: VersionedValue?) async throws(ClientError) -> LockOutcome? {
+        guard let token = ownToken(in: current) else { return nil }
+        let waitedMs = elapsedMs
+        let answer: WriteAnswer
+        do { answer = try await client.renew(name, token: token, ttlMs: ttlMs) } catch {
+            throw .outcomeUnknown("an earlier attempt acquired the lock \(name), which could not be renewed: \(error)")
+        }
+        guard answer.applied else { return .held(by: HeldLock(VersionedValue(answer.current))) }
+        return .acquired(HeldLock(owner: holder.owner, token: token, expiryMs: answer.expiryMs), waitedMs: waitedMs)
+    }
+
+    private func ownToken(in stored: VersionedValue?) -> Ballot? {
+        guard holder.text != holder.owner, let lease = stored.flatMap({ try? Lease($0.value) }),
+            lease.owner == holder.text
+        else { return nil }
+        return lease.token
+    }
+
+    // MARK: Waiting
+
+    /// Returns when an attempt is worthwhile, at the deadline, or when the task is cancelled.
+    private func waitUntilFree() async { await waitForAny([{ await readUntilFree() }, { await watchUntilFree() }]) }
+
+    private func readUntilFree() async {
+        var backoff = Backoff(pauseMs: Self.readPauseMs)
+        while (try? await Task.sleep(for: .milliseconds(backoff.nextMs()))) != nil {
+            guard let stored = try? await client.get(key), ownToken(in: stored) == nil else { return }
+        }
+    }
+
+    private func watchUntilFree() async {
+        guard (try? await Task.sleep(for: .milliseconds(Self.watchDelayMs))) != nil else { return }
+        _ = try? await client.watchLock(name).contains { $0 == nil }
+    }
+
+    /// Returns when one of `waits` does, or at the deadline.
+    private func waitForAny(_ waits: [@Sendable () async -> Void]) async {
+        await withTaskGroup(of: Void.self) { group in
+            for wait in waits { group.addTask { await wait() } }
+            // One more millisecond, because the clock of `remainingMs` rounds down.
+            group.addTask { try? await Task.sleep(for: .milliseconds(remainingMs + 1)) }
+            await group.next()
+            group.cancelAll()
+        }
+    }
+}
