@@ -16,6 +16,7 @@ import WireTransport
 package enum Program {
     /// Sets up what belongs to the whole process, before anything else runs in it.
     package static func prepare() {
+        CommandGuard.runIfAsked()
         EndingSignals.acceptInterrupts()
         ProcessStatistics.begin()
         // Before anything is opened: that takes the lowest free number.
@@ -49,7 +50,7 @@ struct StormoCommand: AsyncParsableCommand {
         subcommands: [
             UpCommand.self, NodeCommand.self, GatewayCommand.self, AgentCommand.self, StatusCommand.self,
             KeyCommand.self, TopicCommand.self, GroupCommand.self, RingCommand.self, MemberCommand.self,
-            RepairCommand.self,
+            RepairCommand.self, LockCommand.self,
         ] + Applications.commands + [
             BackupCommand.self, UserCommand.self, TokenCommand.self, CertCommand.self,
             DoctorCommand.self, DebugCommand.self, WireCommand.self, TraceCommand.self, BenchCommand.self,

@@ -90,7 +90,7 @@ package struct ClientSession: Sendable {
     }
 
     /// The user of this process and the host, as `ada@admin-1`.
-    private static let person: String = {
+    package static let person: String = {
         let user = getpwuid(getuid()).flatMap { $0.pointee.pw_name }.map { String(cString: $0) } ?? "\(getuid())"
         var host = [CChar](repeating: 0, count: 256)
         guard gethostname(&host, host.count - 1) == 0 else { return user }

@@ -2,8 +2,12 @@
 package enum InternalVariables {
     /// Set to `stdin` in a child whose standard input ends with its supervisor.
     package static let lifeline = "STORMO_LIFELINE"
+    /// Set for the command of `stormo lock`: the lock's name.
+    package static let lockName = "STORMO_LOCK_NAME"
+    /// Set for the command of `stormo lock`: the fencing token.
+    package static let lockToken = "STORMO_LOCK_TOKEN"
     /// Those of the project's tests. Who has exported them for `make test` runs `make up` too.
     static let ofTests = ["STORMO_BINARY", "STORMO_BUILD_CACHE", "STORMO_LONG", "STORMO_TEST_DATA"]
     /// All of them.
-    package static let all = [lifeline] + ofTests
+    package static let all = [lifeline, lockName, lockToken] + ofTests
 }

@@ -4,11 +4,14 @@ import Settings
 import StormoClient
 import Wire
 
-/// `stormo kv`: keys, one at a time.
+/// `stormo kv`: the commands for keys.
 struct KeyCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "kv", abstract: "Read, change and follow keys.",
-        subcommands: [Get.self, Put.self, Delete.self, Scan.self, Watch.self, Import.self])
+        subcommands: [
+            Get.self, GetMany.self, Put.self, Increment.self, Touch.self, Delete.self, DeletePrefix.self, Scan.self,
+            Watch.self, Import.self,
+        ])
 
     /// A condition that failed.
     struct Refused: Error, CustomStringConvertible {
@@ -78,12 +81,7 @@ struct KeyCommand: AsyncParsableCommand {
             guard let consistency = levels[consistency] else {
                 throw ValidationError("--consistency is quorum, one, all, any or serial")
             }
-            let ttlMs = try ttl.map { text in
-                guard let ms = Quantity.durationMs(text, unit: "s"), WireLimits.ttlMsRange.contains(ms) else {
-                    throw ValidationError("--ttl is a time from 1s to 3653d, as in 30s or 7d")
-                }
-                return ms
-            }
+            let ttlMs = try ttl.map(KeyCommand.ttlMs)
             if ifAbsent, ifVersion != nil { throw ValidationError("give --if-absent or --if-version, not both") }
             let condition =
                 ifAbsent ? Condition.absent : try ifVersion.map { .version(try KeyCommand.version($0)) } ?? .none
@@ -125,6 +123,14 @@ struct KeyCommand: AsyncParsableCommand {
 
     static func key(_ text: String) throws -> Key {
         do { return try Key(text).validated() } catch { throw ValidationError("\(error)") }
+    }
+
+    /// Reads the value of `--ttl`.
+    static func ttlMs(_ text: String) throws -> UInt64 {
+        guard let ms = Quantity.durationMs(text, unit: "s"), WireLimits.ttlMsRange.contains(ms) else {
+            throw ValidationError("--ttl is a time from 1s to 3653d, as in 30s or 7d")
+        }
+        return ms
     }
 
     private static func version(_ text: String) throws -> Ballot {

@@ -17,6 +17,8 @@ extension KeyCommand {
         @Argument(help: "What the keys begin with; left out, all keys.") var prefix = ""
         @Option(help: "Go on from the position of an event, as -o jsonl prints it.") var from: String?
         @Option(help: "End after this many events.") var limit: Int?
+        @Flag(help: "Also print the event synced after the keys that exist, and again after those that follow a reset.")
+        var synced = false
         @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
@@ -32,17 +34,24 @@ extension KeyCommand {
                 throw ValidationError("a prefix has at most \(WireLimits.keyBytesMax) bytes")
             }
             guard format.output != .json || limit != nil else { throw PrintedList.endless("--limit") }
-            let (prefix, limit, format) = (Array(prefix.utf8), limit ?? .max, format)
+            let (prefix, limit, format, synced) = (Array(prefix.utf8), limit ?? .max, format, synced)
             let session = try ClientSession(flags, name: "kv")
             try await session.runUntilInterrupt { client in
                 var count = 0
                 var list = PrintedList(format)
                 defer { list.end() }
-                for try await event in client.watch(prefix: prefix, from: position) {
-                    guard let printed = PrintedKey(event) else { continue }
-                    guard list.add([printed], lines: [Self.line(event)]) else { return }
+                /// Returns false when the command is to end.
+                func print(_ printed: PrintedKey, _ line: String) -> Bool {
                     count += 1
-                    if count >= limit { return }
+                    return list.add([printed], lines: [line]) && count < limit
+                }
+                var sync = WatchSync(from: position)
+                if synced, sync.isSynced, !print(PrintedKey(syncedAt: position), "synced") { return }
+                for try await event in client.watch(prefix: prefix, from: position) {
+                    if let printed = PrintedKey(event), !print(printed, Self.line(event)) { return }
+                    if synced, sync.advance(past: event), !print(PrintedKey(syncedAt: event.position), "synced") {
+                        return
+                    }
                 }
             }
         }

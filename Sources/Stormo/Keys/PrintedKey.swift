@@ -5,7 +5,7 @@ import Wire
 /// A key as `stormo kv` prints it with `-o json` and `-o jsonl`, and as `stormo kv import` takes it: what was read can be
 /// written again, whatever bytes it is.
 struct PrintedKey: Encodable, Sendable, Hashable {
-    /// What `kv watch` reports: `put`, `delete` or `reset`.
+    /// What `kv watch` reports: `put`, `delete`, `reset` or `synced`.
     var event: String?
     /// The key, when it is UTF-8.
     var key: String?
@@ -43,6 +43,12 @@ struct PrintedKey: Encodable, Sendable, Hashable {
             version = answer.version?.description
             expiresAt = answer.expiryMs.map { Timestamp.rfc3339(milliseconds: $0) }
         }
+    }
+
+    /// The event that ends the initial state of a watch.
+    init(syncedAt position: WatchPosition?) {
+        event = "synced"
+        self.position = position?.text
     }
 
     /// An event of a watch; nil for one that only moves its position.

@@ -66,31 +66,17 @@ enum ChildProcess {
         _ command: ChildCommand, lifeline: LifelinePipe, onExit: @escaping @Sendable (ChildExit) -> Void
     ) throws(FileError) -> pid_t {
         var actions = posix_spawn_file_actions_t()
-        var attributes = posix_spawnattr_t()
         posix_spawn_file_actions_init(&actions)
-        posix_spawnattr_init(&attributes)
-        defer {
-            posix_spawn_file_actions_destroy(&actions)
-            posix_spawnattr_destroy(&attributes)
-        }
+        defer { posix_spawn_file_actions_destroy(&actions) }
         posix_spawn_file_actions_adddup2(&actions, lifeline.readEnd, STDIN_FILENO)
         posix_spawn_file_actions_addopen(&actions, STDOUT_FILENO, command.logPath, O_WRONLY | O_CREAT | O_APPEND, 0o644)
         posix_spawn_file_actions_adddup2(&actions, STDOUT_FILENO, STDERR_FILENO)
-        var defaults = sigset_t()
-        var none = sigset_t()
-        sigfillset(&defaults)
-        for signal in command.inheritedSignals { sigdelset(&defaults, signal) }
-        sigemptyset(&none)
-        posix_spawnattr_setsigdefault(&attributes, &defaults)
-        posix_spawnattr_setsigmask(&attributes, &none)
-        posix_spawnattr_setpgroup(&attributes, 0)
-        posix_spawnattr_setflags(
-            &attributes, Int16(POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK))
-
         var pid = pid_t()
         let variables = command.environment.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value)" }
-        let result = withCStrings(["stormo"] + command.arguments) { arguments in
-            withCStrings(variables) { posix_spawn(&pid, command.executable, &actions, &attributes, arguments, $0) }
+        let result = withGroupAttributes(inheriting: command.inheritedSignals) { attributes in
+            withCStrings(["stormo"] + command.arguments) { arguments in
+                withCStrings(variables) { posix_spawn(&pid, command.executable, &actions, attributes, arguments, $0) }
+            }
         }
         guard result == 0 else { throw FileError(path: command.executable, reason: Files.text(ofError: result)) }
         let child = pid
@@ -122,7 +108,27 @@ enum ChildProcess {
         return path.hasSuffix(" (deleted)") ? "/proc/self/exe" : path
     }
 
-    private static func withCStrings<Result>(
+    /// Calls `body` with the attributes of a child that leads a new process group. Signals other than `inherited` get their default effect.
+    static func withGroupAttributes<Result>(
+        inheriting inherited: [Int32], blocksSignals: Bool = false, _ body: (UnsafePointer<posix_spawnattr_t>) -> Result
+    ) -> Result {
+        var attributes = posix_spawnattr_t()
+        posix_spawnattr_init(&attributes)
+        defer { posix_spawnattr_destroy(&attributes) }
+        var defaults = sigset_t()
+        var blocked = sigset_t()
+        sigfillset(&defaults)
+        for signal in inherited { sigdelset(&defaults, signal) }
+        if blocksSignals { sigfillset(&blocked) } else { sigemptyset(&blocked) }
+        posix_spawnattr_setsigdefault(&attributes, &defaults)
+        posix_spawnattr_setsigmask(&attributes, &blocked)
+        posix_spawnattr_setpgroup(&attributes, 0)
+        posix_spawnattr_setflags(
+            &attributes, Int16(POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK))
+        return body(&attributes)
+    }
+
+    static func withCStrings<Result>(
         _ texts: [String], _ body: ([UnsafeMutablePointer<CChar>?]) -> Result
     ) -> Result {
         let pointers = texts.map { strdup($0) }
