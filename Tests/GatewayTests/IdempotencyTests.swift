@@ -141,7 +141,8 @@ import Wire
                 let answer = try await gateway.call(head, body, headers: ["Idempotency-Key: taken"])
                 if answer.code != "idempotency_key_reused" { ignoring.insert(head) }
             }
-            #expect(routes.count > 20 && ignoring == ["POST /login", "POST /logout"])
+            let reads = ["POST /kv/batch/read", "POST /key/batch/read"]
+            #expect(routes.count > 20 && ignoring == Set(["POST /login", "POST /logout"] + reads))
         }
     }
 

@@ -24,7 +24,7 @@ package enum HTTPReference {
             "- **Errors** are `application/problem+json` with a stable `code`. A 422 lists every invalid field in `errors`.",
             "- **Retries.** A 503 changed nothing: retry after `Retry-After`. A 504 `outcome_unknown` may have taken effect: read before",
             "  you write again.",
-            "- **`Idempotency-Key`** is honoured by every `POST`, `PUT`, `PATCH` and `DELETE` except `/login`, `/logout` and",
+            "- **`Idempotency-Key`** is honoured by every `POST`, `PUT`, `PATCH` and `DELETE` except `/login`, `/logout`, `/kv/batch/read` and",
             "  `/internal/broadcast`. The request takes effect once, and for 24 hours a retry at any gateway gets the first response",
             "  (`POST /deliveries` returns the delivery's current state). A rejected request does not use up its key. If the first attempt",
             "  was interrupted, a retry completes a publish, a lock request, an order, a report, or a write of a key that has not changed",
