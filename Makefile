@@ -52,7 +52,7 @@ SWIFT_MIN := 6.2
 PACKAGES := liblz4-dev libsqlite3-dev libssl-dev libjemalloc-dev libjs-leaflet libjs-chart.js tzdata ca-certificates
 TEST_PACKAGES := python3 strace sqlite3 openssl
 # Tools of the process tests. Debian starts some of them as services, so only `make test-tools` installs them.
-TOOL_PACKAGES := python3-venv xz-utils chromium iproute2 openssh-server tshark prometheus haproxy mosquitto mosquitto-clients systemd
+TOOL_PACKAGES := python3-venv curl jq git xz-utils chromium iproute2 openssh-server tshark prometheus haproxy mosquitto mosquitto-clients systemd
 
 help:
 	@echo "make up      build and run a cluster with its applications on this machine (Ctrl-C stops it)"
@@ -134,10 +134,11 @@ test-tools: test-packages
 	@.ci/packages $(TOOL_PACKAGES)
 	$(MAKE) http-clients
 
-# What tests call a gateway with that others have made: a tester by description, and a generator of clients.
+# The process tests' Python environment: an OpenAPI tester, a client generator, and the tools that build and test clients/python.
+PYTHON_PACKAGES := schemathesis==4.32.5 openapi-python-client==0.29.1 httpx==0.28.1 pytest==9.2.0 flit_core==4.2.0
 http-clients:
-	.build/python/bin/schemathesis --version > /dev/null 2>&1 || { rm -rf .build/python && python3 -m venv .build/python && \
-	  .build/python/bin/pip install --quiet schemathesis==4.32.5 openapi-python-client==0.29.1; }
+	.build/python/bin/schemathesis --version > /dev/null 2>&1 || { rm -rf .build/python && python3 -m venv .build/python; }
+	.build/python/bin/pip install --quiet --disable-pip-version-check $(PYTHON_PACKAGES)
 
 sim: packages static-libraries
 	$(BUILD) --product stormo-sim

@@ -1,0 +1,163 @@
+"""The core on virtual time, with scripted responses."""
+
+import inspect
+import json
+
+import pytest
+import stormo
+from stormo import _keys, _topics, _watches
+from stormo._effects import Disconnected, Emit, Read, Response, Send, Wait
+from stormo._session import Session
+from stormo._streams import EVENT_BYTES_MAX, EventParser
+
+A, B = "http://a.invalid", "http://b.invalid"
+WRITTEN = Response(200, None, b'{"version":"v"}')
+CUT = Disconnected("cut", was_sent=True, is_untrusted=False)
+REFUSED = Disconnected("refused", was_sent=False, is_untrusted=False)
+
+
+def problem(status, code, retry_after=None):
+    return Response(status, retry_after, json.dumps({"code": code, "detail": "scripted"}).encode())
+
+
+def stream(*chunks):
+    return Response(200, None, b"", stream=iter(chunks))
+
+
+class Script:
+    """A shell that answers each request with the next outcome, and repeats the last one."""
+
+    def __init__(self, *outcomes):
+        self.outcomes, self.time, self.sent = list(outcomes), 0.0, []
+        self.session = Session([A, B], None, 30, self)
+
+    def now(self):
+        return self.time
+
+    def items(self, plan):
+        outcome = None
+        while True:
+            try:
+                effect = plan.throw(outcome) if isinstance(outcome, Exception) else plan.send(outcome)
+            except StopIteration as end:
+                yield end.value
+                return
+            outcome = None
+            match effect:
+                case Send():
+                    self.sent.append((self.time, effect))
+                    outcome = self.outcomes.pop(0) if len(self.outcomes) > 1 else self.outcomes[0]
+                case Read(chunks):
+                    outcome = next(chunks, CUT)
+                case Wait(seconds):
+                    self.time += seconds
+                case Emit(item):
+                    yield item
+
+    def put(self):
+        return next(self.items(_keys.put(self.session, "k", 1)))
+
+    @property
+    def route(self):
+        return "".join(send.url[len("http://")] for _, send in self.sent)
+
+
+def test_attempts_share_a_key_and_the_next_request_stays_at_the_gateway_that_worked():
+    script = Script(CUT, WRITTEN)
+    assert [script.put(), script.put()] == ["v", "v"]
+    first, second, third = (send.headers["Idempotency-Key"] for _, send in script.sent)
+    assert (script.route, first == second, second == third) == ("abb", True, False)
+
+
+def test_retry_after_holds_for_one_gateway_and_a_rate_limit_for_all():
+    script = Script(problem(503, "overloaded", "3"), problem(503, "overloaded", "7"), WRITTEN)
+    script.put()
+    assert (script.route, [int(time) for time, _ in script.sent]) == ("aba", [0, 0, 3])
+    script = Script(problem(429, "rate_limited", "4"), WRITTEN)
+    script.put()
+    assert [int(time) for time, _ in script.sent] == [0, 4]
+
+
+@pytest.mark.parametrize(
+    ("outcomes", "error"),
+    [
+        ([REFUSED], stormo.Unavailable),
+        ([problem(503, "no_quorum", "1")], stormo.Unavailable),
+        ([problem(429, "rate_limited", "3600")], stormo.Unavailable),
+        ([CUT, REFUSED], stormo.OutcomeUnknown),
+        ([CUT, problem(503, "no_quorum", "1")], stormo.OutcomeUnknown),
+        ([CUT, problem(401, "unauthorized")], stormo.OutcomeUnknown),
+        ([problem(504, "outcome_unknown")], stormo.OutcomeUnknown),
+        ([Response(503, None, b"<html>from a proxy")], stormo.OutcomeUnknown),
+        ([Response(200, None, b"<html>another server")], stormo.Refused),
+        ([problem(401, "unauthorized")], stormo.Denied),
+        ([CUT, problem(412, "precondition_failed")], stormo.Conflict),
+    ],
+)
+def test_what_a_failed_write_raises(outcomes, error):
+    script = Script(*outcomes)
+    with pytest.raises(stormo.StormoError) as failure:
+        script.put()
+    assert type(failure.value) is error
+    assert script.time <= 30
+
+
+def test_a_write_that_was_replaced_at_once_returns_a_version_that_is_still_a_condition():
+    assert Script(Response(200, None, b'{"version":null}')).put() == _keys.SUPERSEDED
+
+
+def put_event(key):
+    return b'id: 0\nevent: put\ndata: {"key":"%b","value":1,"version":"v"}\n\n' % key
+
+
+def test_an_interrupted_initial_state_begins_again():
+    synced = b"id: 7\nevent: synced\ndata: {}\n\n"
+    script = Script(stream(put_event(b"deleted")), stream(put_event(b"kept"), synced), stream(synced, put_event(b"new")))
+    snapshots = script.items(_watches.snapshots(script.session))
+    assert [next(snapshots), next(snapshots)] == [{"kept": 1}, {"kept": 1, "new": 1}]
+    assert [send.headers.get("Last-Event-ID") for _, send in script.sent] == [None, None, "7"]
+
+
+def test_a_stream_resumes_at_its_opening_position_and_outlasts_an_outage():
+    record = b'id: 6\nevent: record\ndata: {"partition":0,"offset":5,"timestamp":"2026-01-01T00:00:00.000Z","value":1}\n\n'
+    script = Script(stream(b"retry: 2000\nid: 5\n\n", record[:-1]), *[REFUSED] * 300, stream(b":\n\n", record))
+    assert next(script.items(_topics.follow(script.session, "t"))).position == "6"
+    assert script.sent[-1][1].headers["Last-Event-ID"] == "5"
+    assert script.time > script.session.timeout
+
+
+def test_events_are_the_same_wherever_the_bytes_are_split():
+    text = put_event("é\u2028".encode()) + b":\n\n" + put_event(b"b")
+    for cut in range(len(text)):
+        parser = EventParser()
+        events = parser.feed(text[:cut]) + parser.feed(text[cut:])
+        assert [event.document.get("key") for event in events] == ["é\u2028", None, "b"]
+    with pytest.raises(stormo.StormoError, match="more than"):
+        EventParser().feed(bytes(EVENT_BYTES_MAX + 1))
+
+
+@pytest.mark.parametrize(
+    "options",
+    [
+        {"gateways": []},
+        {"gateways": "a.invalid:8080"},
+        {"gateways": f"{A},{B}"},
+        {"gateways": "http://a.invalid:port"},
+        {"gateways": "http://user:secret@a.invalid"},
+        {"gateways": A, "token": "secret\n"},
+        {"gateways": A, "timeout": 0},
+        {"gateways": A, "ca": __file__},
+    ],
+)
+def test_bad_options_are_refused_without_showing_secrets(options):
+    with pytest.raises(ValueError) as refusal:
+        stormo.Client(**options)
+    assert "secret" not in str(refusal.value)
+
+
+def test_both_clients_have_the_same_methods():
+    def methods(client):
+        return {name: inspect.signature(member) for name, member in vars(client).items() if not name.startswith("_")}
+
+    assert methods(stormo.Client) == methods(stormo.AsyncClient)
+    assert list(methods(stormo.Client)["get"].parameters) == ["self", "key", "consistency"]

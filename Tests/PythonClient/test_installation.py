@@ -1,0 +1,40 @@
+"""Installs the package outside the checkout. Its dependencies come from the tests' environment, so nothing is downloaded."""
+
+import shutil
+import sys
+import sysconfig
+import venv
+
+import kit
+import pytest
+
+PIP = ["-m", "pip", "--quiet", "--disable-pip-version-check", "--no-cache-dir"]
+OFFLINE = ["--no-index", "--no-build-isolation"]
+PROGRAM = """
+import pathlib, sys, stormo
+folder = pathlib.Path(stormo.__file__).parent
+stormo.Client(sys.argv[1]).put(sys.argv[2], [folder.is_relative_to(sys.prefix), (folder / "py.typed").exists()])
+"""
+
+
+@pytest.mark.parametrize("origin", ["wheel", "git"])
+def test_an_installed_package_works(cluster, other, name, tmp_path, origin):
+    options = {"cwd": tmp_path, "env": {"PATH": kit.ENVIRONMENT["PATH"], "HOME": str(tmp_path)}}
+    repository = tmp_path / "repository"
+    shutil.copytree(kit.PACKAGE, repository / "clients/python")
+    if origin == "wheel":
+        kit.run(sys.executable, *PIP, "wheel", *OFFLINE, "--no-deps", repository / "clients/python", **options)
+        (requirement,) = tmp_path.glob("stormo-*-py3-none-any.whl")
+        shutil.rmtree(repository)
+    else:
+        for command in (["init"], ["add", "."], ["-c", "user.name=test", "-c", "user.email=test@invalid", "commit", "-mtest"]):
+            kit.run("git", "-C", repository, *command, **options)
+        requirement = f"git+{repository.as_uri()}#subdirectory=clients/python"
+
+    venv.create(tmp_path / "environment", symlinks=True)
+    (packages,) = tmp_path.glob("environment/lib/python*/site-packages")
+    (packages / "tests.pth").write_text(sysconfig.get_path("purelib"))
+    python = tmp_path / "environment/bin/python"
+    kit.run(python, *PIP, "install", *OFFLINE, requirement, **options)
+    kit.run(python, "-c", PROGRAM, cluster.urls[0], name, **options)
+    assert other.get(name).value == [True, True]

@@ -1,0 +1,51 @@
+"""Keys, locks, topics and work queues of a Stormo cluster, over HTTP. Begin with `Client` or `AsyncClient`."""
+
+from ._async import AsyncClient
+from ._errors import (
+    ClientClosed,
+    Conflict,
+    Denied,
+    LockHeld,
+    LockLost,
+    NotFound,
+    OutcomeUnknown,
+    RecordsLost,
+    Refused,
+    StormoError,
+    Unavailable,
+)
+from ._keys import Delete, Entry, Put, WriteResult
+from ._locks import Lock
+from ._queues import Job, Message
+from ._sync import Client
+from ._topics import NewRecord, Page, Published, Record, StreamedRecord
+from ._watches import KeyEvent
+
+__all__ = [
+    "AsyncClient",
+    "Client",
+    "ClientClosed",
+    "Conflict",
+    "Delete",
+    "Denied",
+    "Entry",
+    "Job",
+    "KeyEvent",
+    "Lock",
+    "LockHeld",
+    "LockLost",
+    "Message",
+    "NewRecord",
+    "NotFound",
+    "OutcomeUnknown",
+    "Page",
+    "Published",
+    "Put",
+    "Record",
+    "RecordsLost",
+    "Refused",
+    "StormoError",
+    "StreamedRecord",
+    "Unavailable",
+    "WriteResult",
+]

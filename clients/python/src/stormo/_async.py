@@ -1,0 +1,214 @@
+"""The shell for asyncio. Background work runs in tasks."""
+
+import asyncio
+from collections.abc import AsyncGenerator, AsyncIterable, AsyncIterator, Callable, Coroutine, Sequence
+from contextlib import AbstractAsyncContextManager, asynccontextmanager, suppress
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, TypeVar
+
+import httpx
+
+from . import _http, _keys, _locks, _queues, _topics, _watches
+from ._effects import Abandoned, Close, Closing, Effect, Emit, Plan, Read, Send, Source, Wait
+from ._http import AnyPlan, Authority, Done
+from ._session import Session
+
+if TYPE_CHECKING:
+    from typing_extensions import Self
+
+P = ParamSpec("P")
+T = TypeVar("T")
+
+
+class _Shell:
+    def __init__(self, gateways: str | Sequence[str], token: str | None, ca: Authority, timeout: float) -> None:
+        self.session = Session(gateways, token, timeout, self)
+        self._http = httpx.AsyncClient(**_http.client_options(ca))
+        # The plans whose last item is with the application. Removing a plan grants the right to resume it.
+        self._suspended: dict[AnyPlan, bool] = {}
+        self._background: set[asyncio.Task[Any]] = set()
+        # Python finalizes the iterator of a loop that was left in a task of its own, which `close` must not overtake.
+        self._cleanups: set[asyncio.Task[Any]] = set()
+
+    def now(self) -> float:
+        return _http.now()
+
+    def make_signal(self) -> asyncio.Event:
+        return asyncio.Event()
+
+    def spawn(self, plan: Plan[None]) -> None:
+        _start(self.advance(plan), self._background)
+
+    async def advance(self, plan: AnyPlan, error: BaseException | None = None) -> Any:
+        """Performs a plan's effects, and returns its next `Emit` or its `Done`."""
+        result = None
+        while not isinstance(effect := _http.step(plan, result, error), Emit | Done):
+            try:
+                result, error = await self._perform(effect), None
+            except GeneratorExit:
+                raise
+            except BaseException as failure:  # noqa: BLE001 (the plan cleans up and raises it again)
+                error = failure
+        return effect
+
+    async def items(self, plan: Source[T]) -> AsyncGenerator[T, None]:
+        error = None
+        while isinstance(emitted := await self.advance(plan, error), Emit):
+            self._suspended[plan] = True
+            try:
+                yield emitted.item
+            except GeneratorExit:
+                if self._suspended.pop(plan, False):
+                    await _start(self._abandon(plan, Abandoned()), self._cleanups)
+                raise
+            except BaseException as failure:  # noqa: BLE001 (the plan cleans up and raises it again)
+                error = failure
+            if not self._suspended.pop(plan, False):
+                raise error or _http.closed()
+
+    async def close(self) -> None:
+        while self._suspended:
+            _start(self._abandon(self._suspended.popitem()[0], Closing()), self._cleanups)
+        try:
+            await asyncio.gather(*self._cleanups)
+        finally:
+            for task in self._background:
+                task.cancel()
+            await asyncio.gather(*self._background, return_exceptions=True)
+            await self._http.aclose()
+
+    async def _abandon(self, plan: AnyPlan, reason: Abandoned) -> None:
+        with suppress(Abandoned):
+            await self.advance(plan, reason)
+
+    async def _perform(self, effect: Effect) -> object:
+        with _http.network_errors():
+            match effect:
+                case Close((response, _)):
+                    return await response.aclose()
+                case _ if self._http.is_closed:
+                    raise _http.closed()
+                case Send():
+                    return await self._send(effect)
+                case Read((_, chunks)):
+                    return await anext(chunks, b"")
+                case Wait(seconds, signal):
+                    with suppress(asyncio.TimeoutError):
+                        await asyncio.wait_for((signal or asyncio.Event()).wait(), seconds)
+                    return None
+        raise AssertionError(effect)
+
+    async def _send(self, send: Send) -> object:
+        response = await self._http.send(_http.request_of(send), stream=True)
+        if _http.opens_stream(send, response):
+            return _http.response_of(response, stream=(response, response.aiter_bytes()))
+        try:
+            return _http.response_of(response, await response.aread())
+        finally:
+            await response.aclose()
+
+
+def _start(work: Coroutine[Any, Any, Any], tasks: set[asyncio.Task[Any]]) -> asyncio.Task[Any]:
+    task = asyncio.create_task(work, name="stormo")
+    tasks.add(task)
+    task.add_done_callback(tasks.discard)
+    return task
+
+
+@dataclass(frozen=True)
+class _Loops(Generic[T]):
+    """Gives each `async for` statement an iterator of its own, so that no later loop resumes one that was left."""
+
+    start: Callable[[], AsyncIterator[T]]
+
+    def __aiter__(self) -> AsyncIterator[T]:
+        return self.start()
+
+
+def _call(
+    operation: Callable[Concatenate[Session, P], Plan[T]],
+) -> Callable[Concatenate["AsyncClient", P], Coroutine[Any, Any, T]]:
+    async def method(self: "AsyncClient", /, *args: P.args, **kwargs: P.kwargs) -> T:
+        result: T = (await self._shell.advance(operation(self._shell.session, *args, **kwargs))).result
+        return result
+
+    return _http.describe_like(method, operation)
+
+
+def _iterator(
+    operation: Callable[Concatenate[Session, P], Source[T]],
+) -> Callable[Concatenate["AsyncClient", P], AsyncGenerator[T, None]]:
+    def method(self: "AsyncClient", /, *args: P.args, **kwargs: P.kwargs) -> AsyncGenerator[T, None]:
+        return self._shell.items(operation(self._shell.session, *args, **kwargs))
+
+    return _http.describe_like(method, operation)
+
+
+def _iterable(
+    operation: Callable[Concatenate[Session, P], Source[T]],
+) -> Callable[Concatenate["AsyncClient", P], AsyncIterable[T]]:
+    def method(self: "AsyncClient", /, *args: P.args, **kwargs: P.kwargs) -> AsyncIterable[T]:
+        return _Loops(lambda: self._shell.items(operation(self._shell.session, *args, **kwargs)))
+
+    return _http.describe_like(method, operation)
+
+
+def _context(
+    operation: Callable[Concatenate[Session, P], Source[_locks.Lock[Any]]],
+) -> Callable[Concatenate["AsyncClient", P], AbstractAsyncContextManager[_locks.Lock[asyncio.Event]]]:
+    return asynccontextmanager(_iterator(operation))
+
+
+class AsyncClient:
+    """`Client` for one asyncio event loop, with the same arguments and methods: use `await`, `async for` and `async with`."""
+
+    def __init__(
+        self, gateways: str | Sequence[str], *, token: str | None = None, ca: Authority = None, timeout: float = 30
+    ) -> None:
+        self._shell = _Shell(gateways, token, ca, timeout)
+
+    async def close(self) -> None:
+        """Returns unfinished messages to their queues, stops renewing locks, and closes the connections."""
+        await self._shell.close()
+
+    async def __aenter__(self) -> "Self":
+        return self
+
+    async def __aexit__(self, *exception: object) -> None:
+        await self.close()
+
+    get = _call(_keys.get)
+    put = _call(_keys.put)
+    delete = _call(_keys.delete)
+    compare_and_set = _call(_keys.compare_and_set)
+    update = _call(_keys.update)
+    increment = _call(_keys.increment)
+    touch = _call(_keys.touch)
+    delete_prefix = _call(_keys.delete_prefix)
+    get_many = _call(_keys.get_many)
+    write_many = _call(_keys.write_many)
+    scan = _iterator(_keys.scan)
+    watch = _iterator(_watches.watch)
+    snapshots = _iterator(_watches.snapshots)
+
+    lock = _context(_locks.lock)
+    lock_owner = _call(_locks.lock_owner)
+    watch_lock = _iterator(_locks.watch_lock)
+
+    create_topic = _call(_topics.create_topic)
+    describe_topic = _call(_topics.describe_topic)
+    delete_topic = _call(_topics.delete_topic)
+    publish = _call(_topics.publish)
+    publish_many = _call(_topics.publish_many)
+    read = _call(_topics.read)
+    follow = _iterator(_topics.follow)
+
+    create_queue = _call(_queues.create_queue)
+    describe_queue = _call(_queues.describe_queue)
+    delete_queue = _call(_queues.delete_queue)
+    consume = _iterable(_queues.consume)
+    receive = _call(_queues.receive)
+    ack = _call(_queues.ack)
+    nack = _call(_queues.nack)
+    extend = _call(_queues.extend)
+    reject = _call(_queues.reject)

@@ -1,0 +1,122 @@
+"""The boundary between the core, which does no I/O, and the two shells.
+
+Every operation is a plan: a generator that yields effects. A shell performs each effect and sends its result into the
+plan, or throws its exception there.
+"""
+
+from collections.abc import Callable, Generator, Mapping
+from dataclasses import dataclass, field
+from typing import Any, Generic, Protocol, TypeAlias, TypeVar
+
+T = TypeVar("T")
+
+
+class Signal(Protocol):
+    """A `threading.Event` or an `asyncio.Event`."""
+
+    def set(self) -> None: ...
+
+    def is_set(self) -> bool: ...
+
+
+@dataclass(frozen=True)
+class Send:
+    """Makes one HTTP request. The result is a `Response`."""
+
+    method: str
+    url: str
+    headers: Mapping[str, str] = field(repr=False)
+    body: bytes | None
+    connect_timeout: float
+    read_timeout: float
+    # Whether the body of a 200 response stays open for `Read`.
+    streams: bool
+
+
+@dataclass(frozen=True)
+class Response:
+    status: int
+    retry_after: str | None
+    body: bytes
+    # The shell's handle of an open body.
+    stream: object = None
+
+
+@dataclass(frozen=True)
+class Read:
+    """Reads the next bytes of an open body. The result is empty at its end."""
+
+    stream: Any
+
+
+@dataclass(frozen=True)
+class Close:
+    """Closes an open body."""
+
+    stream: Any
+
+
+@dataclass(frozen=True)
+class Wait:
+    """Pauses for `seconds`, or until the signal is set."""
+
+    seconds: float
+    signal: Any = None
+
+
+@dataclass(frozen=True)
+class Emit(Generic[T]):
+    """Hands an item to the application. The plan continues when the application asks for the next item."""
+
+    item: T
+
+
+Effect: TypeAlias = Send | Read | Close | Wait
+Plan: TypeAlias = Generator[Effect, Any, T]
+Source: TypeAlias = Generator[Effect | Emit[T], Any, None]
+
+
+class Runtime(Protocol):
+    """The services of a shell that never block."""
+
+    def now(self) -> float:
+        """Returns monotonic seconds."""
+
+    def make_signal(self) -> Signal: ...
+
+    def spawn(self, plan: Plan[None]) -> None:
+        """Runs a plan in the background."""
+
+
+class Disconnected(Exception):
+    """A `Send` or `Read` failed in the network."""
+
+    def __init__(self, message: str, *, was_sent: bool, is_untrusted: bool) -> None:
+        super().__init__(message)
+        # Whether the gateway may have received the request.
+        self.was_sent = was_sent
+        # Whether the gateway's certificate failed verification.
+        self.is_untrusted = is_untrusted
+
+
+class Abandoned(BaseException):
+    """Thrown at an `Emit` when the application will ask for no further item.
+
+    Unlike GeneratorExit, it allows the plan to yield effects while it unwinds.
+    """
+
+
+class Closing(Abandoned):
+    """Thrown at an `Emit` when the client closes. The application may still be working with the item."""
+
+
+def with_cleanup(body: Source[T], cleanup: Callable[[], Plan[None]]) -> Source[T]:
+    """Works like try/finally, except that garbage collection skips the cleanup, because no shell would perform it."""
+    try:
+        yield from body
+    except GeneratorExit:
+        raise
+    except BaseException:
+        yield from cleanup()
+        raise
+    yield from cleanup()

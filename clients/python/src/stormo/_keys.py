@@ -1,0 +1,237 @@
+"""Reading and writing keys."""
+
+import copy
+import itertools
+from collections.abc import Callable, Iterable
+from dataclasses import KW_ONLY, dataclass
+from datetime import datetime
+from functools import cached_property
+from typing import Any, Literal
+
+from ._documents import Document, decode_value, expiry, present, segment, stored_bytes, value_member
+from ._effects import Emit, Plan, Source, Wait
+from ._errors import Conflict, NotFound, StormoError, error_of
+from ._session import Request, Safety, Session, check_header, pause
+
+PAGE_MAX = 1000
+# This many keys fit into a body of 1 MiB even if each has 512 bytes that all need escapes.
+KEYS_PER_READ = 300
+# The version of a write that another one replaced at once. It matches no key, whereas `if_version=None` would match all.
+SUPERSEDED = "superseded"
+
+
+@dataclass(frozen=True)
+class Entry:
+    """A key with its value. `data` is the stored bytes. Versions are either equal or different; they have no order."""
+
+    key: str
+    data: bytes
+    version: str
+    expires_at: datetime | None
+
+    @cached_property
+    def value(self) -> Any:
+        """The decoded JSON value, or `data` if that is not JSON."""
+        return decode_value(self.data)
+
+
+@dataclass(frozen=True)
+class Put:
+    """A write for `write_many`, with the arguments of `put`."""
+
+    key: str
+    value: object
+    _: KW_ONLY
+    ttl: float | None = None
+    if_version: str | None = None
+    if_absent: bool = False
+
+
+@dataclass(frozen=True)
+class Delete:
+    """A deletion for `write_many`, with the arguments of `delete`."""
+
+    key: str
+    _: KW_ONLY
+    if_version: str | None = None
+
+
+@dataclass(frozen=True)
+class WriteResult:
+    """The outcome of one write of `write_many`. `error` is the exception that the single call would have raised."""
+
+    key: str
+    version: str | None
+    error: StormoError | None
+
+
+def entry_of(document: Document) -> Entry:
+    return Entry(document["key"], stored_bytes(document), document["version"], expiry(document))
+
+
+def _path(key: str) -> str:
+    return f"/kv/{segment(key)}"
+
+
+def _condition(if_version: str | None, if_absent: bool = False) -> dict[str, str]:
+    headers = {"If-None-Match": "*"} if if_absent else {}
+    if if_version is not None:
+        headers["If-Match"] = f'"{check_header("if_version", if_version)}"'
+    return headers
+
+
+def get(session: Session, key: str, *, consistency: Literal["quorum", "one"] = "quorum") -> Plan[Entry | None]:
+    """Returns a key's entry, or None if it does not exist. With `consistency="one"` the entry may be stale."""
+    try:
+        return entry_of((yield from session.call(Request("GET", _path(key), Safety.READ, query={"consistency": consistency}))))
+    except NotFound as error:
+        if error.code != "key_not_found":
+            raise
+        return None
+
+
+def put(
+    session: Session,
+    key: str,
+    value: object,
+    *,
+    ttl: float | None = None,
+    if_version: str | None = None,
+    if_absent: bool = False,
+    idempotency_key: str | None = None,
+) -> Plan[str]:
+    """Stores bytes as they are, or any other value as JSON, and returns the new version.
+
+    Without `ttl` the key never expires, even if it had an expiry. Raises Conflict if a condition does not hold.
+    """
+    body = {**value_member(value), **present(ttl=ttl)}
+    headers = _condition(if_version, if_absent)
+    request = Request("PUT", _path(key), Safety.KEYED, body, headers=headers, idempotency_key=idempotency_key)
+    return (yield from session.call(request))["version"] or SUPERSEDED
+
+
+def delete(session: Session, key: str, *, if_version: str | None = None, idempotency_key: str | None = None) -> Plan[None]:
+    """Deletes a key if it exists. Raises Conflict if `if_version` is not its version."""
+    headers = _condition(if_version)
+    yield from session.call(Request("DELETE", _path(key), Safety.KEYED, headers=headers, idempotency_key=idempotency_key))
+
+
+def compare_and_set(
+    session: Session, key: str, old: object, new: object, *, ttl: float | None = None, idempotency_key: str | None = None
+) -> Plan[bool]:
+    """Stores `new` if the key's value equals `old`, and returns whether it did. `old=None` expects no key."""
+    body = {"key": key, **value_member(old, "old"), **value_member(new, "new"), **present(ttl=ttl)}
+    try:
+        yield from session.call(Request("POST", "/kv/cas", Safety.KEYED, body, idempotency_key=idempotency_key))
+    except Conflict as error:
+        if error.code != "comparison_failed":
+            raise
+        return False
+    return True
+
+
+def update(
+    session: Session, key: str, change: Callable[[Any], object], *, default: object = None, ttl: float | None = None
+) -> Plan[Any]:
+    """Atomically replaces a key's value by `change(value)`, and returns the new value.
+
+    `change` gets `default` if the key does not exist. It runs again whenever another client wrote first, so it must
+    have no side effects. Raises Conflict if that goes on for the client's timeout.
+    """
+    deadline = session.runtime.now() + session.timeout
+    for conflicts in itertools.count():
+        entry = yield from get(session, key)
+        value = change(entry.value if entry else copy.deepcopy(default))
+        try:
+            yield from put(session, key, value, ttl=ttl, if_version=entry.version if entry else None, if_absent=not entry)
+            break
+        except Conflict as error:
+            if error.code != "precondition_failed" or session.runtime.now() >= deadline:
+                raise
+        yield Wait(pause(conflicts) / 5)
+    return value
+
+
+def increment(
+    session: Session, key: str, by: int = 1, *, ttl: float | None = None, idempotency_key: str | None = None
+) -> Plan[int]:
+    """Adds to a signed 64-bit integer and returns the sum. A missing key counts as 0, and only then does `ttl` apply."""
+    body = present(key=key, by=by, ttl=ttl)
+    document = yield from session.call(Request("POST", "/kv/increment", Safety.KEYED, body, idempotency_key=idempotency_key))
+    return int(document["value"])
+
+
+def touch(session: Session, key: str, ttl: float | None) -> Plan[None]:
+    """Lets a key expire `ttl` seconds from now, or never. The version changes. Raises NotFound if the key is gone."""
+    yield from session.call(Request("POST", "/kv/touch", Safety.REPEATABLE, {"key": key, "ttl": ttl}))
+
+
+def delete_prefix(session: Session, prefix: str) -> Plan[int]:
+    """Deletes the keys that begin with a non-empty prefix, page by page and not atomically.
+
+    Returns their number, which omits the keys of an attempt whose response was lost. After an error, some keys may be
+    gone already; call it again.
+    """
+    deleted = 0
+    cursor = None
+    while True:
+        page = yield from session.call(Request("DELETE", "/kv", Safety.REPEATABLE, query={"prefix": prefix, "cursor": cursor}))
+        deleted += int(page["deleted"])
+        if (cursor := page["next_cursor"]) is None:
+            return deleted
+
+
+def scan(session: Session, prefix: str = "") -> Source[Entry]:
+    """Yields the entries under a prefix in the order of their keys. The pages are not one snapshot."""
+    cursor = None
+    while True:
+        query = {"prefix": prefix, "limit": PAGE_MAX, "cursor": cursor}
+        page = yield from session.call(Request("GET", "/kv", Safety.READ, query=query))
+        for item in page["items"]:
+            yield Emit(entry_of(item))
+        if (cursor := page["next_cursor"]) is None:
+            return
+
+
+def get_many(session: Session, keys: Iterable[str]) -> Plan[dict[str, Entry]]:
+    """Returns the entries of those keys that exist. The reads are not one snapshot."""
+    if isinstance(keys, str):
+        raise TypeError("expected several keys, found one string")
+    entries: dict[str, Entry] = {}
+    pending = list(dict.fromkeys(keys))
+    while pending:
+        asked, pending = pending[:KEYS_PER_READ], pending[KEYS_PER_READ:]
+        document = yield from session.call(Request("POST", "/kv/batch/read", Safety.READ, {"keys": asked}))
+        for key, result in zip(asked, document["results"], strict=True):
+            if result["status"] == 200:
+                entries[key] = entry_of(result)
+            elif result["code"] == "response_too_large":
+                pending.append(key)
+            # A single read retries a failure, and raises if it lasts.
+            elif result["code"] != "key_not_found" and (entry := (yield from get(session, key))):
+                entries[key] = entry
+    return entries
+
+
+def write_many(
+    session: Session, writes: Iterable[Put | Delete], *, idempotency_key: str | None = None
+) -> Plan[list[WriteResult]]:
+    """Applies up to 1,000 writes of different keys, 1 MiB in all. Each succeeds or fails alone: check every `error`."""
+    body = {"writes": [_write_document(write) for write in writes]}
+    if not body["writes"]:
+        return []
+    document = yield from session.call(Request("POST", "/kv/batch/write", Safety.KEYED, body, idempotency_key=idempotency_key))
+    return [_write_result(result) for result in document["results"]]
+
+
+def _write_result(result: Document) -> WriteResult:
+    if result["status"] >= 300:
+        return WriteResult(result["key"], None, error_of(result["status"], result))
+    return WriteResult(result["key"], (result["version"] or SUPERSEDED) if "version" in result else None, None)
+
+
+def _write_document(write: Put | Delete) -> Document:
+    common = present(key=write.key, if_version=write.if_version)
+    if isinstance(write, Delete):
+        return {**common, "delete": True}
+    return {**common, **value_member(write.value), **present(ttl=write.ttl, if_absent=write.if_absent or None)}

@@ -1,0 +1,201 @@
+"""Locks whose leases renew themselves."""
+
+import math
+import os
+import socket
+from collections.abc import Callable
+from typing import Any, Generic, TypeVar
+
+from ._documents import Document
+from ._effects import Closing, Emit, Plan, Signal, Source, Wait
+from ._errors import LockHeld, LockLost, StormoError, Unavailable
+from ._session import CLEANUP_MAX, PAUSE_MAX, POLL_MAX, Request, Safety, Session, log
+from ._streams import ServerEvent, subscribe
+
+E = TypeVar("E", bound=Signal)
+
+# The hosts' clocks may differ by this many seconds, so a lease may end that much early.
+CLOCK_SKEW = 0.5
+RENEWALS_PER_LEASE = 3
+
+
+class Lock(Generic[E]):
+    """A lock inside its `with` block.
+
+    `token` is the fencing token: a later holder's token is greater as a string. `lost` is a `threading.Event` or an
+    `asyncio.Event` that is set when the lock is lost.
+    """
+
+    def __init__(self, name: str, token: str, lost: E, is_valid: Callable[[], bool]) -> None:
+        self.name = name
+        self.token = token
+        self.lost = lost
+        self._is_valid = is_valid
+
+    @property
+    def held(self) -> bool:
+        """Whether the lease still runs. It reads the clock, so it is also right just after the process was paused."""
+        return self._is_valid()
+
+    def check(self) -> None:
+        """Raises LockLost unless the lock is held."""
+        if not self.held:
+            raise LockLost(f"the lock {self.name!r} is no longer held")
+
+
+class _Lease:
+    """Renews and releases one acquired lock."""
+
+    def __init__(self, session: Session, name: str, token: str, ttl: float, began_at: float) -> None:
+        self._session = session
+        self._now = session.runtime.now
+        self._ttl = ttl
+        self._length = ttl - CLOCK_SKEW
+        # No later than the start of the lease in the cluster.
+        self._began_at = began_at
+        self._ended = session.runtime.make_signal()
+        self.lock = Lock(name, token, session.runtime.make_signal(), self._is_valid)
+
+    def _is_valid(self) -> bool:
+        return not self._ended.is_set() and not self.lock.lost.is_set() and self._now() < self._began_at + self._length
+
+    def seconds_until_renewal(self) -> float:
+        return self._began_at + self._length / RENEWALS_PER_LEASE - self._now()
+
+    def _request(self, action: str, timeout: float, **members: object) -> Plan[Document]:
+        body = {"name": self.lock.name, "token": self.lock.token, **members}
+        return self._session.call(Request("POST", f"/lock/{action}", Safety.REPEATABLE, body, timeout=timeout))
+
+    def confirm(self) -> Plan[bool]:
+        """Renews a lease that the application has not seen yet, and returns whether it still existed."""
+        sent_at = self._now()
+        try:
+            yield from self._request("renew", self._session.timeout, ttl_sec=self._ttl)
+        except StormoError as error:
+            if error.code != "lock_lost":
+                raise
+            return False
+        self._began_at = sent_at
+        return self._is_valid()
+
+    def keep_renewing(self, on_lost: Callable[[], object] | None) -> Plan[None]:
+        reason = "it was not renewed in time"
+        try:
+            while True:
+                yield Wait(max(0, self.seconds_until_renewal()), self._ended)
+                if not self._is_valid():
+                    break
+                sent_at = self._now()
+                yield from self._request("renew", self._began_at + self._length - sent_at, ttl_sec=self._ttl)
+                # The holder may have seen the lease run out meanwhile, and a lost lock never comes back.
+                if not self._is_valid():
+                    break
+                self._began_at = sent_at
+        except StormoError as error:
+            reason = str(error)
+        finally:
+            if not self._ended.is_set():
+                self.report_loss(reason, on_lost)
+
+    def report_loss(self, reason: str, on_lost: Callable[[], object] | None) -> None:
+        if self.lock.lost.is_set():
+            return
+        log.warning("the lock %r is lost: %s", self.lock.name, reason)
+        self.lock.lost.set()
+        if on_lost:
+            on_lost()
+
+    def stop_renewing(self) -> None:
+        self._ended.set()
+
+    def release(self) -> Plan[bool]:
+        """Ends the lease, and returns whether it was held until now. A lease that cannot be released expires."""
+        was_held = self._is_valid()
+        self.stop_renewing()
+        try:
+            yield from self._request("release", min(CLEANUP_MAX, self._session.timeout))
+        except StormoError as error:
+            if error.code == "lock_lost":
+                return was_held and (error.follows_lost_attempt or self._now() >= self._began_at + self._length)
+            log.warning("the lock %r was not released and will expire: %s", self.lock.name, error)
+        return was_held
+
+
+def _acquire(session: Session, name: str, owner: str, ttl: float, until: float) -> Plan[_Lease]:
+    while True:
+        sent_at = session.runtime.now()
+        wait = min(POLL_MAX, max(0, until - sent_at))
+        body = {"name": name, "owner": owner, "ttl_sec": ttl, "wait_ms": math.ceil(wait * 1000)}
+        try:
+            document = yield from session.call(Request("POST", "/lock/acquire", Safety.KEYED, body, wait=wait))
+        except LockHeld:
+            if session.runtime.now() >= until:
+                raise
+            yield Wait(max(0, min(until, sent_at + PAUSE_MAX) - session.runtime.now()))
+            continue
+        lease = _Lease(session, name, document["token"], ttl, sent_at + document.get("waited_ms", 0) / 1000)
+        # After a failover the response may be a replay, and older than the lease.
+        if lease.seconds_until_renewal() > 0 or (yield from lease.confirm()):
+            return lease
+        yield from lease.release()
+        if session.runtime.now() >= until:
+            raise Unavailable(f"the lease of lock {name!r} ended before it was confirmed: ttl={ttl} may be too short")
+
+
+def lock(
+    session: Session,
+    name: str,
+    *,
+    ttl: float = 30,
+    wait: float | None = None,
+    owner: str | None = None,
+    on_lost: Callable[[], object] | None = None,
+) -> Source[Lock[Any]]:
+    """Holds a lock during a `with` block, and renews its lease of `ttl` seconds in the background. It is not reentrant.
+
+    Waits without limit, or for `wait` seconds and then raises LockHeld. When the lock is lost, `held` turns false,
+    `lost` is set and `on_lost` is called in the background. The block is not interrupted, but its end raises LockLost.
+    """
+    until = math.inf if wait is None else session.runtime.now() + wait
+    holder = f"{socket.gethostname()}:{os.getpid()}" if owner is None else owner
+    lease = yield from session.outlast(f"the lock {name!r}", lambda: _acquire(session, name, holder, ttl, until), until)
+    session.runtime.spawn(lease.keep_renewing(on_lost))
+    try:
+        yield Emit(lease.lock)
+    except (Closing, GeneratorExit):
+        # The block may still be running, so the lease expires instead of passing to another owner at once.
+        lease.stop_renewing()
+        lease.report_loss("the client was closed", on_lost)
+        raise
+    except BaseException:
+        yield from lease.release()
+        raise
+    if not (yield from lease.release()):
+        raise LockLost(f"the lock {name!r} was lost before the end of its block")
+
+
+def lock_owner(session: Session, name: str) -> Plan[str | None]:
+    """Returns the owner that holds a lock, or None if it is free."""
+    owner: str | None = (yield from session.call(Request("GET", "/lock", Safety.READ, query={"name": name})))["owner"]
+    return owner
+
+
+class _Owners:
+    def __init__(self) -> None:
+        self._last: list[str | None] = []
+
+    def resume_position(self) -> None:
+        return None
+
+    def translate(self, event: ServerEvent) -> list[str | None]:
+        owners = [event.document.get("owner")]
+        # Every connection begins with the present state, which is usually known already.
+        if event.name not in ("held", "free") or owners == self._last:
+            return []
+        self._last = owners
+        return owners
+
+
+def watch_lock(session: Session, name: str) -> Source[str | None]:
+    """Yields a lock's owner, or None while it is free: at once, and after each change. Short holdings may be skipped."""
+    return subscribe(session, "/lock/watch", {"name": name}, _Owners())

@@ -1,0 +1,250 @@
+"""Decides which gateway gets a request, when it is repeated, and what its failure means."""
+
+import enum
+import logging
+import random
+import re
+import uuid
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import TypeVar
+from urllib.parse import quote, urlencode, urlsplit
+
+from ._documents import Document, encode, parse
+from ._effects import Disconnected, Plan, Response, Runtime, Send, Wait
+from ._errors import Denied, OutcomeUnknown, StormoError, Unavailable, error_of
+
+T = TypeVar("T")
+log = logging.getLogger("stormo")
+
+# All durations are seconds.
+# An attempt outlasts the 5 s for which a gateway waits for an earlier attempt with the same Idempotency-Key.
+ATTEMPT_MAX = 10.0
+CONNECT_MAX = 2.0
+PAUSE_MIN = 0.05
+PAUSE_MAX = 1.0
+# The longest wait of one request for a lock, a record or a message. A longer wait takes several requests.
+POLL_MAX = 30.0
+# Gateways send a comment every 15 s, so a stream that is silent for this long is dead.
+SILENCE_MAX = 25.0
+# Bounds the requests that only save others a wait: releasing a lock, and returning messages.
+CLEANUP_MAX = 5.0
+# A repetition usually settles a 504. A gateway that says so this often cannot find out.
+UNKNOWN_RESPONSES_MAX = 3
+FOREIGN_BODY_SHOWN_MAX = 200
+
+_HEADER_WORD = re.compile(r"[!-~]([ -~]*[!-~])?")
+
+
+class Safety(enum.Enum):
+    """Why a request may be repeated."""
+
+    READ = enum.auto()
+    # A repetition is harmless, so the request saves the two replicated writes that an Idempotency-Key costs.
+    REPEATABLE = enum.auto()
+    KEYED = enum.auto()
+
+
+@dataclass(frozen=True)
+class Request:
+    method: str
+    path: str
+    safety: Safety
+    body: Document | None = None
+    query: Mapping[str, object] = field(default_factory=dict)
+    headers: Mapping[str, str] = field(default_factory=dict)
+    idempotency_key: str | None = None
+    # How long the gateway may hold the request on purpose.
+    wait: float = 0.0
+    # Replaces the client's timeout.
+    timeout: float | None = None
+    streams: bool = False
+
+
+@dataclass(frozen=True)
+class Reply:
+    document: Document
+    stream: object
+
+
+def pause(failures: int) -> float:
+    """Returns an exponential backoff with jitter."""
+    return min(PAUSE_MAX, PAUSE_MIN * 2.0 ** min(failures, 16)) * random.uniform(0.5, 1)
+
+
+def check_header(name: str, value: str) -> str:
+    """Rejects a value that cannot be a header. The message omits the value, which may be a secret."""
+    if not _HEADER_WORD.fullmatch(value):
+        raise ValueError(f"{name} must be printable ASCII, not empty, and without surrounding spaces or line breaks")
+    return value
+
+
+class Session:
+    """The state that all requests of a client share. Threads may use it at once: each field is replaced atomically."""
+
+    def __init__(self, gateways: str | Sequence[str], token: str | None, timeout: float, runtime: Runtime) -> None:
+        addresses = [gateways] if isinstance(gateways, str) else gateways
+        self._gateways = [_base_url(address) for address in addresses]
+        if not self._gateways:
+            raise ValueError("expected at least one gateway, such as 'http://127.0.0.1:8080'")
+        if not 0 < timeout < float("inf"):
+            raise ValueError(f"timeout must be a positive number of seconds, not {timeout}")
+        self._headers = {} if token is None else {"Authorization": f"Bearer {check_header('token', token)}"}
+        self._preferred = 0
+        self._has_connected = False
+        self.timeout = timeout
+        self.runtime = runtime
+
+    def call(self, request: Request) -> Plan[Document]:
+        return (yield from self.send(request)).document
+
+    def send(self, request: Request) -> Plan[Reply]:
+        """Tries the gateways in turn, beginning with the last one that worked, until one settles the request."""
+        headers = {**self._headers, **request.headers}
+        key = None
+        if request.safety is Safety.KEYED:
+            key = uuid.uuid4().hex if request.idempotency_key is None else request.idempotency_key
+            headers["Idempotency-Key"] = check_header("idempotency_key", key)
+        body = None
+        if request.body is not None:
+            body, headers["Content-Type"] = encode(request.body), "application/json"
+        query = urlencode({name: value for name, value in request.query.items() if value is not None}, quote_via=quote)
+        target = f"{request.path}?{query}" if query else request.path
+
+        now = self.runtime.now
+        timeout = self.timeout if request.timeout is None else request.timeout
+        attempts = _Attempts(self._gateways, self._preferred, request, key, deadline=now() + timeout + request.wait)
+        while True:
+            index, delay = attempts.choose(now())
+            if delay > 0:
+                yield Wait(delay)
+            # A gateway that hangs may use half of the time, so that another one gets its turn.
+            patience = max(PAUSE_MIN, min(ATTEMPT_MAX, timeout / 2, attempts.deadline - now()))
+            read_timeout = SILENCE_MAX if request.streams else patience + request.wait
+            url = self._gateways[index] + target
+            try:
+                response: Response = yield Send(
+                    request.method, url, headers, body, min(CONNECT_MAX, patience), read_timeout, request.streams
+                )
+            except Disconnected as failure:
+                attempts.record_disconnection(index, failure, now())
+            else:
+                document, is_success = _interpret(response, request)
+                self._has_connected |= is_success or "code" in document
+                if is_success:
+                    self._preferred = index
+                    return Reply(document, response.stream)
+                attempts.record_problem(index, response, document, now())
+            if self._preferred == index:
+                self._preferred = (index + 1) % len(self._gateways)
+
+    def outlast(self, what: str, attempt: Callable[[], Plan[T]], until: float = float("inf")) -> Plan[T]:
+        """Repeats a plan through an outage. A client that has never reached a gateway fails instead: its addresses may be wrong."""
+        while True:
+            try:
+                return (yield from attempt())
+            except (Unavailable, OutcomeUnknown) as error:
+                delay = max(PAUSE_MAX, error.retry_after)
+                if not self._has_connected or self.runtime.now() + delay >= until:
+                    raise
+                log.warning("%s waits for the cluster: %s", what, error)
+            yield Wait(delay)
+
+
+class _Attempts:
+    """The failed attempts of one request. Its methods raise the request's error once a further attempt is pointless."""
+
+    def __init__(self, gateways: list[str], first: int, request: Request, key: str | None, deadline: float) -> None:
+        self.deadline = deadline
+        self._gateways = gateways
+        self._request = request
+        self._key = key
+        # When each gateway may be asked again, in the order in which they are tried.
+        self._ready_at = {(first + step) % len(gateways): float("-inf") for step in range(len(gateways))}
+        self._reasons: dict[int, str] = {}
+        self._untrusted: set[int] = set()
+        self._problem: Mapping[str, object] = {}
+        self._retry_after = 0.0
+        self._count = 0
+        self._unknown_responses = 0
+        self._may_have_applied = False
+
+    def choose(self, now: float) -> tuple[int, float]:
+        """Returns the next gateway and the pause before it."""
+        index = min(self._ready_at, key=self._ready_at.__getitem__)
+        start = max(now, self._ready_at[index])
+        if self._count and start >= self.deadline:
+            raise self._failure()
+        return index, start - now
+
+    def record_disconnection(self, index: int, failure: Disconnected, now: float) -> None:
+        self._may_have_applied |= failure.was_sent
+        self._postpone(index, str(failure), now)
+        if failure.is_untrusted:
+            self._untrusted.add(index)
+        if len(self._untrusted) == len(self._gateways):
+            raise self._failure()
+
+    def record_problem(self, index: int, response: Response, problem: Document, now: float) -> None:
+        error = error_of(response.status, problem)
+        retry_after = response.retry_after or ""
+        delay = float(retry_after) if retry_after.isdecimal() else 0.0
+        self._postpone(index, str(error), now + delay)
+        if isinstance(error, OutcomeUnknown):
+            self._may_have_applied = True
+            self._problem = error.problem
+            self._unknown_responses += error.code == "outcome_unknown" and self._request.safety is Safety.KEYED
+            if self._unknown_responses >= UNKNOWN_RESPONSES_MAX:
+                raise self._failure()
+        elif isinstance(error, Unavailable):
+            self._retry_after = delay
+            if not self._is_unknown:
+                self._problem = error.problem
+            # A rate limit asks the client to slow down, not to move its load to the next gateway.
+            if response.status == 429:
+                self._ready_at = {other: max(at, now + delay) for other, at in self._ready_at.items()}
+        # A gateway checks the token before it looks for an earlier attempt, so this refusal says nothing about one.
+        elif isinstance(error, Denied) and self._is_unknown:
+            raise self._failure() from error
+        else:
+            error.follows_lost_attempt = self._may_have_applied
+            raise error
+
+    def _postpone(self, index: int, reason: str, earliest: float) -> None:
+        self._reasons[index] = reason
+        self._ready_at[index] = earliest + pause(self._count // len(self._gateways))
+        self._count += 1
+
+    @property
+    def _is_unknown(self) -> bool:
+        return self._may_have_applied and self._request.safety is not Safety.READ
+
+    def _failure(self) -> StormoError:
+        what = f"{self._request.method} {self._request.path}"
+        reasons = "; ".join(f"{self._gateways[index]}: {reason}" for index, reason in self._reasons.items())
+        error: StormoError = Unavailable(f"{what} failed ({reasons})", self._problem)
+        if self._is_unknown:
+            error = OutcomeUnknown(f"{what} may or may not have taken effect ({reasons})", self._problem)
+            error.idempotency_key = self._key
+        error.retry_after = self._retry_after
+        return error
+
+
+def _interpret(response: Response, request: Request) -> tuple[Document, bool]:
+    """Returns the response's document, and whether it reports success."""
+    if response.stream is not None or (response.status == 204 and not request.streams):
+        return {}, True
+    try:
+        return parse(response.body), 200 <= response.status < 300 and not request.streams
+    except ValueError:
+        return {"detail": f"not a response of Stormo: {response.body[:FOREIGN_BODY_SHOWN_MAX]!r}"}, False
+
+
+def _base_url(address: str) -> str:
+    parts = urlsplit(address)
+    if "@" in parts.netloc:
+        raise ValueError("a gateway's URL must not contain credentials: pass token=")
+    is_url = parts.scheme in ("http", "https") and parts.hostname and parts.port != 0
+    if not is_url or re.search(r"[\s?#,]", address):
+        raise ValueError(f"expected a gateway's URL, such as 'https://host:8080', or a list of them; found {address!r}")
+    return address.rstrip("/")

@@ -1,0 +1,93 @@
+"""Server-Sent Events that continue at any gateway."""
+
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from functools import partial
+from typing import Protocol, TypeVar
+
+from ._documents import Document, parse
+from ._effects import Close, Disconnected, Emit, Plan, Read, Source, Wait, with_cleanup
+from ._errors import StormoError
+from ._session import Request, Safety, Session, check_header, log, pause
+
+T_co = TypeVar("T_co", covariant=True)
+T = TypeVar("T")
+
+# A value of 1 MiB takes at most 8 MiB as JSON.
+EVENT_BYTES_MAX = 16 << 20
+
+
+@dataclass(frozen=True)
+class ServerEvent:
+    # Empty for a block that only announces a position.
+    name: str
+    id: str | None
+    document: Document
+
+
+class EventParser:
+    """Splits the bytes of one connection into events. It drops an unfinished event, and with it that event's id."""
+
+    def __init__(self) -> None:
+        self._unparsed = bytearray()
+
+    def feed(self, chunk: bytes) -> list[ServerEvent]:
+        searched = max(0, len(self._unparsed) - 1)
+        self._unparsed += chunk
+        end = self._unparsed.rfind(b"\n\n", searched)
+        if end < 0:
+            if len(self._unparsed) > EVENT_BYTES_MAX:
+                raise StormoError(f"an event has more than {EVENT_BYTES_MAX} bytes")
+            return []
+        blocks = bytes(self._unparsed[:end]).split(b"\n\n")
+        del self._unparsed[: end + 2]
+        return [self._event(block) for block in blocks]
+
+    @staticmethod
+    def _event(block: bytes) -> ServerEvent:
+        fields = {name: value.removeprefix(b" ") for name, _, value in (line.partition(b":") for line in block.split(b"\n"))}
+        try:
+            position = fields[b"id"].decode() if b"id" in fields else None
+            return ServerEvent(fields.get(b"event", b"").decode(), position, parse(fields.get(b"data", b"{}")))
+        except ValueError as error:
+            raise StormoError(f"the gateway sent a malformed event: {error}") from error
+
+
+class Subscription(Protocol[T_co]):
+    """The state of one stream across its connections."""
+
+    def resume_position(self) -> str | None:
+        """Returns the Last-Event-ID for a new connection."""
+
+    def translate(self, event: ServerEvent) -> Sequence[T_co]:
+        """Returns the items that the application gets for an event. Unknown events have none."""
+
+
+def subscribe(session: Session, path: str, query: Mapping[str, object], subscription: Subscription[T]) -> Source[T]:
+    """Emits a stream's items without end, and reconnects whenever its connection ends."""
+    failures = 0
+    while True:
+        position = subscription.resume_position()
+        headers = {} if position is None else {"Last-Event-ID": check_header("after", position)}
+        request = Request("GET", path, Safety.READ, query=query, headers=headers, streams=True)
+        reply = yield from session.outlast(f"the stream {path}", partial(session.send, request))
+        opened_at = session.runtime.now()
+        try:
+            yield from with_cleanup(_emit_items(reply.stream, subscription.translate), partial(_close, reply.stream))
+        except Disconnected as failure:
+            log.info("the stream %s reconnects: %s", path, failure)
+        # Only connections that end at once make the pause grow.
+        failures = failures + 1 if session.runtime.now() - opened_at < 1 else 0
+        yield Wait(pause(failures))
+
+
+def _emit_items(stream: object, translate: Callable[[ServerEvent], Sequence[T]]) -> Source[T]:
+    parser = EventParser()
+    while chunk := (yield Read(stream)):
+        for event in parser.feed(chunk):
+            for item in translate(event):
+                yield Emit(item)
+
+
+def _close(stream: object) -> Plan[None]:
+    yield Close(stream)

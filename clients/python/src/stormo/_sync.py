@@ -1,0 +1,196 @@
+"""The shell that blocks. Background work runs in daemon threads."""
+
+import threading
+from collections.abc import Callable, Generator, Iterable, Iterator, Sequence
+from contextlib import AbstractContextManager, contextmanager, suppress
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, TypeVar
+
+import httpx
+
+from . import _http, _keys, _locks, _queues, _topics, _watches
+from ._effects import Abandoned, Close, Closing, Effect, Emit, Plan, Read, Send, Source, Wait
+from ._http import AnyPlan, Authority, Done
+from ._session import Session
+
+if TYPE_CHECKING:
+    from typing_extensions import Self
+
+P = ParamSpec("P")
+T = TypeVar("T")
+
+
+class _Shell:
+    def __init__(self, gateways: str | Sequence[str], token: str | None, ca: Authority, timeout: float) -> None:
+        self.session = Session(gateways, token, timeout, self)
+        self._http = httpx.Client(**_http.client_options(ca))
+        # The plans whose last item is with the application. Removing a plan grants the right to resume it.
+        self._suspended: dict[AnyPlan, bool] = {}
+
+    def now(self) -> float:
+        return _http.now()
+
+    def make_signal(self) -> threading.Event:
+        return threading.Event()
+
+    def spawn(self, plan: Plan[None]) -> None:
+        threading.Thread(target=self.advance, args=(plan,), name="stormo", daemon=True).start()
+
+    def advance(self, plan: AnyPlan, error: BaseException | None = None) -> Any:
+        """Performs a plan's effects, and returns its next `Emit` or its `Done`."""
+        result = None
+        while not isinstance(effect := _http.step(plan, result, error), Emit | Done):
+            try:
+                result, error = self._perform(effect), None
+            except BaseException as failure:  # noqa: BLE001 (the plan cleans up and raises it again)
+                error = failure
+        return effect
+
+    def items(self, plan: Source[T]) -> Generator[T, None, None]:
+        error = None
+        while isinstance(emitted := self.advance(plan, error), Emit):
+            self._suspended[plan] = True
+            try:
+                yield emitted.item
+            except GeneratorExit:
+                self._abandon(plan, Abandoned())
+                raise
+            except BaseException as failure:  # noqa: BLE001 (the plan cleans up and raises it again)
+                error = failure
+            if not self._suspended.pop(plan, False):
+                raise error or _http.closed()
+
+    def close(self) -> None:
+        try:
+            for plan in list(self._suspended):
+                self._abandon(plan, Closing())
+        finally:
+            self._http.close()
+
+    def _abandon(self, plan: AnyPlan, reason: Abandoned) -> None:
+        if self._suspended.pop(plan, False):
+            with suppress(Abandoned):
+                self.advance(plan, reason)
+
+    def _perform(self, effect: Effect) -> object:
+        with _http.network_errors():
+            match effect:
+                case Close((response, _)):
+                    return response.close()
+                case _ if self._http.is_closed:
+                    raise _http.closed()
+                case Send():
+                    return self._send(effect)
+                case Read((_, chunks)):
+                    return next(chunks, b"")
+                case Wait(seconds, signal):
+                    return (signal or threading.Event()).wait(seconds)
+        raise AssertionError(effect)
+
+    def _send(self, send: Send) -> object:
+        response = self._http.send(_http.request_of(send), stream=True)
+        if _http.opens_stream(send, response):
+            return _http.response_of(response, stream=(response, response.iter_bytes()))
+        try:
+            return _http.response_of(response, response.read())
+        finally:
+            response.close()
+
+
+@dataclass(frozen=True)
+class _Loops(Generic[T]):
+    """Gives each `for` statement an iterator of its own, so that no later loop resumes one that was left."""
+
+    start: Callable[[], Iterator[T]]
+
+    def __iter__(self) -> Iterator[T]:
+        return self.start()
+
+
+def _call(operation: Callable[Concatenate[Session, P], Plan[T]]) -> Callable[Concatenate["Client", P], T]:
+    def method(self: "Client", /, *args: P.args, **kwargs: P.kwargs) -> T:
+        result: T = self._shell.advance(operation(self._shell.session, *args, **kwargs)).result
+        return result
+
+    return _http.describe_like(method, operation)
+
+
+def _iterator(
+    operation: Callable[Concatenate[Session, P], Source[T]],
+) -> Callable[Concatenate["Client", P], Generator[T, None, None]]:
+    def method(self: "Client", /, *args: P.args, **kwargs: P.kwargs) -> Generator[T, None, None]:
+        return self._shell.items(operation(self._shell.session, *args, **kwargs))
+
+    return _http.describe_like(method, operation)
+
+
+def _iterable(operation: Callable[Concatenate[Session, P], Source[T]]) -> Callable[Concatenate["Client", P], Iterable[T]]:
+    def method(self: "Client", /, *args: P.args, **kwargs: P.kwargs) -> Iterable[T]:
+        return _Loops(lambda: self._shell.items(operation(self._shell.session, *args, **kwargs)))
+
+    return _http.describe_like(method, operation)
+
+
+def _context(
+    operation: Callable[Concatenate[Session, P], Source[_locks.Lock[Any]]],
+) -> Callable[Concatenate["Client", P], AbstractContextManager[_locks.Lock[threading.Event]]]:
+    return contextmanager(_iterator(operation))
+
+
+class Client:
+    """A client of one cluster. Threads may share it; a forked process needs its own.
+
+    `gateways` is one URL or several, in the order of preference. `ca` is the file of a private certificate authority,
+    or an SSL context; the default is the system's authorities. `timeout` bounds each call with its retries, in seconds.
+    """
+
+    def __init__(
+        self, gateways: str | Sequence[str], *, token: str | None = None, ca: Authority = None, timeout: float = 30
+    ) -> None:
+        self._shell = _Shell(gateways, token, ca, timeout)
+
+    def close(self) -> None:
+        """Returns unfinished messages to their queues, stops renewing locks, and closes the connections."""
+        self._shell.close()
+
+    def __enter__(self) -> "Self":
+        return self
+
+    def __exit__(self, *exception: object) -> None:
+        self.close()
+
+    get = _call(_keys.get)
+    put = _call(_keys.put)
+    delete = _call(_keys.delete)
+    compare_and_set = _call(_keys.compare_and_set)
+    update = _call(_keys.update)
+    increment = _call(_keys.increment)
+    touch = _call(_keys.touch)
+    delete_prefix = _call(_keys.delete_prefix)
+    get_many = _call(_keys.get_many)
+    write_many = _call(_keys.write_many)
+    scan = _iterator(_keys.scan)
+    watch = _iterator(_watches.watch)
+    snapshots = _iterator(_watches.snapshots)
+
+    lock = _context(_locks.lock)
+    lock_owner = _call(_locks.lock_owner)
+    watch_lock = _iterator(_locks.watch_lock)
+
+    create_topic = _call(_topics.create_topic)
+    describe_topic = _call(_topics.describe_topic)
+    delete_topic = _call(_topics.delete_topic)
+    publish = _call(_topics.publish)
+    publish_many = _call(_topics.publish_many)
+    read = _call(_topics.read)
+    follow = _iterator(_topics.follow)
+
+    create_queue = _call(_queues.create_queue)
+    describe_queue = _call(_queues.describe_queue)
+    delete_queue = _call(_queues.delete_queue)
+    consume = _iterable(_queues.consume)
+    receive = _call(_queues.receive)
+    ack = _call(_queues.ack)
+    nack = _call(_queues.nack)
+    extend = _call(_queues.extend)
+    reject = _call(_queues.reject)

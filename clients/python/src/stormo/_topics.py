@@ -1,0 +1,222 @@
+"""Publishing and reading records."""
+
+import base64
+import math
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import KW_ONLY, dataclass
+from datetime import datetime
+from functools import cached_property
+from typing import Any, Literal, TypeAlias
+
+from ._documents import (
+    Document,
+    decode_value,
+    parse_time,
+    present,
+    segment,
+    stored_bytes,
+    text_or_bytes,
+    to_base64,
+    value_member,
+)
+from ._effects import Plan, Source
+from ._errors import RecordsLost
+from ._session import Request, Safety, Session
+from ._streams import ServerEvent, subscribe
+
+Headers: TypeAlias = Mapping[str, str | bytes | Sequence[str | bytes]]
+
+
+@dataclass(frozen=True)
+class NewRecord:
+    """A record for `publish_many`, with the arguments of `publish`."""
+
+    value: object
+    _: KW_ONLY
+    key: str | bytes | None = None
+    headers: Headers | None = None
+
+
+@dataclass(frozen=True)
+class Published:
+    """The place of a stored record."""
+
+    partition: int
+    offset: int
+
+
+@dataclass(frozen=True)
+class Record:
+    """A record of a topic. Keys and headers are `str` if they are UTF-8, else `bytes`; a repeated header is a list."""
+
+    partition: int
+    offset: int
+    timestamp: datetime
+    key: str | bytes | None
+    data: bytes
+    headers: Headers
+
+    @cached_property
+    def value(self) -> Any:
+        """The decoded JSON value, or `data` if that is not JSON. It is None for a key without data: a deletion marker."""
+        return None if self.key is not None and not self.data else decode_value(self.data)
+
+
+@dataclass(frozen=True)
+class StreamedRecord(Record):
+    """A record of `follow`. Pass `position` as `after` to continue with the next record, also in another process."""
+
+    position: str
+
+
+@dataclass(frozen=True)
+class Page:
+    """Records of one partition, and the offset at which the next page begins."""
+
+    records: list[Record]
+    next_offset: int
+
+
+def record_fields(document: Document) -> Document:
+    """Returns the arguments of `Record`."""
+    key = base64.b64decode(document["key_base64"]) if "key_base64" in document else document.get("key")
+    is_marker = key is not None and "value_base64" not in document and document["value"].strip() == "null"
+    headers = dict(document.get("headers", {}))
+    for name, encoded in document.get("headers_base64", {}).items():
+        values = [text_or_bytes(base64.b64decode(text)) for text in ([encoded] if isinstance(encoded, str) else encoded)]
+        headers[name] = values[0] if isinstance(encoded, str) else values
+    return {
+        "partition": document["partition"],
+        "offset": document["offset"],
+        "timestamp": parse_time(document["timestamp"]),
+        "key": key,
+        "data": b"" if is_marker else stored_bytes(document),
+        "headers": headers,
+    }
+
+
+def _record_document(record: NewRecord) -> Document:
+    document = value_member(record.value)
+    if record.key is not None:
+        document |= value_member(record.key, "key")
+    for name, given in (record.headers or {}).items():
+        values = [given] if isinstance(given, str | bytes) else list(given)
+        if all(isinstance(value, str) for value in values):
+            document.setdefault("headers", {})[name] = values
+        else:
+            encoded = [to_base64(value.encode() if isinstance(value, str) else value) for value in values]
+            document.setdefault("headers_base64", {})[name] = encoded
+    return document
+
+
+def _path(topic: str) -> str:
+    return f"/topics/{segment(topic)}"
+
+
+def create_topic(
+    session: Session,
+    topic: str,
+    *,
+    partitions: int | None = None,
+    replication_factor: int | None = None,
+    min_in_sync: int | None = None,
+    retention: float | None = None,
+    retention_bytes: int | None = None,
+    cleanup: Literal["delete", "compact"] | None = None,
+) -> Plan[None]:
+    """Creates a topic, or changes the given settings of an existing one. Needs the admin role.
+
+    A new topic has 8 partitions and keeps records for seven days. `retention` is in seconds; 0 keeps records forever.
+    """
+    body = present(
+        partitions=partitions,
+        replication_factor=replication_factor,
+        min_in_sync=min_in_sync,
+        retention_ms=None if retention is None else math.ceil(retention * 1000),
+        retention_bytes=retention_bytes,
+        cleanup=cleanup,
+    )
+    yield from session.call(Request("PUT", _path(topic), Safety.REPEATABLE, body))
+
+
+def describe_topic(session: Session, topic: str) -> Plan[dict[str, Any]]:
+    """Returns a topic's configuration and partitions, as the gateway describes them."""
+    return session.call(Request("GET", _path(topic), Safety.READ))
+
+
+def delete_topic(session: Session, topic: str) -> Plan[None]:
+    """Deletes a topic with all its records. Needs the admin role."""
+    yield from session.call(Request("DELETE", _path(topic), Safety.KEYED))
+
+
+def publish(
+    session: Session,
+    topic: str,
+    value: object,
+    *,
+    key: str | bytes | None = None,
+    headers: Headers | None = None,
+    idempotency_key: str | None = None,
+) -> Plan[Published]:
+    """Durably appends one record to an existing topic. Records of one key go to one partition, in order."""
+    records = [NewRecord(value, key=key, headers=headers)]
+    return (yield from publish_many(session, topic, records, idempotency_key=idempotency_key))[0]
+
+
+def publish_many(
+    session: Session, topic: str, records: Iterable[NewRecord], *, idempotency_key: str | None = None
+) -> Plan[list[Published]]:
+    """Durably appends records of up to 1 MiB in all. After OutcomeUnknown, some of them may be stored and others not."""
+    body = {"records": [_record_document(record) for record in records]}
+    if not body["records"]:
+        return []
+    request = Request("POST", f"{_path(topic)}/records", Safety.KEYED, body, idempotency_key=idempotency_key)
+    return [Published(place["partition"], place["offset"]) for place in (yield from session.call(request))["offsets"]]
+
+
+def read(
+    session: Session, topic: str, partition: int, *, offset: int | None = None, limit: int = 100, wait: float = 0
+) -> Plan[Page]:
+    """Returns records of a partition from `offset`, or from its first record. Waits up to `wait` (30 s at most) for one."""
+    query = {"partition": partition, "offset": offset, "limit": limit, "wait_ms": round(wait * 1000)}
+    page = yield from session.call(Request("GET", f"{_path(topic)}/records", Safety.READ, query=query, wait=wait))
+    return Page([Record(**record_fields(document)) for document in page["records"]], page["next_offset"])
+
+
+class _Records:
+    def __init__(self, topic: str, position: str | None, on_loss: Callable[[RecordsLost], object] | None) -> None:
+        self._topic = topic
+        self._position = position
+        self._on_loss = on_loss
+
+    def resume_position(self) -> str | None:
+        return self._position
+
+    def translate(self, event: ServerEvent) -> list[StreamedRecord]:
+        # An opening position must not replace a known one: the `reset` that explains a difference may be cut off.
+        if event.id is None or (not event.name and self._position is not None):
+            return []
+        self._position = event.id
+        if event.name == "reset":
+            loss = RecordsLost(f"the stream of topic {self._topic} has a gap: its position no longer exists", event.document)
+            loss.position = event.id
+            if self._on_loss is None:
+                raise loss
+            self._on_loss(loss)
+        return [StreamedRecord(**record_fields(event.document), position=event.id)] if event.name == "record" else []
+
+
+def follow(
+    session: Session,
+    topic: str,
+    *,
+    start: Literal["latest", "earliest"] = "latest",
+    after: str | None = None,
+    on_loss: Callable[[RecordsLost], object] | None = None,
+) -> Source[StreamedRecord]:
+    """Yields the records of all partitions without end, and without loss or repetition when a gateway fails.
+
+    It begins after the position `after`, or else at `start` as of the first iteration. A gap raises RecordsLost, unless
+    `on_loss` takes the exception instead.
+    """
+    return subscribe(session, f"{_path(topic)}/stream", {"from": start}, _Records(topic, after, on_loss))
