@@ -132,3 +132,18 @@ def test_binary_messages_round_trip_and_a_bad_name_is_refused(plain, topic):
     plain.publish(topic, b"\xff\x00", key=b"\xfe", headers={"h": b"\xfd"})
     found = [(job.value, job.key, job.headers) for job in plain.consume(f"{topic}.v1", limit=1)]
     assert found == [(b"\xff\x00", b"\xfe", {"h": b"\xfd"})]
+
+
+def test_a_worker_needs_only_the_grant_to_read_its_queue(cluster, queue):
+    token = kit.run(kit.BINARY, "token", "create", f"{queue}worker", "--allow", f"read:queue:{queue}", "--seeds", cluster.seeds)
+    with stormo.Client(cluster.urls[0], token=token.strip()) as worker:
+
+        def is_known():
+            with contextlib.suppress(stormo.Denied):
+                return worker.describe_queue(queue)
+
+        kit.eventually(is_known)
+        assert [job.value for job in worker.consume(queue, limit=1)] == [0]
+        with pytest.raises(stormo.Denied) as denial:
+            worker.put(queue, 1)
+        assert denial.value.status == 403
