@@ -45,7 +45,7 @@ extension ProcessTests {
 
         private func runExamples(_ program: String, _ client: StormoClient) async throws {
             try await expect(program, ["context"], prints: "hello")
-            try await expect(program, ["keys"], prints: "registered\nuser/ada ada@example.org")
+            try await expect(program, ["keys"], prints: "registered\nvisit 1\nuser/ada ada@example.org")
             try await expect(program, ["keys"], prints: "the name is taken")
             #expect(try await client.get("tags/ada")?.text == "#swift#swift")
 
@@ -53,6 +53,7 @@ extension ProcessTests {
             try await client.put("flags/launch", "on")
             #expect(try await watcher.waitForExit() == .code(0) && watcher.log.contains("launched"), "\(watcher.log)")
 
+            #expect(try await client.acquire("report", owner: "test", ttlMs: 1_000).applied)
             try await expect(program, ["lock"], prints: "the report is written")
             #expect(try await client.get("report")?.text.hasPrefix("written under") == true)
             #expect(try await client.acquire("report", owner: "test", ttlMs: 1_000).applied)

@@ -7,6 +7,8 @@ func useKeys(_ client: StormoClient) async throws {
     let claim = try await client.compareAndSet("user/ada", "ada@example.org", if: .absent)
     print(claim.applied ? "registered" : "the name is taken")
 
+    print("visit", try await client.increment(Key("visits/ada")).value)
+
     // Repeats the closure when another client changes the key in between.
     try await client.update(Key("tags/ada")) { present in .set(Array("\(present?.text ?? "")#swift".utf8)) }
 

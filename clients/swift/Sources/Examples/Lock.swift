@@ -1,9 +1,9 @@
 import StormoClient
 
 func writeReport(_ client: StormoClient) async throws {
-    let lock = try await client.acquire("report", owner: client.configuration.name, ttlMs: 30_000)
-    guard lock.applied, let token = lock.version else { return print("another process writes the report") }
-    try await client.put("report", "written under \(token)")
-    try await client.release("report", token: token)
+    let outcome = try await client.acquire("report", owner: client.configuration.name, ttlMs: 30_000, waitMs: 60_000)
+    guard case .acquired(let lock, _) = outcome else { return print("another process still holds the lock") }
+    try await client.put("report", "written under \(lock.token)")
+    try await client.release("report", token: lock.token)
     print("the report is written")
 }
