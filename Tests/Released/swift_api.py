@@ -104,7 +104,8 @@ def read_scope(text, path, implied_kinds, found):
     """Adds a scope's public declarations to `found`. Members of `implied_kinds` are public without saying so."""
     for head, body in statements(text):
         match = DECLARATION.match(re.sub(r"\( | \)", lambda bracket: bracket[0].strip(), " ".join(head.split())))
-        if not match:
+        # `import struct Module.Type` declares nothing.
+        if not match or "import" in match["modifiers"].split():
             continue
         kind, modifiers, rest = match["kind"], match["modifiers"].split(), match["rest"]
         is_public = "public" in modifiers or "open" in modifiers or kind in implied_kinds
