@@ -35,12 +35,12 @@ BUILD := PKG_CONFIG_PATH=$(STATIC) swift build $(OPTIMISED)
 # Tests are compiled with what users run, and once: a second build with other options would take as long again.
 TEST := Tests/run swift test -c release --skip-build
 # Suites without connections, processes and waiting.
-DECISIONS := '^(WireTests|SpecTests|MembershipTests|NodeCoreTests|SimulationTests|SampleDataTests|TidyTests)\.'
+DECISIONS := '^(WireTests|QueueCoreTests|SpecTests|MembershipTests|NodeCoreTests|SimulationTests|SampleDataTests|TidyTests)\.'
 
 MUTANTS := .build/mutants/release/stormo-sim mutants
 RECORDED := Tests/SimulationTests/Fixtures/mutants.csv
 # The simulator's sources, and their checksum at the last run on this machine that caught every mutant.
-CORE := Sources/Wire/Wire Sources/Node/Membership Sources/Node/NodeCore Tests/Simulation
+CORE := Sources/Wire/Wire Sources/Wire/QueueCore Sources/Node/Membership Sources/Node/NodeCore Tests/Simulation
 CAUGHT := .build/mutants-caught
 
 # Suites that start whole clusters, break them, and open pages.
@@ -145,6 +145,7 @@ sim: packages static-libraries
 	.build/release/stormo-sim run --seeds $(SEEDS) $(ARGS)
 	.build/release/stormo-sim run --logs --seeds $(SEEDS) $(ARGS)
 	.build/release/stormo-sim run --groups --seeds $(SEEDS) $(ARGS)
+	.build/release/stormo-sim run --queues --seeds $(SEEDS) $(ARGS)
 
 sim-mutants: stormo-sim-with-mutants
 	$(MUTANTS) $(ARGS)

@@ -119,11 +119,15 @@ let package = Package(
             "WireTransport", "Wire/WireTransport",
             ["Wire", "Certificates", "COpenSSL", nioCore, nioPosix, nioSSL, logging, deque]),
         library("WireProbe", "Wire/WireProbe", ["Wire", "WireTransport", "JSON", nioCore, nioPosix]),
+        library("QueueCore", "Wire/QueueCore", ["Wire"]),
         library(
             "ClusterAccess", "Wire/ClusterAccess", ["Settings", "Wire", "Certificates", "WireTransport", logging]),
         library(
             "StormoClient", "Wire/StormoClient",
-            ["Wire", "WireTransport", "ClusterAccess", "Settings", "Membership", nioCore, nioPosix, logging, deque]),
+            [
+                "Wire", "WireTransport", "ClusterAccess", "Settings", "Membership", "QueueCore", nioCore, nioPosix,
+                logging, deque,
+            ]),
 
         // Node: what a cluster member decides, keeps and does.
         .systemLibrary(
@@ -196,7 +200,7 @@ let package = Package(
 
         // The simulator: the core under faults on virtual time. Its own folder, since it is no production code.
         .target(
-            name: "Simulation", dependencies: ["NodeCore", "Membership", "Wire"], path: "Tests/Simulation",
+            name: "Simulation", dependencies: ["NodeCore", "Membership", "QueueCore", "Wire"], path: "Tests/Simulation",
             exclude: ["Command"], swiftSettings: settings),
         .executableTarget(
             name: "stormo-sim", dependencies: ["Simulation", "NodeCore", arguments], path: "Tests/Simulation/Command",
@@ -217,6 +221,7 @@ let package = Package(
         .target(name: "TestKit", path: "Tests/TestKit", swiftSettings: settings),
 
         tests("WireTests", ["Wire"]),
+        tests("QueueCoreTests", ["QueueCore", "Wire"]),
         tests("CSVTests", ["CSV"]),
         tests("WireTransportTests", ["WireTransport", "Certificates", "Wire", "TestKit", nioCore, nioPosix]),
         tests(

@@ -1,5 +1,4 @@
 import Foundation
-import NodeCore
 import Simulation
 import Testing
 
@@ -7,7 +6,7 @@ import Testing
 @Suite struct MutantsTests {
     @Test func everyRuleHasAScenarioThatNoticesIt() throws {
         let recorded = try RecordedMutants(contentsOf: Fixtures.folder.appending(path: "mutants.csv").path)
-        #expect(Set(recorded.seeds.keys) == Set(Mutation.allCases.map(\.rawValue)))
+        #expect(Set(recorded.seeds.keys) == Set(Mutant.allCases.map(\.name)))
     }
 
     @Test func `a catch needs the recorded check to fail and the unmutated seed to pass`() {

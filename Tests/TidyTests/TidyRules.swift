@@ -10,6 +10,7 @@ enum TidyRules {
     /// files, clocks, loggers or locks; `Glibc` and `Musl` are there for mathematics.
     static let allowedImports: [(folder: String, modules: Set<String>, instead: String)] = [
         ("Sources/Wire/Wire", ["CLZ4"], "bytes in, values out: I/O belongs to Sources/Wire/WireTransport"),
+        ("Sources/Wire/QueueCore", ["Wire"], "return results and let Sources/Wire/StormoClient/Queues act on them"),
         ("Sources/Node/Membership", ["Wire"], "give outputs and let Sources/Node/NodeShell act on them"),
         (
             "Sources/Node/NodeCore", ["Wire", "Membership", "DequeModule"],

@@ -1,6 +1,5 @@
 import ArgumentParser
 import Foundation
-import NodeCore
 import Simulation
 
 struct MutantsCommand: AsyncParsableCommand {
@@ -35,12 +34,12 @@ struct MutantsCommand: AsyncParsableCommand {
             var recorded = try record.map { try RecordedMutants(contentsOf: $0) } ?? RecordedMutants()
             for mutation in try mutations() {
                 let started = ContinuousClock.now
-                if let record, let seed = recorded.seeds[mutation.rawValue]?.seed,
+                if let record, let seed = recorded.seeds[mutation.name]?.seed,
                     let (jitter, check) = retime(seed, breaking: mutation)
                 {
-                    recorded.seeds[mutation.rawValue] = (seed, jitter, check)
+                    recorded.seeds[mutation.name] = (seed, jitter, check)
                     try recorded.write(to: record)
-                    Report.say("\(mutation.rawValue)  seed \(seed), jitter \(jitter)  \(check)")
+                    Report.say("\(mutation.name)  seed \(seed), jitter \(jitter)  \(check)")
                     continue
                 }
                 var found: [(seeds: UInt64, seed: UInt64, failure: Failure)?] = []
@@ -50,13 +49,13 @@ struct MutantsCommand: AsyncParsableCommand {
                 let caught = found.compactMap { $0 }
                 if caught.isEmpty { missed += 1 }
                 if let quickest = caught.min(by: { $0.seeds < $1.seeds }) {
-                    recorded.seeds[mutation.rawValue] = (quickest.seed, 0, quickest.failure.check)
+                    recorded.seeds[mutation.name] = (quickest.seed, 0, quickest.failure.check)
                     if let record { try recorded.write(to: record) }
                 }
                 let counts = caught.map(\.seeds).sorted()
                 let half = found.count / 2
                 rows.append([
-                    mutation.rawValue, half < counts.count ? String(counts[half]) : "-",
+                    mutation.name, half < counts.count ? String(counts[half]) : "-",
                     found.map { $0.map { String($0.seeds) } ?? "-" }.joined(separator: " "),
                     String(Int((ContinuousClock.now - started) / .seconds(1))),
                     Set(caught.map { $0.failure.isOfHistories ? "histories (\($0.failure.check))" : $0.failure.check })
@@ -82,11 +81,11 @@ struct MutantsCommand: AsyncParsableCommand {
             let missed = await withTaskGroup(of: (String, String?).self, returning: [String: String].self) { group in
                 for mutation in mutations {
                     group.addTask {
-                        let jitter = recorded.seeds[mutation.rawValue]?.jitter ?? 0
-                        let reason = recorded.reasonNotCaught(mutation.rawValue) { seed, isMutated in
+                        let jitter = recorded.seeds[mutation.name]?.jitter ?? 0
+                        let reason = recorded.reasonNotCaught(mutation.name) { seed, isMutated in
                             Self.failedChecks(seed: seed, jitter: jitter, of: mutation, isMutated: isMutated)
                         }
-                        return (mutation.rawValue, reason)
+                        return (mutation.name, reason)
                     }
                 }
                 return await group.reduce(into: [:]) { $0[$1.0] = $1.1 }
@@ -103,36 +102,35 @@ struct MutantsCommand: AsyncParsableCommand {
             )
         }
 
-        private static func failedChecks(seed: UInt64, jitter: UInt64, of mutation: Mutation, isMutated: Bool)
+        private static func failedChecks(seed: UInt64, jitter: UInt64, of mutation: Mutant, isMutated: Bool)
             -> [String]
         {
             var reduction = Reduction()
             reduction.jitter = jitter
             let scenario = Scenario(seed: seed, Workload(of: mutation)).reduced(by: reduction)
-            return Mutation.$broken.withValue(isMutated ? mutation : nil) {
-                Simulator.run(scenario).failures.map(\.check)
-            }
+            let run = { Simulator.run(scenario).failures.map(\.check) }
+            return mutation.withRule(isBroken: isMutated, run)
         }
 
         /// Looks for a jitter under which a seed catches a mutant. Any new message shifts the timing of every scenario, but a
         /// seed's faults still suit its mutant far better than those of a random one.
-        private func retime(_ seed: UInt64, breaking mutation: Mutation) -> (jitter: UInt64, check: String)? {
+        private func retime(_ seed: UInt64, breaking mutation: Mutant) -> (jitter: UInt64, check: String)? {
             for jitter in 0..<jitters {
                 guard let check = Self.failedChecks(seed: seed, jitter: jitter, of: mutation, isMutated: true).first
                 else { continue }
                 if Self.failedChecks(seed: seed, jitter: jitter, of: mutation, isMutated: false).isEmpty {
                     return (jitter, check)
                 }
-                Report.say("seed \(seed) with jitter \(jitter) also fails without \(mutation.rawValue)")
+                Report.say("seed \(seed) with jitter \(jitter) also fails without \(mutation.name)")
             }
             return nil
         }
 
-        private func mutations() throws -> [Mutation] {
-            guard let only else { return Mutation.allCases }
+        private func mutations() throws -> [Mutant] {
+            guard let only else { return Mutant.allCases }
             return try only.split(separator: ",").map { name in
-                guard let mutation = Mutation(rawValue: String(name)) else {
-                    let known = Mutation.allCases.map(\.rawValue).joined(separator: ", ")
+                guard let mutation = Mutant.allCases.first(where: { $0.name == name }) else {
+                    let known = Mutant.allCases.map(\.name).joined(separator: ", ")
                     throw ValidationError("there is no rule \(name); there are \(known)")
                 }
                 return mutation
@@ -140,19 +138,19 @@ struct MutantsCommand: AsyncParsableCommand {
         }
 
         /// How many scenarios it takes from a seed on; nil when the time was too short.
-        private func look(for mutation: Mutation, from first: UInt64) async -> (UInt64, UInt64, Failure)? {
+        private func look(for mutation: Mutant, from first: UInt64) async -> (UInt64, UInt64, Failure)? {
             let started = ContinuousClock.now
             let batch = Batch(
                 first: first, count: .max / 2, jobs: jobs, checksInvariants: !historiesOnly,
                 workload: Workload(of: mutation), isWanted: { $0.suits(mutation) })
             var noticed: (UInt64, UInt64, Failure)?
-            await Mutation.$broken.withValue(mutation) {
+            await mutation.whileBroken {
                 _ = await batch.run { seed, result in
                     if let failure = result.failures.first {
                         if Self.failedChecks(seed: seed, jitter: 0, of: mutation, isMutated: false).isEmpty {
                             noticed = (seed - first + 1, seed, failure)
                         } else {
-                            Report.say("seed \(seed) also fails without \(mutation.rawValue), so it is no catch")
+                            Report.say("seed \(seed) also fails without \(mutation.name), so it is no catch")
                         }
                     }
                     return noticed == nil && ContinuousClock.now - started < .seconds(seconds)

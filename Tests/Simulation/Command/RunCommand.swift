@@ -12,6 +12,7 @@ struct RunCommand: AsyncParsableCommand {
     @Flag(help: "Check only what clients see, not the rules inside.") var historiesOnly = false
     @Flag(help: "Clients publish to topics and read them, in place of using registers.") var logs = false
     @Flag(help: "Clients are members of consumer groups, in place of using registers.") var groups = false
+    @Flag(help: "Clients are the gateways and workers of a queue, in place of using registers.") var queues = false
     @OptionGroup var reduction: ReductionOptions
     @Option(help: "Scenarios at a time.") var jobs = Processors.count
 
@@ -27,7 +28,7 @@ struct RunCommand: AsyncParsableCommand {
             failed.append((seed, result))
             print("seed \(seed) FAILS: \(result.failures[0])")
             Report.say(
-                "    replay: stormo-sim run\(logs ? " --logs" : groups ? " --groups" : "") --seed \(seed) --trace")
+                "    replay: stormo-sim run\(workload == .registers ? "" : " --\(workload)") --seed \(seed) --trace")
             return failed.count < 20
         }
         print(Report.text(statistics, elapsed: ContinuousClock.now - started))
@@ -35,7 +36,7 @@ struct RunCommand: AsyncParsableCommand {
         print("seeds \(first)–\(first + UInt64(max(seeds, 1)) - 1): all promises were kept")
     }
 
-    private var workload: Workload { logs ? .logs : groups ? .groups : .registers }
+    private var workload: Workload { logs ? .logs : groups ? .groups : queues ? .queues : .registers }
 
     private func replay(_ seed: UInt64) throws {
         let scenario = Scenario(seed: seed, workload).reduced(by: try reduction.reduction())

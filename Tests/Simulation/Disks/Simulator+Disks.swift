@@ -19,7 +19,7 @@ extension Simulator {
 
     /// With every disk full, keys can be deleted, retention can be shortened and takes effect, and topics can be deleted.
     func deleteOnFullDisks() {
-        guard disks.endsFull, scenario.groups == nil else { return }
+        guard disks.endsFull, scenario.groups == nil, scenario.queues == nil else { return }
         note("all disks are full")
         statistics.add(.faults, "all disks full")
         for index in cluster.virtualNodes.indices {

@@ -14,7 +14,7 @@ protocol Invariant {
 enum Invariants {
     static func all(_ workload: Workload) -> [any Invariant] {
         switch workload {
-        case .registers: ofRegisters()
+        case .registers, .queues: ofRegisters()
         case .logs: ofRegisters() + ofLogs()
         case .groups: ofRegisters() + [GroupRegistersFollow()]
         }

@@ -15,7 +15,7 @@ extension Simulator {
             insist(.put, key, key % cluster.virtualNodes.count)
             insist(.get, key, (key + 1) % cluster.virtualNodes.count)
         }
-        if scenario.groups == nil { comeToRest() }
+        if scenario.groups == nil, scenario.queues == nil { comeToRest() }
     }
 
     /// With nobody asking for anything any more, all operations end.

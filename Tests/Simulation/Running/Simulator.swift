@@ -25,6 +25,8 @@ package final class Simulator: ClusterObserver {
         case log(LogStep)
         /// Something of members of consumer groups.
         case group(GroupStep)
+        /// A step of the clients of a queue.
+        case queue(QueueStep)
         /// The membership notices that a node is down, if it still is so in the same run.
         case announceDead(node: Int, run: Int)
     }
@@ -43,6 +45,7 @@ package final class Simulator: ClusterObserver {
     var changes: [RingOrder] = []
     var logs = LogClients()
     var groups = GroupClients()
+    var queues = QueueClients()
     /// Images of disks that will be restored, by the index of their fault.
     var images: [Int: MemoryStore] = [:]
     /// When the last node that was restored may start.
@@ -113,9 +116,10 @@ package final class Simulator: ClusterObserver {
         startClients()
         startLogClients()
         startGroups()
+        startQueues()
         // Scripts take a few seconds; a cluster that stands still takes all the patience of all clients.
         cluster.run(forMs: 120_000) {
-            !failures.isEmpty || clients.allSatisfy { $0.isDone } && logs.areDone && groupsAreDone
+            !failures.isEmpty || clients.allSatisfy { $0.isDone } && logs.areDone && groupsAreDone && queuesAreDone
         }
     }
 
@@ -142,6 +146,7 @@ package final class Simulator: ClusterObserver {
         finalOperations()
         if failures.isEmpty { finalLogs() }
         if failures.isEmpty { finalGroups() }
+        if failures.isEmpty { finalQueues() }
         if failures.isEmpty { recoverAll() }
         if failures.isEmpty { recoverAllLogs() }
         if failures.isEmpty { lookAgain() }
@@ -231,6 +236,8 @@ package final class Simulator: ClusterObserver {
     func heard(_ answer: VirtualCluster.Answer) {
         if LogClients.numbers.contains(answer.client) {
             logAnswered(answer)
+        } else if scenario.queues != nil, QueueClients.numbers.contains(answer.client) {
+            queueAnswered(answer)
         } else if GroupClients.numbers.contains(answer.client) {
             groupAnswered(answer)
         } else if answer.client >= RingOrder.firstClient {
@@ -253,6 +260,7 @@ package final class Simulator: ClusterObserver {
         case .takeBack: order(.abort)
         case .log(let step): go(step)
         case .group(let step): go(step)
+        case .queue(let step): go(step)
         case .replaceDead(let node, let run): replaceDead(node, run: run)
         case .announceDead(let node, let run):
             let virtual = cluster.virtualNodes[node]

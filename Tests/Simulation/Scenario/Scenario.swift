@@ -41,6 +41,8 @@ package struct Scenario: Sendable {
     var lostTail: LostTail?
     /// What the members of consumer groups do; nil where there are none.
     var groups: GroupPlan?
+    /// What the clients of a queue do; nil where there is none.
+    var queues: QueuePlan?
     /// For how long leases are asked for, in milliseconds.
     var leaseMs: UInt64 = 1_000
     /// Names of the keys of each family.
@@ -55,7 +57,7 @@ package struct Scenario: Sendable {
         self.seed = seed
         self.workload = workload
         switch workload {
-        case .registers, .groups: drawCluster()
+        case .registers, .groups, .queues: drawCluster()
         case .logs: drawLogCluster()
         }
         // Reads fail for moments only.
@@ -70,6 +72,7 @@ package struct Scenario: Sendable {
             drawLogClients()
             drawLostTail()
         case .groups: drawGroups()
+        case .queues: drawQueues()
         }
     }
 

@@ -9,6 +9,7 @@ import WireTransport
 final class Router: Sendable {
     let engine: RouterEngine
     let topicDirectory: TopicDirectory
+    let queues = QueueEngines()
     private let publisher: Publisher
     private let fetcher: Fetcher
 

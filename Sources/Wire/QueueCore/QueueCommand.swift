@@ -1,0 +1,84 @@
+package import Wire
+
+/// One delivery of a message within a partition.
+package struct QueueDelivery: Hashable, Sendable {
+    package var offset: Offset
+    /// The token of the claim that took the message. It fences off the workers of earlier deliveries.
+    package var token: UInt64
+
+    package init(offset: Offset, token: UInt64) {
+        self.offset = offset
+        self.token = token
+    }
+}
+
+/// What becomes of delivered messages.
+package enum QueueVerdict: Hashable, Sendable {
+    /// The message is done.
+    case ack
+    /// The attempt has failed. Without a delay, the queue's backoff applies.
+    case nack(delayMs: UInt64?, reason: String?)
+    /// The worker needs this much time from now.
+    case extend(ackWaitMs: UInt64)
+    /// The message is to become a dead letter.
+    case reject(reason: String)
+    /// The message never reached a worker, so the attempt does not count.
+    case release
+    /// The message's dead letter is durable.
+    case letterPublished
+    /// The log no longer has the record from which to make the dead letter.
+    case recordGone
+}
+
+/// A verdict on deliveries of one partition.
+package struct QueueCommand: Hashable, Sendable {
+    package var verdict: QueueVerdict
+    package var deliveries: [QueueDelivery]
+
+    package init(_ verdict: QueueVerdict, _ deliveries: [QueueDelivery]) {
+        self.verdict = verdict
+        self.deliveries = deliveries
+    }
+}
+
+/// The effect of a command.
+package struct QueueCommandResult: Hashable, Sendable {
+    /// Indices of the deliveries to which the verdict did not apply.
+    package var stale: [Int] = []
+    /// Dead letters that the sender of the command must publish.
+    package var letters: [QueueLetter] = []
+}
+
+/// A dead letter that is due. Its message stays unsettled until `QueueVerdict.letterPublished`.
+package struct QueueLetter: Hashable, Sendable {
+    /// The last delivery. It is the same for every client that publishes this letter.
+    package var delivery: QueueDelivery
+    package var attempts: Int
+    package var reason: String
+}
+
+/// A receiver's demand for messages.
+package struct QueueClaim: Hashable, Sendable {
+    /// Random, not 0, and used in one round only.
+    package var token: UInt64
+    /// Messages that the receiver can take, at least 1.
+    package var count: Int
+    /// Bytes of records after which it takes no further one, at least 1.
+    package var bytes: Int
+    /// The time to settle them, in milliseconds.
+    package var ackWaitMs: UInt64
+
+    package init(token: UInt64, count: Int, bytes: Int, ackWaitMs: UInt64) {
+        self.token = token
+        self.count = count
+        self.bytes = bytes
+        self.ackWaitMs = ackWaitMs
+    }
+}
+
+/// A message for a receiver.
+package struct QueueHandout: Hashable, Sendable {
+    package var offset: Offset
+    package var attempt: Int
+    package var record: Record
+}

@@ -1,0 +1,36 @@
+package import Wire
+
+/// The name of a queue's register. These are system keys, which HTTP clients cannot name.
+package enum QueueKey: Hashable, Sendable {
+    /// `queue/NAME/definition` holds a `QueueDefinition`.
+    case definition(queue: String)
+    /// `queue/NAME/ID/PARTITION` holds a `QueueState`. The id keeps a recreated queue apart from its predecessor.
+    case state(queue: String, id: UInt64, partition: UInt32)
+
+    /// The prefix of the registers of all queues.
+    package static let prefix = Key.system("queue/")
+
+    /// The prefix of one queue's registers. A queue's name has no slash.
+    package static func prefix(of queue: String) -> Key { .system("queue/\(queue)/") }
+
+    package var key: Key {
+        switch self {
+        case .definition(let queue): .system("queue/\(queue)/definition")
+        case .state(let queue, let id, let partition): .system("queue/\(queue)/\(Hex.fixed(id))/\(partition)")
+        }
+    }
+
+    /// Parses a key; nil when it is not a queue's.
+    package init?(_ key: Key) {
+        guard key.bytes.starts(with: Self.prefix.bytes) else { return nil }
+        let parts = key.bytes.dropFirst(Self.prefix.bytes.count).split(separator: UInt8(ascii: "/"))
+            .map { String(decoding: $0, as: UTF8.self) }
+        if parts.count == 2, parts[1] == "definition" {
+            self = .definition(queue: parts[0])
+        } else if parts.count == 3, let id = Hex.number(parts[1][...]), let partition = UInt32(parts[2]) {
+            self = .state(queue: parts[0], id: id, partition: partition)
+        } else {
+            return nil
+        }
+    }
+}

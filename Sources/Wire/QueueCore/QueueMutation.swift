@@ -1,0 +1,35 @@
+/// A rule of queues that builds with `MUTANTS` can break on purpose, to show that the simulator notices it.
+package enum QueueMutation: String, CaseIterable, Sendable {
+    /// Promise 1: an ack also settles the messages before its own.
+    case queueAckIsCumulative
+    /// Promise 1: a round that changes nothing is answered from the cached state.
+    case queueTrustsCache
+    /// Promise 2: a message is handed out again before its deadline.
+    case queueIgnoresDeadline
+    /// Promise 2: a receipt settles a message whatever its token.
+    case queueTokenUnchecked
+    /// Promise 3: no new record is handed out while an earlier one is unsettled.
+    case queueBlocksBehindHead
+    /// Promise 4: a key's next record is handed out while the previous one waits for its retry.
+    case queueDelayFreesKey
+    /// Promise 5: a message is settled before its dead letter is published.
+    case queueSettlesBeforeLetter
+    /// Promise 5: a message whose workers only time out is delivered without end.
+    case queueTimeoutsAreFree
+    /// Promise 6: records that retention removed are skipped without being counted.
+    case queueLossUncounted
+
+    #if MUTANTS
+        /// The rule that is broken in this task and those that it starts; nil for none.
+        @TaskLocal package static var broken: QueueMutation?
+    #endif
+
+    @inline(__always)
+    var isOn: Bool {
+        #if MUTANTS
+            Self.broken == self
+        #else
+            false
+        #endif
+    }
+}

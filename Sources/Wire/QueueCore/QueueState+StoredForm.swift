@@ -1,0 +1,84 @@
+package import Wire
+
+/// The stored form is a version byte, `next`, `dead` and `lost`, and then runs of adjacent messages that share a delivery. So a
+/// batch in flight takes about 20 bytes, whatever its size. docs/adr/0029-work-queues.md lists the fields of a run.
+extension QueueState {
+    private static let version: UInt8 = 1
+    private static let phaseMask: UInt8 = 0b011
+    private static let hasKeysFlag: UInt8 = 0b100
+
+    package var encoded: [UInt8] {
+        var writer = ByteWriter()
+        writer.integer(Self.version)
+        writer.varint(next)
+        writer.varint(dead)
+        writer.varint(lost)
+        var (start, previousEnd) = (0, Offset(0))
+        while start < window.count {
+            var end = start + 1
+            while end < window.count, continuesRun(window[end - 1], window[end]) { end += 1 }
+            let first = window[start]
+            writer.integer(first.phase.rawValue | (first.keyHash == 0 ? 0 : Self.hasKeysFlag))
+            writer.varint(first.offset - previousEnd)
+            previousEnd = window[end - 1].end
+            writer.varint(previousEnd - first.offset)
+            if first.phase != .blocked {
+                writer.integer(first.attempt)
+                writer.integer(first.token)
+                writer.varint(first.dueMs)
+            }
+            if first.phase == .dying { writer.text(reasons[first.offset] ?? "") }
+            if first.keyHash != 0 { for entry in window[start..<end] { writer.integer(entry.keyHash) } }
+            start = end
+        }
+        return writer.bytes
+    }
+
+    private func continuesRun(_ a: Entry, _ b: Entry) -> Bool {
+        a.phase != .blocked && a.end == b.offset && a.phase == b.phase && a.token == b.token && a.dueMs == b.dueMs
+            && a.attempt == b.attempt && (a.keyHash == 0) == (b.keyHash == 0)
+            && (a.phase != .dying || reasons[a.offset] == reasons[b.offset])
+    }
+
+    /// Reads the stored form; throws for another version and for damaged bytes.
+    package init(_ bytes: [UInt8]) throws(WireError) {
+        self = try ByteReader.read(bytes, version: Self.version, of: "a queue's state") { reader throws(WireError) in
+            var state = QueueState(next: try reader.varint("next offset"))
+            state.dead = try reader.varint("dead letters")
+            state.lost = try reader.varint("lost records")
+            while reader.remaining > 0 { try state.readRun(&reader) }
+            return state
+        }
+    }
+
+    private mutating func readRun(_ reader: inout ByteReader) throws(WireError) {
+        let flags: UInt8 = try reader.integer("flags of a run")
+        guard flags & ~(Self.phaseMask | Self.hasKeysFlag) == 0, let phase = Phase(rawValue: flags & Self.phaseMask)
+        else { throw .invalid(field: "flags of a run", found: "\(flags)", expected: "0 to 7") }
+        let offset = (window.last?.end ?? 0) + (try reader.varint("gap before a run"))
+        let count = try reader.varint("length of a run")
+        guard count > 0, offset + count <= next else {
+            throw .invalid(field: "a run", found: "\(count) records from \(offset)", expected: "some before \(next)")
+        }
+        let entries = phase == .blocked ? 1 : Int(count)
+        guard window.count + entries <= 2 * QueuePolicy.windowMax else {
+            throw .overLimit(field: "the window", found: window.count + entries, max: 2 * QueuePolicy.windowMax)
+        }
+        var entry = Entry(offset: offset, count: phase == .blocked ? count : 1, phase: phase)
+        if phase != .blocked {
+            entry.attempt = try reader.integer("attempt")
+            entry.token = try reader.integer("token")
+            entry.dueMs = try reader.varint("deadline")
+        }
+        guard phase != .leased || entry.attempt > 0 else {
+            throw .invalid(field: "the attempt of a delivery", found: "0", expected: "at least 1")
+        }
+        let reason = phase == .dying ? try reader.text("reason", max: Self.reasonBytesMax) : nil
+        for _ in 0..<entries {
+            if flags & Self.hasKeysFlag != 0 { entry.keyHash = try reader.integer("hash of a key") }
+            if let reason { setReason(reason, at: entry.offset) }
+            window.append(entry)
+            entry.offset += 1
+        }
+    }
+}

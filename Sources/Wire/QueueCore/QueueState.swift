@@ -1,0 +1,129 @@
+package import Wire
+
+/// The progress of a queue in one partition: the value of one register.
+///
+/// Records from `next` on were never looked at. A record before `next` is settled unless the window has an entry for it.
+package struct QueueState: Hashable, Sendable {
+    /// The raw values are stored.
+    enum Phase: UInt8 {
+        /// Never delivered, because an earlier record of its key was unsettled.
+        case blocked = 0
+        /// Ready from `dueMs` on.
+        case delayed = 1
+        /// With a worker until `dueMs`.
+        case leased = 2
+        /// A client has until `dueMs` to publish its dead letter.
+        case dying = 3
+    }
+
+    /// One unsettled message, or a run of blocked records of one key.
+    struct Entry: Hashable {
+        var offset: Offset
+        /// More than 1 only when blocked. It is 0 for a settled entry that is about to be removed.
+        var count: UInt64 = 1
+        /// The token of the last delivery; 0 when no receipt is valid.
+        var token: UInt64 = 0
+        var dueMs: UInt64 = 0
+        /// 0 when the record need not wait for others. Keys with equal hashes only wait for each other needlessly.
+        var keyHash: UInt32 = 0
+        var attempt: UInt16 = 0
+        var phase: Phase
+
+        var end: Offset { offset + count }
+
+        /// Whether a worker or the publisher of its dead letter may still settle it.
+        func isHeld(atMs nowMs: UInt64) -> Bool { (phase == .leased || phase == .dying) && nowMs < dueMs }
+
+        /// Removes the records before an offset, and returns their number.
+        mutating func dropRecords(before limit: Offset) -> UInt64 {
+            let dropped = min(count, limit - min(limit, offset))
+            offset += dropped
+            count -= dropped
+            return dropped
+        }
+    }
+
+    /// Bytes of a reason, which is as many as a dead letter's header takes.
+    static let reasonBytesMax = 1_024
+    /// Bytes of all reasons beyond which further ones are cut to `shortReasonBytesMax`, so that the register stays below 1 MiB.
+    static let reasonsBytesMax = 256 << 10
+    static let shortReasonBytesMax = 48
+
+    /// The first offset that was never looked at.
+    package internal(set) var next: Offset
+    /// Messages that became dead letters.
+    package internal(set) var dead: UInt64 = 0
+    /// Records that retention removed before they were settled.
+    package internal(set) var lost: UInt64 = 0
+    /// In order of offset. It has at most twice `QueuePolicy.windowMax` entries, since each blocked run can add its head.
+    var window: [Entry] = []
+    private(set) var reasons: [Offset: String] = [:]
+    private var reasonBytes = 0
+
+    package init(next: Offset) { self.next = next }
+
+    /// Starts afresh at an offset. The counters stay.
+    package mutating func seek(to offset: Offset) {
+        next = offset
+        window = []
+        reasons = [:]
+        reasonBytes = 0
+    }
+
+    /// Forgets everything from an offset on, because a restored log ends there and new records will take those offsets.
+    package mutating func truncate(to end: Offset) {
+        next = min(next, end)
+        while let last = window.last, last.offset >= end {
+            setReason(nil, at: last.offset)
+            window.removeLast()
+        }
+        if let last = window.last, last.end > end { window[window.count - 1].count = end - last.offset }
+    }
+
+    /// Whether a record in the range may still be handed out.
+    func needsRecords(in range: Range<Offset>) -> Bool {
+        let index = firstEntry(endingAfter: range.lowerBound)
+        return range.upperBound > next || index < window.count && window[index].offset < range.upperBound
+    }
+
+    func firstEntry(endingAfter offset: Offset) -> Int {
+        // A settled entry that is not removed yet has a count of 0, and keeps its place in the order.
+        window.partitionPoint { $0.offset + max($0.count, 1) > offset }
+    }
+
+    mutating func setReason(_ reason: String?, at offset: Offset) {
+        reasonBytes -= reasons[offset]?.utf8.count ?? 0
+        reasons[offset] = reason
+        reasonBytes += reason?.utf8.count ?? 0
+    }
+
+    /// Marks a message as dying, or renews that mark, and returns the letter to publish. The first reason stays.
+    mutating func condemn(_ entry: inout Entry, reason: String, _ policy: QueuePolicy, nowMs: UInt64) -> QueueLetter {
+        if entry.phase != .dying {
+            let bytesMax = reasonBytes < Self.reasonsBytesMax ? Self.reasonBytesMax : Self.shortReasonBytesMax
+            setReason(String(reason.cut(toBytes: bytesMax)), at: entry.offset)
+        }
+        entry.phase = .dying
+        entry.dueMs = nowMs + policy.letterLeaseMs
+        let letter = QueueLetter(
+            delivery: QueueDelivery(offset: entry.offset, token: entry.token), attempts: Int(entry.attempt),
+            reason: reasons[entry.offset] ?? "")
+        if QueueMutation.queueSettlesBeforeLetter.isOn {
+            dead += 1
+            entry.count = 0
+        }
+        return letter
+    }
+}
+
+extension Array {
+    /// Returns the first index whose element satisfies a predicate that holds for all later ones too; `count` when there is none.
+    func partitionPoint(where isBehind: (Element) -> Bool) -> Int {
+        var (low, high) = (0, count)
+        while low < high {
+            let middle = (low + high) / 2
+            if isBehind(self[middle]) { high = middle } else { low = middle + 1 }
+        }
+        return low
+    }
+}

@@ -1,0 +1,34 @@
+import QueueCore
+package import Wire
+
+/// Saves and restores work queues. A backup holds their registers as ordinary keys.
+package enum QueueBackup {
+    /// The prefix of all registers of queues.
+    package static let keyPrefix = QueueKey.prefix
+
+    /// Returns the registers to save. Call it before the logs are read, so that no position lies beyond the saved records.
+    package static func registers(of client: StormoClient) async throws(ClientError) -> [(Key, VersionedValue)] {
+        let items = try await client.scanAll(prefix: keyPrefix.description, max: .max)
+        guard !items.isEmpty else { return [] }
+        let topics = Set(try await client.topics().map(\.id))
+        return items.compactMap { item in
+            VersionedValue(item.cell).map { (item.key, saved($0, of: item.key, topics: topics)) }
+        }
+    }
+
+    /// Returns the value to save for a key under `keyPrefix`, given the ids of the saved topics. A queue whose topic was deleted is
+    /// marked, so that a restore does not attach it to a later topic of the same name.
+    package static func saved(_ value: VersionedValue, of key: Key, topics: Set<TopicID>) -> VersionedValue {
+        guard case .definition = QueueKey(key), var definition = try? QueueDefinition(value.value),
+            let topicID = definition.topicID, !topics.contains(topicID)
+        else { return value }
+        definition.topicID = nil
+        return VersionedValue(value: definition.encoded, version: value.version)
+    }
+
+    /// Attaches the restored queues to the restored topics, which have new ids, and moves positions beyond the end of a log back to
+    /// it. Call it after all topics and keys are restored. It can be repeated.
+    package static func attachRestoredQueues(in client: StormoClient) async throws(QueueError) {
+        try await QueueDirectory(client: client).attachRestoredQueues()
+    }
+}

@@ -1,0 +1,59 @@
+import QueueCore
+import Wire
+
+/// The settings of a work queue. They are fixed when the queue is created.
+public struct QueueConfiguration: Hashable, Sendable {
+    /// The topic whose records the queue hands out.
+    public var topic: String
+    /// How long a worker has to settle a message before it is delivered again, in milliseconds.
+    public var ackWaitMs: UInt64
+    /// How often a message is delivered before it becomes a dead letter.
+    public var attemptsMax: Int
+    /// The delay after the first, second and each further nack, in milliseconds. The last one repeats; an empty list means no delay.
+    public var backoffMs: [UInt64]
+    /// Whether the records of one key are handed out one at a time, in order. Records without a key are never held back.
+    public var isOrdered: Bool
+    /// The topic for dead letters, created on first use. Nil stands for `defaultDeadLetterTopic(of:)`, and is never returned.
+    public var deadLetterTopic: String?
+
+    public init(
+        topic: String, ackWaitMs: UInt64 = 30_000, attemptsMax: Int = 5, backoffMs: [UInt64] = [1_000, 10_000, 60_000],
+        isOrdered: Bool = false, deadLetterTopic: String? = nil
+    ) {
+        self.topic = topic
+        self.ackWaitMs = ackWaitMs
+        self.attemptsMax = attemptsMax
+        self.backoffMs = backoffMs
+        self.isOrdered = isOrdered
+        self.deadLetterTopic = deadLetterTopic
+    }
+
+    /// The dead-letter topic of a queue that names none: `NAME.dead`.
+    public static func defaultDeadLetterTopic(of queue: String) -> String { "\(queue).dead" }
+}
+
+extension QueueConfiguration {
+    init(_ definition: QueueDefinition) {
+        self.init(
+            topic: definition.topic, ackWaitMs: definition.ackWaitMs, attemptsMax: Int(definition.policy.attemptsMax),
+            backoffMs: definition.policy.backoffMs, isOrdered: definition.policy.isOrdered,
+            deadLetterTopic: definition.deadLetterTopic)
+    }
+
+    /// Returns the settings with the dead-letter topic filled in, or throws for the first one that is out of range.
+    func validated(for queue: String) throws(QueueError) -> QueueConfiguration {
+        var complete = self
+        let deadLetters = deadLetterTopic ?? Self.defaultDeadLetterTopic(of: queue)
+        complete.deadLetterTopic = deadLetters
+        try QueueLimits.check(.topic, topic.utf8.count, in: 1...WireLimits.nameBytesMax, "bytes")
+        try QueueLimits.check(.deadLetterTopic, deadLetters.utf8.count, in: 1...WireLimits.nameBytesMax, "bytes")
+        guard deadLetters != topic else {
+            throw .invalid(.deadLetterTopic, "expected another topic than the queue's own, found '\(topic)'")
+        }
+        try QueueLimits.check(.ackWait, ackWaitMs, in: QueueLimits.ackWaitMs, "ms")
+        try QueueLimits.check(.attempts, attemptsMax, in: QueueLimits.attempts, "attempts")
+        try QueueLimits.check(.backoff, backoffMs.count, in: 0...QueueLimits.backoffStepsMax, "steps")
+        for delayMs in backoffMs { try QueueLimits.check(.backoff, delayMs, in: QueueLimits.delayMs, "ms") }
+        return complete
+    }
+}

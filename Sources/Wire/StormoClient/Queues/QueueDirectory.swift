@@ -1,0 +1,272 @@
+import Logging
+import QueueCore
+import Wire
+
+/// Creates, describes, moves and deletes queues. Receiving and settling are `QueueEngine`'s.
+struct QueueDirectory: Sendable {
+    let client: StormoClient
+
+    /// A queue as a scan has found it.
+    private struct Found: Sendable {
+        let name: String
+        let definition: QueueDefinition
+        let states: [UInt32: QueueState]
+    }
+
+    // MARK: Reading
+
+    /// Returns a queue's definition and its version; nil when the queue does not exist.
+    func definition(of name: String) async throws(QueueError) -> (value: QueueDefinition, version: Ballot)? {
+        let key = QueueKey.definition(queue: name).key
+        guard let found = try await inCluster({ () throws(ClientError) in try await client.get(key) }) else {
+            return nil
+        }
+        return (try Self.decode(name) { () throws(WireError) in try QueueDefinition(found.value) }, found.version)
+    }
+
+    /// Returns the queue's topic as it is now, or throws `topicDeleted`.
+    func topic(of name: String, _ definition: QueueDefinition) async throws(QueueError) -> TopicInfo {
+        let found = try await inCluster { () throws(ClientError) -> TopicInfo? in
+            let first = try await client.router.topicDirectory.askedNow(definition.topic)
+            if let first, first.id == definition.topicID { return first }
+            // One node may not have heard of a new topic yet, so all of them are asked.
+            return try await client.topic(definition.topic)
+        }
+        guard let found, found.id == definition.topicID else {
+            throw .topicDeleted(queue: name, topic: definition.topic)
+        }
+        return found
+    }
+
+    /// Describes one queue, or all of them.
+    func describe(_ name: String?) async throws(QueueError) -> [QueueInfo] {
+        if let name { try QueueLimits.check(name: name) }
+        // Registers first, so that no position lies beyond the end of its log.
+        let queues = try await scan(name)
+        guard let first = queues.first else { return [] }
+        let topics = try await inCluster { () throws(ClientError) in
+            try await client.router.topicDirectory.topics(named: name == nil ? "" : first.definition.topic)
+        }
+        var described: [QueueInfo] = []
+        for queue in queues {
+            let topic = topics.first { $0.id == queue.definition.topicID }
+            let partitions = try await (topic?.partitions ?? []).mapConcurrently { await describe($0, of: queue) }
+            described.append(
+                QueueInfo(
+                    name: queue.name, configuration: QueueConfiguration(queue.definition),
+                    isTopicDeleted: topic == nil, partitions: partitions))
+        }
+        return described
+    }
+
+    private func describe(_ partition: PartitionInfo, of queue: Found) async -> QueueInfo.Partition {
+        let definition = queue.definition
+        let state = queue.states[partition.index] ?? definition.initialState(of: partition.index)
+        let nowMs = client.router.nowMs
+        let log = partition.extent.map { $0.firstOffset..<max($0.firstOffset, $0.highWatermark) }
+        let backlog = QueueBacklog(state, definition.policy, log: log ?? 0..<0, nowMs: nowMs)
+        var ageMs: UInt64?
+        if log != nil, let offset = backlog.firstReady,
+            let found = try? await client.router.find(
+                definition.topic, partition: partition.index, .offset(offset), incarnation: definition.topicID),
+            found.appendedMs > 0
+        {
+            ageMs = nowMs - min(nowMs, found.appendedMs)
+        }
+        return QueueInfo.Partition(
+            index: partition.index, ready: log == nil ? nil : backlog.ready, inFlight: backlog.inFlight,
+            delayed: backlog.delayed, dead: state.dead, lost: backlog.lost, oldestReadyAgeMs: ageMs)
+    }
+
+    private func scan(_ name: String?, max: Int = QueueLimits.registersMax) async throws(QueueError) -> [Found] {
+        var definitions: [(name: String, value: QueueDefinition)] = []
+        var states: [UInt64: [UInt32: QueueState]] = [:]
+        for item in try await registers(of: name, max: max, keysOnly: false) {
+            guard let bytes = VersionedValue(item.cell)?.value, let key = QueueKey(item.key) else { continue }
+            switch key {
+            case .definition(let queue):
+                definitions.append((queue, try Self.decode(queue) { () throws(WireError) in try .init(bytes) }))
+            case .state(let queue, let id, let partition):
+                states[id, default: [:]][partition] = try Self.decode(queue) { () throws(WireError) in
+                    try QueueState(bytes)
+                }
+            }
+        }
+        return definitions.sorted { $0.name < $1.name }.map {
+            Found(name: $0.name, definition: $0.value, states: states[$0.value.id] ?? [:])
+        }
+    }
+
+    private func registers(of name: String?, max: Int, keysOnly: Bool) async throws(QueueError) -> [ScanItem] {
+        let prefix = name.map(QueueKey.prefix(of:)) ?? QueueKey.prefix
+        return try await inCluster { () throws(ClientError) in
+            try await client.scanAll(prefix: prefix.description, max: max, keysOnly: keysOnly)
+        }
+    }
+
+    private static func decode<Value>(_ name: String, _ body: () throws(WireError) -> Value) throws(QueueError) -> Value
+    {
+        do throws(WireError) { return try body() } catch { throw .cluster(unreadable(name, error)) }
+    }
+
+    static func unreadable(_ name: String, _ error: WireError) -> ClientError {
+        .refused(.internalError, "a register of queue '\(name)' cannot be read: \(error)")
+    }
+
+    // MARK: Changing
+
+    /// See `StormoClient.createQueue`.
+    func create(
+        _ name: String, _ configuration: QueueConfiguration, from start: OffsetQuery
+    ) async throws(QueueError) -> Bool {
+        try QueueLimits.check(name: name)
+        let wanted = try configuration.validated(for: name)
+        let id = UInt64.random(in: .min ... .max)
+        var failure = ClientError.overloaded("other clients keep creating and deleting queue '\(name)'")
+        for _ in 0..<ClientLimits.seekAttemptsMax {
+            if let existing = try await definition(of: name)?.value {
+                let found = QueueConfiguration(existing)
+                guard found == wanted else { throw .conflict(queue: name, existing: found) }
+                _ = try await topic(of: name, existing)
+                return existing.id == id
+            }
+            let created = try await inCluster { () throws(ClientError) in
+                try await client.topic(wanted.topic, creating: TopicConfiguration())
+            }
+            guard let topic = created else { throw .topicDeleted(queue: name, topic: wanted.topic) }
+            let definition = QueueDefinition(
+                id: id, topic: topic.name, topicID: topic.id,
+                deadLetterTopic: wanted.deadLetterTopic ?? QueueConfiguration.defaultDeadLetterTopic(of: name),
+                ackWaitMs: wanted.ackWaitMs,
+                policy: QueuePolicy(
+                    attemptsMax: UInt16(wanted.attemptsMax), backoffMs: wanted.backoffMs, isOrdered: wanted.isOrdered),
+                starts: try await find(start, in: topic.partitions.map(\.index), of: topic).map(\.offset))
+            do throws(ClientError) {
+                let key = QueueKey.definition(queue: name).key
+                if try await client.compareAndSet(key, definition.encoded, if: .absent).applied { return true }
+            } catch {
+                guard error.isOutcomeUnknown else { throw .cluster(error) }
+                failure = error
+            }
+        }
+        throw .cluster(failure)
+    }
+
+    /// See `StormoClient.deleteQueue`. The definition goes first: while it exists, a missing state means "not started".
+    func delete(_ name: String) async throws(QueueError) -> Bool {
+        try QueueLimits.check(name: name)
+        let key = QueueKey.definition(queue: name).key
+        let existed = try await inCluster { () throws(ClientError) -> Bool in
+            guard let found = try await client.get(key) else { return false }
+            // A refusal means that another client has deleted it in the meantime.
+            try await client.delete(key, if: .version(found.version))
+            return true
+        }
+        await client.router.queues.engine(of: name)?.verify()
+        await deleteOrphanedStates(of: name)
+        return existed
+    }
+
+    /// Deletes the states of a queue's earlier incarnations. Any that are left are ignored, and go with the next deletion.
+    func deleteOrphanedStates(of name: String) async {
+        do throws(QueueError) {
+            let keys = try await registers(of: name, max: QueueLimits.registersMax, keysOnly: true).map(\.key)
+            let present = try await definition(of: name)?.value.id
+            let orphans = keys.filter { if case .state(_, let id, _) = QueueKey($0) { id != present } else { false } }
+            _ = try await orphans.mapConcurrently { key throws(QueueError) in
+                try await inCluster { () throws(ClientError) in try await client.delete(key) }
+            }
+        } catch { client.router.engine.logger.info("registers of the deleted queue '\(name)' are left: \(error)") }
+    }
+
+    /// See `StormoClient.seek(queue:partition:to:)`.
+    func seek(_ name: String, partition: UInt32?, to place: OffsetQuery) async throws(QueueError) -> [RecordPosition] {
+        try QueueLimits.check(name: name)
+        guard let definition = try await definition(of: name)?.value else { throw .unknownQueue(name) }
+        let topic = try await topic(of: name, definition)
+        if let partition, Int(partition) >= topic.partitions.count {
+            throw .invalid(.partition, "expected 0 to \(topic.partitions.count - 1), found \(partition)")
+        }
+        let positions = try await find(place, in: partition.map { [$0] } ?? topic.partitions.map(\.index), of: topic)
+        _ = try await positions.mapConcurrently { position throws(QueueError) in
+            try await updateState(of: name, definition, position.partition) { $0.seek(to: position.offset) }
+        }
+        return positions
+    }
+
+    /// See `QueueBackup.attachRestoredQueues`.
+    func attachRestoredQueues() async throws(QueueError) {
+        for queue in try await scan(nil, max: .max) where queue.definition.topicID != nil {
+            var definition = queue.definition
+            let topic = try await inCluster { () throws(ClientError) in try await client.topic(queue.definition.topic) }
+            definition.topicID = topic?.id
+            if let topic {
+                for end in try await find(.latest, in: topic.partitions.map(\.index), of: topic) {
+                    let index = Int(end.partition)
+                    if index < definition.starts.count {
+                        definition.starts[index] = min(definition.starts[index], end.offset)
+                    }
+                    guard let state = queue.states[end.partition], state.next > end.offset else { continue }
+                    try await updateState(of: queue.name, definition, end.partition) { $0.truncate(to: end.offset) }
+                }
+            }
+            let key = QueueKey.definition(queue: queue.name).key
+            _ = try await inCluster { () throws(ClientError) in try await client.put(key, definition.encoded) }
+        }
+    }
+
+    private func find(
+        _ place: OffsetQuery, in partitions: [UInt32], of topic: TopicInfo
+    ) async throws(QueueError) -> [RecordPosition] {
+        try await partitions.mapConcurrently { partition throws(QueueError) in
+            let found = try await inCluster { () throws(ClientError) in
+                try await client.router.find(topic.name, partition: partition, place, incarnation: topic.id)
+            }
+            return RecordPosition(partition: partition, offset: found.offset)
+        }
+    }
+
+    /// Changes a state by compare-and-set. An unknown outcome is thrown, since a repeated seek would deliver messages once more.
+    private func updateState(
+        of name: String, _ definition: QueueDefinition, _ partition: UInt32, _ change: (inout QueueState) -> Void
+    ) async throws(QueueError) {
+        let key = QueueKey.state(queue: name, id: definition.id, partition: partition).key
+        var found = try await inCluster { () throws(ClientError) in try await client.get(key) }
+        // Enough tries to meet the pause of a client that writes without a break.
+        for _ in 0..<4 * QueueLimits.writesInARowMax {
+            var state = definition.initialState(of: partition)
+            if let found { state = try Self.decode(name) { () throws(WireError) in try QueueState(found.value) } }
+            change(&state)
+            let condition: Condition = found.map { .version($0.version) } ?? .absent
+            let answer = try await inCluster { () throws(ClientError) in
+                try await client.compareAndSet(key, state.encoded, if: condition)
+            }
+            if answer.applied { return }
+            found = VersionedValue(answer.current)
+            guard found != nil else { throw .unknownQueue(name) }
+        }
+        throw .cluster(.overloaded("other clients keep changing partition \(partition) of queue '\(name)'"))
+    }
+}
+
+extension Array where Element: Sendable {
+    /// Transforms the elements, `QueueLimits.requestsAtOnceMax` at a time. After a failure it starts no further ones.
+    func mapConcurrently<Value: Sendable>(
+        _ transform: @escaping @Sendable (Element) async throws(QueueError) -> Value
+    ) async throws(QueueError) -> [Value] {
+        var values: [Value] = []
+        for start in stride(from: 0, to: count, by: QueueLimits.requestsAtOnceMax) {
+            let tasks = self[start...].prefix(QueueLimits.requestsAtOnceMax).map { element in
+                Task { () -> Result<Value, QueueError> in
+                    do throws(QueueError) { return .success(try await transform(element)) } catch {
+                        return .failure(error)
+                    }
+                }
+            }
+            var results: [Result<Value, QueueError>] = []
+            for task in tasks { results.append(await task.value) }
+            for result in results { values.append(try result.get()) }
+        }
+        return values
+    }
+}

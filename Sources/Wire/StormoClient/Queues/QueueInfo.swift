@@ -1,0 +1,61 @@
+/// A work queue's settings and backlog.
+public struct QueueInfo: Hashable, Sendable {
+    /// The backlog in one partition.
+    public struct Partition: Hashable, Sendable {
+        public var index: UInt32
+        /// Messages that wait for a worker, including those behind an earlier message of their key. Nil when the partition's
+        /// primary did not answer. In a compacted topic this is an upper bound.
+        public var ready: UInt64?
+        /// Messages that are with a worker, or on their way to the dead-letter topic.
+        public var inFlight: UInt64
+        /// Messages that wait for the end of a nack's delay.
+        public var delayed: UInt64
+        /// Messages that went to the dead-letter topic since the queue was created.
+        public var dead: UInt64
+        /// Records that retention removed before they were settled, since the queue was created.
+        public var lost: UInt64
+        /// How long ago the oldest ready message was published, in milliseconds; nil when none is ready, or `ready` is nil.
+        public var oldestReadyAgeMs: UInt64?
+
+        public init(
+            index: UInt32, ready: UInt64?, inFlight: UInt64, delayed: UInt64, dead: UInt64, lost: UInt64,
+            oldestReadyAgeMs: UInt64?
+        ) {
+            self.index = index
+            self.ready = ready
+            self.inFlight = inFlight
+            self.delayed = delayed
+            self.dead = dead
+            self.lost = lost
+            self.oldestReadyAgeMs = oldestReadyAgeMs
+        }
+    }
+
+    public var name: String
+    public var configuration: QueueConfiguration
+    /// Whether the queue's topic was deleted. Such a queue has no partitions and delivers nothing.
+    public var isTopicDeleted: Bool
+    public var partitions: [Partition]
+
+    public init(name: String, configuration: QueueConfiguration, isTopicDeleted: Bool, partitions: [Partition]) {
+        self.name = name
+        self.configuration = configuration
+        self.isTopicDeleted = isTopicDeleted
+        self.partitions = partitions
+    }
+
+    /// Ready messages in all partitions; nil when that is unknown for one of them.
+    public var ready: UInt64? { partitions.contains { $0.ready == nil } ? nil : sum { $0.ready ?? 0 } }
+    /// Messages in flight in all partitions.
+    public var inFlight: UInt64 { sum(\.inFlight) }
+    /// Delayed messages in all partitions.
+    public var delayed: UInt64 { sum(\.delayed) }
+    /// Dead letters of all partitions.
+    public var dead: UInt64 { sum(\.dead) }
+    /// Records lost to retention in all partitions.
+    public var lost: UInt64 { sum(\.lost) }
+    /// The age of the oldest ready message in the partitions that answered, in milliseconds.
+    public var oldestReadyAgeMs: UInt64? { partitions.compactMap(\.oldestReadyAgeMs).max() }
+
+    private func sum(_ count: (Partition) -> UInt64) -> UInt64 { partitions.reduce(0) { $0 + count($1) } }
+}

@@ -1,0 +1,113 @@
+import QueueCore
+public import Wire
+
+/// Work queues. A queue is a named, durable subscription to one topic, whose messages are shared by any number of workers and
+/// settled one by one.
+extension StormoClient {
+    // MARK: Managing
+
+    /// Creates a queue, and its topic if that does not exist. Returns false when the queue exists with the same settings, and
+    /// throws `conflict` when it has others. `start` applies to the present partitions; added ones are read from their beginning.
+    @discardableResult
+    public func createQueue(
+        _ name: String, _ configuration: QueueConfiguration, from start: OffsetQuery = .earliest
+    ) async throws(QueueError) -> Bool {
+        try await QueueDirectory(client: self).create(name, configuration, from: start)
+    }
+
+    /// Returns all queues with their backlogs, in the order of their names.
+    public func queues() async throws(QueueError) -> [QueueInfo] {
+        try await QueueDirectory(client: self).describe(nil)
+    }
+
+    /// Returns a queue's settings and backlog; nil when it does not exist.
+    public func queue(_ name: String) async throws(QueueError) -> QueueInfo? {
+        try await QueueDirectory(client: self).describe(name).first
+    }
+
+    /// Deletes a queue and ends its waiting receives. Its topic and its dead letters stay. Returns false when it did not exist.
+    @discardableResult
+    public func deleteQueue(_ name: String) async throws(QueueError) -> Bool {
+        try await QueueDirectory(client: self).delete(name)
+    }
+
+    /// Moves a queue to a position, in one partition or in all, and returns the positions. Every record from there on is delivered
+    /// afresh, acknowledged or not, and no earlier one is. After a `cluster` error some partitions may have moved.
+    @discardableResult
+    public func seek(
+        queue: String, partition: UInt32? = nil, to place: OffsetQuery
+    ) async throws(QueueError) -> [RecordPosition] {
+        try await QueueDirectory(client: self).seek(queue, partition: partition, to: place)
+    }
+
+    // MARK: Working
+
+    /// Takes up to `max` messages. It returns as soon as there is one, and returns none when `waitMs` has passed. Each message is
+    /// delivered again unless it is settled within `ackWaitMs`, which defaults to the queue's setting.
+    ///
+    /// Cancelling the task ends the wait with `cancelled`, and messages that were on their way go back to the queue at once.
+    public func receive(
+        from queue: String, max: Int = 1, waitMs: UInt64 = 0, ackWaitMs: UInt64? = nil
+    ) async throws(QueueError) -> [QueueMessage] {
+        try QueueLimits.check(.max, max, in: 1...QueueLimits.batchMax, "messages")
+        try QueueLimits.check(.wait, waitMs, in: 0...QueueLimits.waitMsMax, "ms")
+        if let ackWaitMs { try QueueLimits.check(.ackWait, ackWaitMs, in: QueueLimits.ackWaitMs, "ms") }
+        return try await router.queues.withEngine(of: queue, client: self) { engine throws(QueueError) in
+            try await engine.receive(max: max, waitMs: waitMs, ackWaitMs: ackWaitMs)
+        }
+    }
+
+    /// Settles messages as done, durably. Returns the stale receipts, whose messages have gone to another worker or are becoming dead
+    /// letters. A receipt of a message that is already settled is not stale, so an ack can be repeated.
+    @discardableResult
+    public func ack(_ receipts: [QueueReceipt], in queue: String) async throws(QueueError) -> [QueueReceipt] {
+        try await settle(receipts, in: queue) { _ in .ack }
+    }
+
+    /// Returns messages to the queue, for delivery after `delayMs` or else after the queue's backoff. A message on its last attempt
+    /// becomes a dead letter with `reason`. Returns the stale receipts, which include those of settled messages.
+    @discardableResult
+    public func nack(
+        _ receipts: [QueueReceipt], in queue: String, delayMs: UInt64? = nil, reason: String? = nil
+    ) async throws(QueueError) -> [QueueReceipt] {
+        if let delayMs { try QueueLimits.check(.delay, delayMs, in: QueueLimits.delayMs, "ms") }
+        return try await settle(receipts, in: queue) { _ in .nack(delayMs: delayMs, reason: reason) }
+    }
+
+    /// Moves the deadline of messages to `ackWaitMs` from now, which defaults to the queue's setting. Returns the stale receipts:
+    /// the worker no longer holds those messages.
+    @discardableResult
+    public func extend(
+        _ receipts: [QueueReceipt], in queue: String, ackWaitMs: UInt64? = nil
+    ) async throws(QueueError) -> [QueueReceipt] {
+        if let ackWaitMs { try QueueLimits.check(.ackWait, ackWaitMs, in: QueueLimits.ackWaitMs, "ms") }
+        return try await settle(receipts, in: queue) { .extend(ackWaitMs: ackWaitMs ?? $0.ackWaitMs) }
+    }
+
+    /// Sends messages to the dead-letter topic with `reason`, cut to 1,024 bytes. If that topic takes no records at present, the
+    /// messages stay in flight and the queue retries. Returns the stale receipts, which include those of settled messages.
+    @discardableResult
+    public func reject(
+        _ receipts: [QueueReceipt], in queue: String, reason: String
+    ) async throws(QueueError) -> [QueueReceipt] {
+        try await settle(receipts, in: queue) { _ in .reject(reason: reason) }
+    }
+
+    /// Returns messages that never reached a worker, for example because its connection closed. They are ready at once, and the
+    /// delivery does not count as an attempt.
+    package func release(_ receipts: [QueueReceipt], in queue: String) async throws(QueueError) {
+        _ = try await settle(receipts, in: queue) { _ in .release }
+    }
+
+    private func settle(
+        _ receipts: [QueueReceipt], in queue: String, as verdict: (QueueDefinition) -> QueueVerdict
+    ) async throws(QueueError) -> [QueueReceipt] {
+        try QueueLimits.check(.receipts, receipts.count, in: 0...QueueLimits.batchMax, "receipts")
+        return try await router.queues.withEngine(of: queue, client: self) { engine throws(QueueError) in
+            if let index = receipts.firstIndex(where: { !$0.isIssued(by: engine.definition.id) }) {
+                throw .invalidReceipt(queue: queue, index: index)
+            }
+            return try await engine.settle(receipts, as: verdict(engine.definition))
+        }
+    }
+}

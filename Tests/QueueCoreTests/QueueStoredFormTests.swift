@@ -1,0 +1,79 @@
+import Testing
+import Wire
+
+@testable import QueueCore
+
+/// The bytes below are version 1 of the stored forms. Every later release must read them.
+@Suite struct QueueStoredFormTests {
+    private static let definition = """
+        01 0807060504030201 0400 6a6f6273 01 1100000000000000 0600 712e64656164 b0ea01 0500 02000000 e807 904e 01 02000000 00 ac02
+        """
+
+    private static let state = """
+        01 ac02 02 03
+        02 0a 03 0100 aa00000000000000 e807
+        05 01 01 0200 bb00000000000000 d00f 07000000
+        04 00 64 07000000
+        03 05 01 0500 cc00000000000000 b817 0300 626164
+        """
+
+    private func bytes(_ text: String) throws -> [UInt8] { try #require(Hex.bytes(text.filter { !$0.isWhitespace })) }
+
+    @Test func `a definition of version 1 is read and written`() throws {
+        let expected = QueueDefinition(
+            id: 0x0102_0304_0506_0708, topic: "jobs", topicID: TopicID(0x11), deadLetterTopic: "q.dead",
+            ackWaitMs: 30_000, policy: QueuePolicy(attemptsMax: 5, backoffMs: [1_000, 10_000], isOrdered: true),
+            starts: [0, 300])
+        #expect(try QueueDefinition(bytes(Self.definition)) == expected)
+        #expect(try expected.encoded == bytes(Self.definition))
+    }
+
+    @Test func `a state of version 1 is read and written`() throws {
+        let state = try QueueState(bytes(Self.state))
+        #expect((state.next, state.dead, state.lost) == (300, 2, 3))
+        let leased = (10...12).map {
+            QueueState.Entry(offset: $0, token: 0xAA, dueMs: 1_000, attempt: 1, phase: .leased)
+        }
+        let others = [
+            QueueState.Entry(offset: 14, token: 0xBB, dueMs: 2_000, keyHash: 7, attempt: 2, phase: .delayed),
+            QueueState.Entry(offset: 15, count: 100, keyHash: 7, phase: .blocked),
+            QueueState.Entry(offset: 120, token: 0xCC, dueMs: 3_000, attempt: 5, phase: .dying),
+        ]
+        #expect(state.window == leased + others)
+        #expect(state.reasons == [120: "bad"])
+        #expect(try state.encoded == bytes(Self.state))
+    }
+
+    @Test func `keys keep their names`() {
+        let keys: [QueueKey] = [.definition(queue: "q"), .state(queue: "q", id: 0xAB, partition: 12)]
+        #expect(keys.map(\.key.description) == ["\0queue/q/definition", "\0queue/q/00000000000000ab/12"])
+        #expect(keys.map { QueueKey($0.key) } == keys)
+        #expect(QueueKey(Key("queue/q/definition")) == nil)
+    }
+
+    @Test func `another version is refused, and damaged bytes are refused or read as a sound state`() throws {
+        let stored = try bytes(Self.state)
+        #expect(throws: WireError.self) { try QueueState([2] + stored.dropFirst()) }
+        #expect(throws: WireError.self) { try QueueDefinition([2] + bytes(Self.definition).dropFirst()) }
+        var random = SplitMix64(seed: 1)
+        for _ in 0..<2_000 {
+            var damaged = stored
+            damaged[Int.random(in: stored.indices, using: &random)] = .random(in: 0...255, using: &random)
+            guard let state = try? QueueState(damaged) else { continue }
+            #expect(zip(state.window, state.window.dropFirst()).allSatisfy { $0.end <= $1.offset })
+            #expect(state.window.allSatisfy { $0.count > 0 && $0.end <= state.next })
+        }
+    }
+
+    @Test func `the largest state fits into a register`() throws {
+        var state = QueueState(next: 1 << 55)
+        let policy = QueuePolicy(attemptsMax: 1, backoffMs: [], isOrdered: true)
+        for index in 1...UInt64(2 * QueuePolicy.windowMax) {
+            var entry = QueueState.Entry(offset: index << 41, token: index, keyHash: 1, attempt: 1, phase: .leased)
+            _ = state.condemn(&entry, reason: String(repeating: "x", count: 2_000), policy, nowMs: 1 << 50)
+            state.window.append(entry)
+        }
+        #expect(state.encoded.count <= WireLimits.valueBytesMax)
+        #expect(try QueueState(state.encoded) == state)
+    }
+}

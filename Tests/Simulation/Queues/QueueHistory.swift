@@ -1,0 +1,139 @@
+import QueueCore
+import Wire
+
+/// What the workers of a queue have seen and done, and the check of the queue's promises against it.
+///
+/// A compare-and-set is planned on the state of the one before, so confirmed writes took effect in the order of their planning.
+struct QueueHistory {
+    /// A point of the run: its place in the order of all events, and the true time.
+    struct Moment {
+        let stamp: UInt64
+        let ms: UInt64
+    }
+
+    struct Delivery {
+        let id: QueueDelivery
+        let attempt: Int
+        let planned: Moment
+    }
+
+    /// A worker's verdict on one delivery. Without an answer it may or may not have been applied.
+    struct Settlement {
+        let id: QueueDelivery
+        let verdict: QueueVerdict
+        let sent: UInt64
+        /// `effective` is when a write was planned, or when a read was answered.
+        var answer: (isStale: Bool, effective: Moment)?
+    }
+
+    var deliveries: [Delivery] = []
+    var settlements: [Settlement] = []
+    /// The first publishing of each dead letter.
+    var letters: [Offset: (letter: QueueLetter, stamp: UInt64)] = [:]
+
+    /// Returns the broken promises. `skewMs` is how far the clocks of two gateways may differ.
+    func failures(_ plan: QueuePlan, log: SimulatedLog, skewMs: UInt64) -> [Failure] {
+        let deliveries = Dictionary(
+            grouping: deliveries.sorted { $0.planned.stamp < $1.planned.stamp }, by: \.id.offset)
+        let settlements = Dictionary(grouping: settlements, by: \.id.offset)
+        let messages = (0..<log.end).map { offset in
+            Message(
+                offset: offset, deliveries: deliveries[offset] ?? [], settlements: settlements[offset] ?? [],
+                letter: letters[offset], removed: log.removed[offset], leaseMs: plan.ackWaitMs - skewMs)
+        }
+        var failures = messages.flatMap { $0.deliveryFailures(plan.policy) + $0.receiptFailures() }
+        guard plan.policy.isOrdered else { return failures }
+        for (index, message) in messages.enumerated() {
+            guard let key = log.keys[index], let first = message.deliveries.first?.planned.stamp else { continue }
+            for earlier in messages[..<index] where log.keys[Int(earlier.offset)] == key {
+                guard
+                    !earlier.mayBeOver(before: first)
+                        || earlier.deliveries.contains(where: { $0.planned.stamp >= first })
+                else { continue }
+                failures.append(
+                    message.failure("key order", "is delivered before \(earlier.offset) of its key is settled"))
+            }
+        }
+        return failures
+    }
+
+    /// Returns the offsets that no worker has acknowledged and that have no dead letter.
+    func unhandled(before end: Offset) -> [Offset] {
+        let issued = Set(deliveries.map(\.id))
+        let acknowledged = Set(settlements.filter { $0.verdict == .ack && issued.contains($0.id) }.map(\.id.offset))
+        return (0..<end).filter { !acknowledged.contains($0) && letters[$0] == nil }
+    }
+
+    /// The history of one record.
+    private struct Message {
+        let offset: Offset
+        let deliveries: [Delivery]
+        let settlements: [Settlement]
+        let letter: (letter: QueueLetter, stamp: UInt64)?
+        let removed: UInt64?
+        /// The true time for which a delivery or an extension holds on every gateway's clock.
+        let leaseMs: UInt64
+
+        func failure(_ check: String, _ detail: String) -> Failure {
+            Failure(check: check, detail: "offset \(offset) \(detail)")
+        }
+
+        func mayBeOver(before stamp: UInt64) -> Bool {
+            (letter?.stamp ?? .max) < stamp || (removed ?? .max) < stamp
+                || settlements.contains { settlement in
+                    settlement.verdict == .ack && settlement.sent < stamp
+                        && deliveries.contains { $0.id == settlement.id }
+                }
+        }
+
+        /// Whether the worker of a delivery can still count on it.
+        private func isHeld(_ delivery: Delivery, at moment: Moment) -> Bool {
+            var sinceMs = delivery.planned.ms
+            for settlement in settlements where settlement.id == delivery.id && settlement.sent < moment.stamp {
+                switch settlement.verdict {
+                case .ack: break
+                case .extend:
+                    guard let (isStale, effective) = settlement.answer, !isStale, effective.stamp < moment.stamp
+                    else { break }
+                    sinceMs = max(sinceMs, effective.ms)
+                default: return false
+                }
+            }
+            return moment.ms < sinceMs + leaseMs
+        }
+
+        func deliveryFailures(_ policy: QueuePolicy) -> [Failure] {
+            var failures: [Failure] = []
+            for (earlier, later) in zip(deliveries, deliveries.dropFirst()) where isHeld(earlier, at: later.planned) {
+                failures.append(
+                    failure("one worker", "is delivered again at \(later.planned.ms) ms, before its deadline"))
+            }
+            guard let last = deliveries.last?.planned.stamp else { return failures }
+            let isAcknowledged = settlements.contains {
+                $0.verdict == .ack && $0.answer?.isStale == false && ($0.answer?.effective.stamp ?? .max) <= last
+            }
+            if isAcknowledged { failures.append(failure("acknowledgements", "is delivered after its ack")) }
+            if let letter, letter.stamp < last {
+                failures.append(failure("dead letters", "is delivered after its letter"))
+            }
+            if let attempt = deliveries.map(\.attempt).max(), attempt > policy.attemptsMax {
+                failures.append(failure("attempts", "has attempt \(attempt) of \(policy.attemptsMax)"))
+            }
+            return failures
+        }
+
+        func receiptFailures() -> [Failure] {
+            settlements.compactMap { settlement in
+                guard let (isStale, effective) = settlement.answer else { return nil }
+                let delivery = deliveries.first { $0.id == settlement.id }
+                if settlement.verdict == .ack {
+                    guard isStale, let delivery, isHeld(delivery, at: effective) else { return nil }
+                    return failure("receipts", "has an ack that is called stale before its deadline")
+                }
+                let current = deliveries.last { $0.planned.stamp < effective.stamp }
+                guard !isStale, current?.id != settlement.id else { return nil }
+                return failure("receipts", "takes \(settlement.verdict) from a worker that does not hold it")
+            }
+        }
+    }
+}

@@ -1,0 +1,35 @@
+package import NodeCore
+package import QueueCore
+
+/// A rule that can be broken on purpose, in a node or in the clients' state of queues.
+package enum Mutant: CaseIterable, Sendable {
+    case node(Mutation)
+    case queue(QueueMutation)
+
+    package static let allCases = Mutation.allCases.map(node) + QueueMutation.allCases.map(queue)
+
+    package var name: String {
+        switch self {
+        case .node(let mutation): mutation.rawValue
+        case .queue(let mutation): mutation.rawValue
+        }
+    }
+
+    #if MUTANTS
+        /// Runs `body` with the rule broken or intact, whatever it is in the calling task.
+        package func withRule<Result>(isBroken: Bool, _ body: () -> Result) -> Result {
+            switch self {
+            case .node(let mutation): Mutation.$broken.withValue(isBroken ? mutation : nil, operation: body)
+            case .queue(let mutation): QueueMutation.$broken.withValue(isBroken ? mutation : nil, operation: body)
+            }
+        }
+
+        /// Runs `body` with the rule broken, also in the tasks that it starts.
+        package func whileBroken(_ body: () async -> Void) async {
+            switch self {
+            case .node(let mutation): await Mutation.$broken.withValue(mutation, operation: body)
+            case .queue(let mutation): await QueueMutation.$broken.withValue(mutation, operation: body)
+            }
+        }
+    #endif
+}
