@@ -15,6 +15,8 @@ package struct ClusterAnswers: Sendable {
     package var about: [NodeID: About] = [:]
     /// All topics, or why they are not known.
     package var topics: Result<[TopicInfo], ClientError> = .success([])
+    /// All work queues; nil when they are not known.
+    package var queues: [QueueInfo]? = []
     /// The backup whose restore has not ended; nil when there is none, or when that is not known.
     package var unfinishedRestore: String?
 
@@ -30,6 +32,7 @@ package struct ClusterAnswers: Sendable {
         async let statistics = client.statisticsOfNodes()
         async let peers = Self.peers(client, cluster)
         async let topics = Self.topics(client)
+        async let queues = try? client.queues()
         async let restore = try? UnfinishedRestore.backup(in: client)
         async let about = client.fromNodes { client, node throws(ClientError) in try await client.about(node) }
         self.statistics = await statistics
@@ -40,6 +43,7 @@ package struct ClusterAnswers: Sendable {
         }
         self.peers = await peers
         self.topics = await topics
+        self.queues = await queues
         unfinishedRestore = await restore
         self.about = await about
         let answering = await client.answeringNodes()

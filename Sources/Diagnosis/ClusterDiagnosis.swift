@@ -35,7 +35,7 @@ package struct ClusterDiagnosis {
         let groups: [[Problem]] = [
             keys(ring), restore, lostDirectories, members.compactMap { node($0, ring) }, clocks.problems,
             ConnectionMatrix(answers, labels).problems, PartitionHealth(cluster).problems(answers, labels),
-            Delays(answers).problems, EarlySigns(answers, labels).problems,
+            Delays(answers).problems, EarlySigns(answers, labels).problems, QueueHealth(answers).problems,
         ]
         return Array(groups.joined())
     }
@@ -235,7 +235,7 @@ package struct ClusterDiagnosis {
 
     /// What is going on and needs no action.
     package var notes: [String] {
-        var notes = Redundancy(answers).notes + Delays(answers).notes
+        var notes = Redundancy(answers).notes + Delays(answers).notes + QueueHealth(answers).notes
         for member in members {
             func statistic(_ name: String) -> UInt64 { self.statistic(name, of: member.id) }
             let label = labels[member.id]

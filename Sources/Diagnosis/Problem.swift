@@ -32,6 +32,8 @@ package struct Problem: Encodable, Sendable, Hashable {
         case inSyncFlapping = "in_sync_flapping"
         case slowRequests = "slow_requests"
         case logConflict = "log_conflict"
+        case queueWithoutTopic = "queue_without_topic"
+        case queueLosesRecords = "queue_loses_records"
 
         /// How bad it is.
         package var severity: Severity {

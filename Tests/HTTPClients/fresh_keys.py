@@ -9,7 +9,8 @@ import schemathesis
 def before_call(context, case, kwargs):
     if case.meta is not None and case.meta.generation.mode.is_positive and "Idempotency-Key" in (case.headers or {}):
         case.headers["Idempotency-Key"] = uuid.uuid4().hex
-    # The generator repeats the names of locks too, and a valid wait for one would outlast the request's timeout.
-    wait_ms = case.body.get("wait_ms") if case.path == "/lock/acquire" and isinstance(case.body, dict) else None
+    # The generator repeats the names of locks and queues too, and a valid wait for one would outlast the request's timeout.
+    waits = case.path in ("/lock/acquire", "/queues/{name}/receive")
+    wait_ms = case.body.get("wait_ms") if waits and isinstance(case.body, dict) else None
     if isinstance(wait_ms, int) and 1 < wait_ms <= 60_000:
         case.body["wait_ms"] = 1

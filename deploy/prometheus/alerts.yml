@@ -78,6 +78,28 @@ groups:
           summary: The consumer group {{ $labels.group }} is {{ $value | humanizeDuration }} behind.
           action: Look whether its members run (`stormo group describe`), and add some.
 
+      - alert: StormoQueueBehind
+        expr: max by (queue) (stormo_queue_oldest_ready_age_seconds) > 300
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: A message of queue {{ $labels.queue }} has waited {{ $value | humanizeDuration }}.
+          action: Check that its workers run (`stormo queue show`), and add some.
+
+      - alert: StormoQueueLostRecords
+        expr: max by (queue) (increase(stormo_queue_lost_records_total[1h])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: Retention has deleted unsettled records of queue {{ $labels.queue }}.
+          action: Add workers, or keep records longer (`stormo topic alter`).
+
+      - alert: StormoQueueDeadLetters
+        expr: max by (queue) (increase(stormo_queue_dead_letters_total[1h])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: Queue {{ $labels.queue }} has sent messages to its dead-letter topic.
+          action: Read their reasons (`stormo topic consume`), fix the cause, and run `stormo topic replay`.
+
       - alert: StormoGatewayErrors
         expr: >-
           sum by (instance) (rate(stormo_gateway_request_duration_seconds_count{status=~"5.."}[5m]))

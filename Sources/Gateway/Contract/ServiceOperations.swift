@@ -139,6 +139,7 @@ extension Operation {
                             ]))),
                     .required("topics", .list(.map(.any)).orNull),
                     .required("groups", .list(.map(.any)).orNull),
+                    .optional("queues", .list(.queue).orNull),
                     .required("others", .list(.text), "Gateways and agents."),
                 ]))
         ])

@@ -37,12 +37,15 @@ extension Schema {
 
     private static let headers = map(.either([.text, .list(.text)]))
 
-    fileprivate static let record = object([
+    /// The members of a record that was read, which a queue's message has too.
+    static let recordMembers: [Member] = [
         .required("partition", .count), .required("offset", .count), .required("timestamp", .moment),
         .required("key", .text.orNull), .optional("key_base64", .base64), .required("value", .any),
         .optional("value_base64", .base64), .required("headers", headers),
         .optional("headers_base64", headers),
-    ]).named("Record")
+    ]
+
+    fileprivate static let record = object(recordMembers).named("Record")
 
     private static let value = Member.required(
         "value", .any, "Any JSON. In a compacted topic, null deletes the record's key.")

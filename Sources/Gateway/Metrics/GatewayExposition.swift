@@ -8,7 +8,7 @@ enum GatewayExposition {
     /// The text of `/metrics`. A node that did not answer has `stormo_node_up` 0 and nothing else.
     static func text(
         metrics: GatewayMetrics, streams: [StreamFeed] = [], client: [NodeStatistics.Item], nodes: [NodeReport],
-        problems: [Diagnosis.Problem]? = nil, groups: [GroupState] = [],
+        problems: [Diagnosis.Problem]? = nil, groups: [GroupState] = [], queues: [QueueInfo] = [],
         applications: [@Sendable (inout PrometheusText) -> Void] = []
     ) -> String {
         var out = PrometheusText()
@@ -16,6 +16,8 @@ enum GatewayExposition {
         requests(snapshot.requests, &out)
         out.begin("stormo_gateway_requests_in_flight", .gauge, "Requests being answered.")
         out.sample("stormo_gateway_requests_in_flight", [], snapshot.inFlight)
+        out.begin("stormo_gateway_requests_waiting", .gauge, "Requests in flight that wait, as for a queue's messages.")
+        out.sample("stormo_gateway_requests_waiting", [], metrics.waiting)
         out.begin("stormo_gateway_stream_clients", .gauge, "Open event streams.")
         for stream in streams {
             out.sample("stormo_gateway_stream_clients", [("stream", stream.name)], stream.clientCount)
@@ -29,6 +31,7 @@ enum GatewayExposition {
         for write in applications { write(&out) }
         if let problems { write(problems, &out) }
         write(groups, &out)
+        write(queues, &out)
         nodeStatistics(distinct(nodes), &out)
         return out.text
     }
@@ -55,6 +58,30 @@ enum GatewayExposition {
             if let ms = group.lagMs {
                 out.sample("stormo_group_lag_seconds", [("group", group.name)], Double(ms) / 1_000)
             }
+        }
+    }
+
+    /// An unknown number has no sample.
+    private static func write(_ queues: [QueueInfo], _ out: inout PrometheusText) {
+        let counts: [(name: String, type: MetricType, help: String, value: (QueueInfo) -> UInt64?)] = [
+            ("ready_messages", .gauge, "Messages of a queue that wait for a worker.", { $0.ready }),
+            ("in_flight_messages", .gauge, "Messages of a queue that are with a worker.", { $0.inFlight }),
+            ("delayed_messages", .gauge, "Messages of a queue that wait for the end of a delay.", { $0.delayed }),
+            ("dead_letters_total", .counter, "Messages that a queue has sent to its dead-letter topic.", { $0.dead }),
+            ("lost_records_total", .counter, "Unsettled records of a queue that retention has deleted.", { $0.lost }),
+        ]
+        for count in counts {
+            let name = "stormo_queue_\(count.name)"
+            out.begin(name, count.type, count.help)
+            for queue in queues {
+                if let value = count.value(queue) { out.sample(name, [("queue", queue.name)], value) }
+            }
+        }
+        let age = "stormo_queue_oldest_ready_age_seconds"
+        out.begin(age, .gauge, "Age of a queue's oldest ready message; 0 if none is ready.")
+        for queue in queues {
+            guard let ms = queue.ready == 0 ? 0 : queue.oldestReadyAgeMs else { continue }
+            out.sample(age, [("queue", queue.name)], Double(ms) / 1_000)
         }
     }
 

@@ -104,6 +104,8 @@ struct ClusterRoutes {
             writer.topics(answers, labels)
             writer.name("groups")
             if let groups { writer.groups(groups) } else { writer.null() }
+            writer.name("queues")
+            if let queues = answers.queues { writer.queues(queues) } else { writer.null() }
             writer.strings(
                 "others",
                 cluster.members.filter {

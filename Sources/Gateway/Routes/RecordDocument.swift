@@ -119,16 +119,33 @@ enum RecordDocument {
     /// Writes a record with its place. A null beside a key is a record without a value, which deletes its key on a compacted
     /// topic. Keys and headers that are no text stand in base 64, in members of their own.
     static func write(_ found: PositionedRecord, to writer: inout JSONWriter) {
-        let record = found.record
-        writer.object {
-            $0.member("partition", found.position.partition)
-            $0.member("offset", found.position.offset)
-            $0.member("timestamp", Timestamp.rfc3339(milliseconds: min(record.timestampMs, timestampMsMax)))
-            let key = record.key.flatMap(text)
-            $0.member("key", key)
-            if key == nil, let bytes = record.key { $0.member("key_base64", Base64.encode(bytes)) }
-            $0.storedValue(record.value, nullMeans: record.key == nil ? .value : .empty)
-            write(record.headers, to: &$0)
+        var times = Timestamps()
+        writer.object { writeMembers(of: found.record, at: found.position, &times, to: &$0) }
+    }
+
+    /// Writes the members of ``write(_:to:)`` into an object that is already open.
+    static func writeMembers(
+        of record: Record, at position: RecordPosition, _ times: inout Timestamps, to writer: inout JSONWriter
+    ) {
+        writer.member("partition", position.partition)
+        writer.member("offset", position.offset)
+        writer.member("timestamp", times.text(of: min(record.timestampMs, timestampMsMax)))
+        let key = record.key.flatMap(text)
+        writer.member("key", key)
+        if key == nil, let bytes = record.key { writer.member("key_base64", Base64.encode(bytes)) }
+        writer.storedValue(record.value, nullMeans: record.key == nil ? .value : .empty)
+        write(record.headers, to: &writer)
+    }
+
+    /// Formats a time once for consecutive records that share it, as those of one publish do.
+    struct Timestamps {
+        private var last: (ms: UInt64, text: String)?
+
+        fileprivate mutating func text(of ms: UInt64) -> String {
+            if let last, last.ms == ms { return last.text }
+            let text = Timestamp.rfc3339(milliseconds: ms)
+            last = (ms, text)
+            return text
         }
     }
 

@@ -1,4 +1,4 @@
-// Nodes, their connections, topics, groups and events of the cluster page.
+// Nodes, their connections, topics, groups, queues and events of the cluster page.
 
 import { byId, el, timeElement } from "./dom.js";
 import { bytes, work } from "./cluster-statistics.js";
@@ -134,6 +134,34 @@ export function showGroups(groups) {
         el("td", { class: "n" }, group.lag_seconds === null ? "?" : age(group.lag_seconds * 1_000))));
     byId("group-rows").replaceChildren(...(rows.length > 0
         ? rows : [el("tr", {}, el("td", { colspan: 4, class: "muted" }, groups ? "There are no consumer groups." : "The groups are not known at present."))]));
+}
+
+/** A queue's state; the worse it is, the lower its rank. */
+function queueState(queue) {
+    if (queue.topic_deleted) return { rank: 0, level: "bad", state: "topic deleted" };
+    if (queue.lost > 0) return { rank: 1, level: "warn", state: `${number(queue.lost)} lost` };
+    if (queue.ready === null) return { rank: 2, level: "", state: "unknown" };
+    return { rank: 3, level: "good", state: "ok" };
+}
+
+/** A row for each queue, those in trouble first; null when they are not known. A cluster without queues has no panel for them. */
+export function showQueues(queues) {
+    if (!queues) {
+        return byId("queue-rows").replaceChildren(el("tr", {}, el("td", { colspan: 8, class: "muted" }, "The queues are not known at present.")));
+    }
+    byId("queues").hidden = queues.length === 0;
+    const oldest = (queue) => queue.oldest_ready_age_sec !== null ? age(queue.oldest_ready_age_sec * 1_000) : queue.ready === 0 ? nothing : "?";
+    const judged = queues.map((queue) => ({ queue, ...queueState(queue) })).sort((a, b) => a.rank - b.rank);
+    byId("queue-rows").replaceChildren(...judged.map(({ queue, level, state }) => el(
+        "tr", { data: { queue: queue.name } },
+        el("th", { scope: "row" }, ...breakable(queue.name)),
+        el("td", {}, queue.topic),
+        el("td", { class: "n" }, queue.ready === null ? "?" : number(queue.ready)),
+        el("td", { class: "n" }, oldest(queue)),
+        el("td", { class: "n" }, number(queue.in_flight)),
+        el("td", { class: "n" }, number(queue.delayed)),
+        el("td", { class: "n", title: `in topic ${queue.dead_letter_topic}` }, number(queue.dead)),
+        el("td", {}, el("span", { class: `chip ${level}` }, state)))));
 }
 
 /** What has happened, the latest first. */

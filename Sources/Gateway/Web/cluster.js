@@ -8,7 +8,7 @@ import { HourChart } from "./hour-chart.js";
 import { poll } from "./poll.js";
 import { setUpHealth } from "./health.js";
 import { setUpSignIn } from "./signin.js";
-import { showConnections, showEvents, showGroups, showNodes, showTopics } from "./cluster-tables.js";
+import { showConnections, showEvents, showGroups, showNodes, showQueues, showTopics } from "./cluster-tables.js";
 import { showRingPicture } from "./cluster-ring.js";
 
 /** How often the parts of the page are asked for (ms). */
@@ -48,6 +48,7 @@ poll("the cluster", EVERY_MS.overview, async () => {
     showConnections(overview.connections, nodes);
     showTopics(overview.topics, nodes);
     showGroups(overview.groups);
+    showQueues(overview.queues);
     showNumbers();
     setText(byId("served-by"), gateway.name ? `Served by ${gateway.name}.` : "");
     shownAt = Date.now();

@@ -102,6 +102,9 @@ struct DoctorReport: Encodable, Sendable {
                     "\(topics.reduce(0) { $0 + $1.partitions.count }) partitions of \(topics.count) topics are replicated"
                 )
             ),
+            check(
+                "queues", [.queueWithoutTopic, .queueLosesRecords],
+                cluster.ring == nil ? withoutRing : Self.queues(answers)),
             check("latency", [.nodePaused, .inSyncFlapping, .slowRequests], Self.latency(answers)),
             check("redundancy", [], Self.redundancy(answers) ?? withoutRing),
             check("certificates", [.certificateExpires, .certificateExpired, .credentialsUnusable], certificates),
@@ -111,6 +114,13 @@ struct DoctorReport: Encodable, Sendable {
             check("settings", [.differentSettings], together("those that must agree do")),
         ]
         severity = .worst(problems)
+    }
+
+    private static func queues(_ answers: ClusterAnswers) -> Finding {
+        guard let queues = answers.queues else { return .unknown(": they could not be listed") }
+        let notes = QueueHealth(answers).notes
+        guard notes.isEmpty else { return .noted(notes) }
+        return .well(queues.isEmpty ? "there are none" : "no lost records and no dead letters")
     }
 
     private static func latency(_ answers: ClusterAnswers) -> Finding {

@@ -1,0 +1,49 @@
+import Settings
+import StormoClient
+
+/// Finds work queues that have lost their topic or records, or have dead letters.
+package struct QueueHealth {
+    /// A queue's count of lost records never falls. It is a problem while the partition's backlog is older than this, in
+    /// milliseconds, because more may be lost. Afterwards it is a note.
+    private static let behindMs: UInt64 = 60_000
+
+    private let queues: [QueueInfo]
+
+    package init(_ answers: ClusterAnswers) { queues = answers.queues ?? [] }
+
+    var problems: [Problem] {
+        queues.compactMap { queue in
+            if queue.isTopicDeleted {
+                return Problem(
+                    .queueWithoutTopic, "topic '\(queue.configuration.topic)' of queue '\(queue.name)' was deleted",
+                    fix: "run 'stormo queue delete \(queue.name)', and create the queue again if it is still needed")
+            }
+            guard Self.isLosing(queue) else { return nil }
+            return Problem(
+                .queueLosesRecords, "\(Self.loss(of: queue)), and the queue is still behind",
+                fix: "add workers, or keep records longer with 'stormo topic alter \(queue.configuration.topic)'")
+        }
+    }
+
+    /// Dead letters, and losses of queues that have caught up.
+    package var notes: [String] {
+        let losses = queues.filter { $0.lost > 0 && !Self.isLosing($0) }.map(Self.loss)
+        return losses
+            + queues.filter { $0.dead > 0 }.map { queue in
+                let topic = queue.configuration.deadLetterTopic ?? "?"
+                return "queue '\(queue.name)' has sent \(Self.count(queue.dead, "dead letter")) to topic '\(topic)'"
+            }
+    }
+
+    private static func isLosing(_ queue: QueueInfo) -> Bool {
+        queue.partitions.contains { $0.lost > 0 && $0.oldestReadyAgeMs ?? 0 > behindMs }
+    }
+
+    private static func loss(of queue: QueueInfo) -> String {
+        "queue '\(queue.name)' has lost \(count(queue.lost, "unsettled record")) to retention"
+    }
+
+    private static func count(_ number: UInt64, _ noun: String) -> String {
+        "\(Text.grouped(Double(number))) \(noun)\(number == 1 ? "" : "s")"
+    }
+}

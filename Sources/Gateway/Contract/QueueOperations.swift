@@ -1,0 +1,157 @@
+import HTTPTypes
+import StormoClient
+import Wire
+
+extension Operation.Group {
+    static let queues = Operation.Group(
+        name: "Queues",
+        note: "Durable subscriptions to topics, whose messages workers share and acknowledge one by one.")
+}
+
+extension Schema {
+    fileprivate static func plainName(bytesMax: Int) -> Schema {
+        .text(1...bytesMax, pattern: "^[.]*[A-Za-z0-9_-][A-Za-z0-9._-]*$")
+    }
+
+    fileprivate static func seconds(msRange: ClosedRange<UInt64>) -> Schema {
+        .number(Double(msRange.lowerBound) / 1_000...Double(msRange.upperBound) / 1_000)
+    }
+
+    fileprivate static let queueSettings = closed([
+        .required("topic", plainName(bytesMax: WireLimits.nameBytesMax), "An existing topic."),
+        .optional(
+            "from", .either([.words(["earliest", "latest"]), .time]), "Where a new queue starts. Default: `earliest`."),
+        .optional(
+            "ack_wait_sec", seconds(msRange: QueueLimits.ackWaitMs),
+            "A message that is not settled within this time is delivered again. Default: 30."),
+        .optional(
+            "max_attempts", .whole(QueueLimits.attempts),
+            "Deliveries before a message becomes a dead letter. Default: 5."),
+        .optional(
+            "backoff_sec", .list(seconds(msRange: QueueLimits.delayMs), 0...QueueLimits.backoffStepsMax),
+            "The delay after the first, second and each further nack; the last one repeats. Default: `[1, 10, 60]`."),
+        .optional("ordered", .flag, "Hands out the records of one key one at a time, in order. Default: false."),
+        .optional(
+            "dead_letter_topic", plainName(bytesMax: WireLimits.nameBytesMax),
+            "Created on first use; must differ from `topic`. Default: the queue's name followed by `.dead`."),
+    ])
+
+    /// A queue's settings and backlog.
+    static let queue = object([
+        .required("name", .text), .required("topic", .text), .required("ack_wait_sec", .number),
+        .required("max_attempts", .count), .required("backoff_sec", .list(.number)), .required("ordered", .flag),
+        .required("dead_letter_topic", .text),
+        .required("ready", .count.orNull, "Messages that wait for a worker; null while a partition has no primary."),
+        .required("in_flight", .count, "Messages that are with a worker."),
+        .required("delayed", .count, "Messages that wait for the end of a nack's delay."),
+        .required("dead", .count, "Dead letters since the queue was created."),
+        .required("lost", .count, "Records that retention deleted before they were settled."),
+        .required(
+            "oldest_ready_age_sec", .number.orNull, "The age of the oldest ready message; null if none is known."),
+        .required("topic_deleted", .flag, "The topic was deleted, so the queue delivers nothing."),
+    ]).named("Queue")
+
+    fileprivate static let message = object(
+        [
+            .required("receipt", .text, "Identifies this delivery at any gateway."),
+            .required("attempt", .count, "1 for the first delivery."),
+        ] + recordMembers
+    ).named("Message")
+}
+
+// The operations of QueueRoutes and QueueMessageRoutes.
+extension Operation {
+    private static let queueName = Parameter.path(
+        "name", .plainName(bytesMax: QueueLimits.nameBytesMax), "Letters, digits, `.`, `_` and `-`; not dots alone.")
+    private static let invalidQueue = Answer.problem(
+        .unprocessableContent, "invalid_queue", "the queue name is invalid")
+    private static let unknownQueue = Answer.problem(.notFound, "queue_not_found", "the queue does not exist")
+    private static let topicDeleted = Answer.problem(
+        .conflict, "topic_deleted", "the queue's topic was deleted; delete the queue and create it again")
+    private static let ackWait = Schema.Member.optional(
+        "ack_wait_sec", .seconds(msRange: QueueLimits.ackWaitMs),
+        "Seconds from now until the messages are delivered again. Default: the queue's setting.")
+    private static let reason = Schema.text(0...QueueMessageRoutes.reasonBytesMax)
+
+    static func listQueues(_ limits: GatewayLimits) -> Operation {
+        Operation(
+            "listQueues", .queues, "Lists queues by name.", parameters: [.limit(limits), .cursor],
+            answers: [.json(.page(of: .queue))])
+    }
+
+    static let readQueue = Operation(
+        "readQueue", .queues, "Returns a queue's settings and backlog.", parameters: [queueName],
+        answers: [.json(.queue), unknownQueue, invalidQueue])
+
+    static let putQueue = Operation(
+        "putQueue", .queues, "Creates a queue. Its settings cannot be changed later.",
+        details:
+            "Each queue on a topic gets every record. A client with grants also needs `read` for the topic and `write` for the dead-letter topic.",
+        parameters: [queueName], body: Schema.queueSettings.example(#"{"topic":"orders","max_attempts":5}"#),
+        idempotencyKey: .isRepeatable,
+        answers: [
+            .json(.queue, "the queue exists with these settings"),
+            .json(.queue, "the queue was created", status: .created, headers: ["Location"]),
+            .problem(.notFound, "topic_not_found", "the topic does not exist"),
+            .problem(.conflict, "queue_exists", "the queue exists with other settings"), topicDeleted, invalidQueue,
+        ])
+
+    static let deleteQueue = Operation(
+        "deleteQueue", .queues, "Deletes a queue. Its topic and its dead letters stay.", parameters: [queueName],
+        answers: [.empty("it was deleted or did not exist"), invalidQueue])
+
+    static let receiveMessages = Operation(
+        "receiveMessages", .queues, "Takes messages. Each is delivered again unless it is settled before its deadline.",
+        details:
+            "The response is sent as soon as there is a message, and takes no further one after \(QueueLimits.batchBytesMax >> 20) MiB of records. A wait ends early, with no messages, when the gateway shuts down or the client closes its side of the connection. The messages of a lost response come back at their deadline.",
+        parameters: [queueName],
+        body: Schema.closed([
+            .optional("max", .whole(1...QueueLimits.batchMax), "The most messages to take. Default: 1."),
+            .optional(
+                "wait_ms", .whole(0...QueueMessageRoutes.waitMsMax), "How long to wait for a message. Default: 0."),
+            ackWait,
+        ]).example(#"{"max":10,"wait_ms":1000}"#), idempotencyKey: .ignored,
+        answers: [.json(.object([.required("messages", .list(.message))])), unknownQueue, topicDeleted, invalidQueue])
+
+    static let ackMessages = settlement(
+        "ackMessages", "Settles messages as done. They are never delivered again once the response is sent.")
+
+    static let nackMessages = settlement(
+        "nackMessages", "Returns messages to the queue. A message on its last attempt becomes a dead letter.",
+        [
+            .optional(
+                "delay_sec", .seconds(msRange: QueueLimits.delayMs),
+                "Seconds until they are delivered again. Default: the queue's backoff."),
+            .optional("reason", reason, "A dead letter keeps the first 1,024 bytes."),
+        ])
+
+    static let extendMessages = settlement("extendMessages", "Moves the deadline of messages.", [ackWait])
+
+    static let rejectMessages = settlement(
+        "rejectMessages", "Sends messages to the dead-letter topic now.",
+        [.required("reason", reason, "The dead letter keeps the first 1,024 bytes.")],
+        example: #"{"receipts":[],"reason":"the address is missing"}"#)
+
+    /// The receipt makes a settlement safe to repeat, so a stored response would only add two writes.
+    private static func settlement(
+        _ id: String, _ summary: String, _ members: [Schema.Member] = [], example: String = #"{"receipts":[]}"#
+    ) -> Operation {
+        Operation(
+            id, .queues, summary, details: "The request can be repeated safely, also after `outcome_unknown`.",
+            parameters: [queueName],
+            body: Schema.closed([.required("receipts", .list(.text, 0...QueueLimits.batchMax))] + members).example(
+                example),
+            idempotencyKey: .ignored,
+            answers: [
+                .json(
+                    .object([
+                        .required(
+                            "stale", .list(.text),
+                            "Receipts that had no effect, because their message is no longer with this worker.")
+                    ])), unknownQueue, topicDeleted, invalidQueue,
+                .problem(
+                    .unprocessableContent, "invalid_receipt",
+                    "the queue did not issue one of the receipts; none was applied"),
+            ])
+    }
+}

@@ -1,0 +1,125 @@
+import HTTPTypes
+import JSON
+import StormoClient
+import Wire
+
+/// The requests of a queue's workers: receive, ack, nack, extend and reject.
+struct QueueMessageRoutes {
+    /// The longest `wait_ms`: below the 75 s after which the shipped HAProxy configuration gives up.
+    static let waitMsMax = 60_000
+    /// The longest `reason`, in bytes. A dead letter keeps the first 1,024, so a worker need not shorten a stack trace.
+    static let reasonBytesMax = 64 << 10
+
+    let services: GatewayServices
+
+    var routes: [Route] {
+        let queue = Resources.path(.consume, .queue, "name")
+        return [
+            Route(.post, "/queues/{name}/receive", .client, .receiveMessages, touches: queue, receive),
+            Route(.post, "/queues/{name}/ack", .client, Operation.ackMessages.quick, touches: queue, ack),
+            Route(.post, "/queues/{name}/nack", .client, Operation.nackMessages.quick, touches: queue, nack),
+            Route(.post, "/queues/{name}/extend", .client, Operation.extendMessages.quick, touches: queue, extend),
+            Route(.post, "/queues/{name}/reject", .client, Operation.rejectMessages.quick, touches: queue, reject),
+        ]
+    }
+
+    // MARK: Receiving
+
+    private func receive(_ call: Call) async throws -> Response {
+        let (queue, client) = (try QueueRoutes.name(call), services.client)
+        var fields = try FieldReader(call)
+        let count = (fields.has("max") ? fields.whole("max", 1...QueueLimits.batchMax) : nil) ?? 1
+        let waitMs = (fields.has("wait_ms") ? fields.whole("wait_ms", 0...Self.waitMsMax) : nil) ?? 0
+        let ackWaitMs = fields.optionalSeconds("ack_wait_sec", msRange: QueueLimits.ackWaitMs)
+        try fields.check()
+        guard waitMs > 0 else {
+            return Self.response(try await client.receive(from: queue, max: count, ackWaitMs: ackWaitMs))
+        }
+        let wait = LongWait()
+        let messages = try await wait.run(for: call, in: services.context) { () -> [QueueMessage] in
+            do {
+                return try await client.receive(from: queue, max: count, waitMs: UInt64(waitMs), ackWaitMs: ackWaitMs)
+            } catch QueueError.cancelled { return [] }
+        }
+        guard wait.hasClientLeft, !messages.isEmpty else { return Self.response(messages) }
+        // If this fails, the messages come back at their deadline.
+        try? await client.release(messages.map(\.receipt), in: queue)
+        return Self.response([])
+    }
+
+    private static func response(_ messages: [QueueMessage]) -> Response {
+        var times = RecordDocument.Timestamps()
+        return Response.object(capacity: messages.reduce(32) { $0 + $1.record.value.count + 256 }) {
+            $0.name("messages")
+            $0.array { writer in
+                for message in messages {
+                    writer.object {
+                        $0.member("receipt", message.receipt.description)
+                        $0.member("attempt", message.attempt)
+                        RecordDocument.writeMembers(of: message.record, at: message.position, &times, to: &$0)
+                    }
+                }
+            }
+        }
+    }
+
+    // MARK: Settling
+
+    private func ack(_ call: Call) async throws -> Response {
+        let (queue, receipts) = try Self.receipts(call, FieldReader(call))
+        return Self.response(stale: try await services.client.ack(receipts, in: queue))
+    }
+
+    private func nack(_ call: Call) async throws -> Response {
+        var fields = try FieldReader(call)
+        let delayMs = fields.optionalSeconds("delay_sec", msRange: QueueLimits.delayMs)
+        let reason = fields.has("reason") ? Self.reason(&fields) : nil
+        let (queue, receipts) = try Self.receipts(call, fields)
+        return Self.response(
+            stale: try await services.client.nack(receipts, in: queue, delayMs: delayMs, reason: reason))
+    }
+
+    private func extend(_ call: Call) async throws -> Response {
+        var fields = try FieldReader(call)
+        let ackWaitMs = fields.optionalSeconds("ack_wait_sec", msRange: QueueLimits.ackWaitMs)
+        let (queue, receipts) = try Self.receipts(call, fields)
+        return Self.response(stale: try await services.client.extend(receipts, in: queue, ackWaitMs: ackWaitMs))
+    }
+
+    private func reject(_ call: Call) async throws -> Response {
+        var fields = try FieldReader(call)
+        let reason = Self.reason(&fields) ?? ""
+        let (queue, receipts) = try Self.receipts(call, fields)
+        return Self.response(stale: try await services.client.reject(receipts, in: queue, reason: reason))
+    }
+
+    private static func reason(_ fields: inout FieldReader) -> String? {
+        let reason = fields.string("reason")
+        if let count = reason?.utf8.count, count > reasonBytesMax {
+            fields.add("reason", "expected at most \(reasonBytesMax) bytes, found \(count)")
+        }
+        return reason
+    }
+
+    /// Reads the receipts last, and throws for all errors of the body.
+    private static func receipts(
+        _ call: Call, _ fields: consuming FieldReader
+    ) throws(Problem) -> (queue: String, receipts: [QueueReceipt]) {
+        let queue = try QueueRoutes.name(call)
+        let texts = fields.texts("receipts", most: QueueLimits.batchMax) ?? []
+        try fields.check()
+        var receipts: [QueueReceipt] = []
+        receipts.reserveCapacity(texts.count)
+        for text in texts {
+            guard let receipt = QueueReceipt(text) else {
+                throw QueueError.invalidReceipt(queue: queue, index: receipts.count).problem
+            }
+            receipts.append(receipt)
+        }
+        return (queue, receipts)
+    }
+
+    private static func response(stale: [QueueReceipt]) -> Response {
+        Response.object { $0.strings("stale", stale.map(\.description)) }
+    }
+}
