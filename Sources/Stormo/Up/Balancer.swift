@@ -88,14 +88,15 @@ struct Balancer: Sendable {
 
             frontend http
                 bind 127.0.0.1:\(ports.first ?? 0)\(limits ?? "")
-                use_backend streams if { req.hdr(Accept) -m sub text/event-stream } || { path_end /stream /missions /watch } || { url_param(wait_ms) -m found }
+                use_backend streams if { req.hdr(Accept) -m sub text/event-stream } || { path_end /stream /missions /watch /receive } || { url_param(wait_ms) -m found }
+                use_backend streams if { path /lock/acquire } { req.body -m sub wait_ms }
                 default_backend gateways
 
             backend gateways
                 balance roundrobin
                 option httpchk GET /ready
                 http-check expect status 200
-                http-request disable-l7-retry if METH_POST !{ req.hdr(Idempotency-Key) -m found } !{ path_end /telemetry /mission /readings /mark_read /acknowledge /cancel }
+                http-request disable-l7-retry if METH_POST !{ req.hdr(Idempotency-Key) -m found } !{ path_end /telemetry /mission /readings /mark_read /acknowledge /cancel /ack /nack /extend /reject }
                 http-request disable-l7-retry if !METH_GET { req.hdr(If-Match) -m found } or !METH_GET { req.hdr(If-None-Match) -m found }
                 default-server check inter 500ms fall 1 rise 2 maxconn 4000
             \(servers.joined(separator: "\n"))
@@ -103,6 +104,9 @@ struct Balancer: Sendable {
             backend streams
                 balance roundrobin
                 timeout server 75s
+                # The gateway must learn that a waiting client has left, or it hands that client a message or a lock.
+                option abortonclose
+                http-request disable-l7-retry if { path /lock/acquire } !{ req.hdr(Idempotency-Key) -m found }
                 option httpchk GET /ready
                 http-check expect status 200
                 default-server check inter 500ms fall 1 rise 2 maxconn 4000 on-marked-down shutdown-sessions
