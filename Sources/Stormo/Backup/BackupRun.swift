@@ -53,8 +53,9 @@ struct BackupRun: Sendable {
 
     private func keys() async throws -> [BackupManifest.Part] {
         var parts = KeyParts(writer: writer, progress: progress)
-        // Of the system's own keys only the users: the others belong to this cluster alone.
+        // Of the system's own keys only the users and the queues: the others belong to this cluster alone.
         if let accounts = try await client.get(Accounts.key) { try parts.add(Accounts.key, accounts) }
+        for (key, value) in try await QueueBackup.registers(of: client) { try parts.add(key, value) }
         var after: [UInt8]? = []
         while let from = after {
             let page = try await client.scan(prefix: [], after: from, limit: WireLimits.scanItemsMax)

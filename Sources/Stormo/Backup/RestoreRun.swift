@@ -37,6 +37,7 @@ struct RestoreRun: Sendable {
     private func bring() async throws {
         for topic in entry.manifest.topics { try await restore(topic) }
         for part in entry.manifest.keys { try await restore(keys: part) }
+        try await QueueBackup.attachRestoredQueues(in: client)
         for position in entry.manifest.positions {
             _ = try await client.seek(
                 group: position.group, topic: position.topic, partition: position.partition,
@@ -55,6 +56,9 @@ struct RestoreRun: Sendable {
         }
         if let topic = try await client.topics().first {
             throw BackupError.notEmpty("the cluster has topics, such as '\(topic.name)'")
+        }
+        if let queue = try await client.queues().first {
+            throw BackupError.notEmpty("the cluster has queues, such as '\(queue.name)'")
         }
         try await client.put(UnfinishedRestore.key, Array(entry.name.utf8))
         return false

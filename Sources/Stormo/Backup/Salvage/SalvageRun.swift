@@ -88,8 +88,8 @@ struct SalvageRun {
         var manifest = BackupManifest(
             cluster: survivors[0].identity.clusterName, version: Version.text, startedMs: SystemClock.wallMs)
         warnOfNodes()
-        manifest.keys = try writeKeys(liveAtMs: manifest.startedMs)
         let found = SurvivingTopics(&keys, logs: survivors.flatMap(\.logs.values))
+        manifest.keys = try writeKeys(liveAtMs: manifest.startedMs, topics: Set(found.topics.map(\.id)))
         for warning in found.warnings { report.warn(warning) }
         var topics: [TopicID: BackupManifest.Topic] = [:]
         for topic in found.topics { topics[topic.id] = try write(topic, configurations: found.partitions) }
@@ -123,7 +123,7 @@ struct SalvageRun {
         for warning in keys.coverage.warnings { report.warn(warning) }
     }
 
-    private mutating func writeKeys(liveAtMs nowMs: UInt64) throws -> [BackupManifest.Part] {
+    private mutating func writeKeys(liveAtMs nowMs: UInt64, topics: Set<TopicID>) throws -> [BackupManifest.Part] {
         var parts = KeyParts(writer: writer, progress: progress)
         var count = 0
         for prefix in [Key.accounts.bytes, []] {
@@ -134,6 +134,11 @@ struct SalvageRun {
                 try parts.add(key, value)
                 count += 1
                 if count.isMultiple(of: 1_000) { onProgress() }
+            }
+        }
+        try keys.forEach(prefix: QueueBackup.keyPrefix.bytes) { key, cell in
+            if let value = VersionedValue(cell) {
+                try parts.add(key, QueueBackup.saved(value, of: key, topics: topics))
             }
         }
         var isRestoring = false
