@@ -49,8 +49,8 @@ struct StormoCommand: AsyncParsableCommand {
         version: Version.text,
         subcommands: [
             UpCommand.self, NodeCommand.self, GatewayCommand.self, AgentCommand.self, StatusCommand.self,
-            KeyCommand.self, TopicCommand.self, GroupCommand.self, RingCommand.self, MemberCommand.self,
-            RepairCommand.self, LockCommand.self,
+            KeyCommand.self, TopicCommand.self, GroupCommand.self, QueueCommand.self, RingCommand.self,
+            MemberCommand.self, RepairCommand.self, LockCommand.self,
         ] + Applications.commands + [
             BackupCommand.self, UserCommand.self, TokenCommand.self, CertCommand.self,
             DoctorCommand.self, DebugCommand.self, WireCommand.self, TraceCommand.self, BenchCommand.self,

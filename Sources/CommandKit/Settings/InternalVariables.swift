@@ -6,8 +6,14 @@ package enum InternalVariables {
     package static let lockName = "STORMO_LOCK_NAME"
     /// Set for the command of `stormo lock`: the fencing token.
     package static let lockToken = "STORMO_LOCK_TOKEN"
+    /// Set for the command of `stormo queue work`: the queue and the facts of a message.
+    static let ofMessages =
+        ["STORMO_QUEUE"]
+        + ["TOPIC", "PARTITION", "OFFSET", "ATTEMPT", "TIMESTAMP", "KEY", "KEY_BASE64", "HEADERS"].map {
+            "STORMO_MESSAGE_\($0)"
+        }
     /// Those of the project's tests. Who has exported them for `make test` runs `make up` too.
     static let ofTests = ["STORMO_BINARY", "STORMO_BUILD_CACHE", "STORMO_LONG", "STORMO_TEST_DATA"]
     /// All of them.
-    package static let all = [lifeline, lockName, lockToken] + ofTests
+    package static let all = [lifeline, lockName, lockToken] + ofMessages + ofTests
 }

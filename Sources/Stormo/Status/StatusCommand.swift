@@ -9,7 +9,7 @@ import Wire
 struct StatusCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "status",
-        abstract: "Show nodes, ring and topics of a cluster, and what needs action.",
+        abstract: "Show nodes, ring, topics and queues of a cluster, and what needs action.",
         discussion: """
             Exits with 0 when all is well, 1 when something needs action (a node that is down, read-only or out of reach, a \
             wrong clock, pauses, partitions that are under-replicated), and 2 when some data cannot be read or written. Each problem \

@@ -65,6 +65,8 @@ struct StatusReport: Encodable, Sendable, Hashable {
     var others: [String]
     /// The topics, by name; absent when no node reported them.
     var topics: [Topic]?
+    /// The work queues, by name; absent when they could not be listed.
+    var queues: [QueueReport]?
     /// What is going on and needs no action.
     var notes: [String]
     /// What needs action, the worst first.
@@ -97,6 +99,7 @@ struct StatusReport: Encodable, Sendable, Hashable {
                 underReplicated: topic.partitions.count { !partitions.missing(of: $0).isEmpty },
                 withoutPrimary: topic.partitions.count { $0.extent == nil }, records: topic.records, bytes: topic.bytes)
         }.sorted { $0.name < $1.name }
+        queues = answers.queues?.map(QueueReport.init)
         let diagnosis = ClusterDiagnosis(answers)
         notes = diagnosis.notes
         problems = diagnosis.problems
@@ -133,6 +136,9 @@ struct StatusReport: Encodable, Sendable, Hashable {
             }
             lines += [""] + table.lines
         }
+        if let queues, !queues.isEmpty { lines += [""] + QueueReport.lines(queues) }
+        // Unknown topics are a problem of their own, which says enough.
+        if queues == nil, topics != nil { lines += ["", "the queues are not known at present"] }
         if !others.isEmpty { lines += ["", "also here: \(others.joined(separator: ", "))"] }
         if withStatistics {
             let names = Set(nodes.flatMap { ($0.statistics ?? [:]).keys }).sorted()

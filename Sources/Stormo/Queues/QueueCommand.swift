@@ -1,0 +1,158 @@
+import ArgumentParser
+import CommandKit
+import Settings
+import StormoClient
+import Wire
+import WireTransport
+
+/// `stormo queue`: work queues.
+struct QueueCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "queue", abstract: "Create and show work queues, and run a command for each message.",
+        subcommands: [List.self, Show.self, Create.self, Delete.self, Seek.self, QueueWorkCommand.self],
+        defaultSubcommand: List.self)
+
+    struct List: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(abstract: "List all queues with their backlogs.")
+
+        @OptionGroup var flags: ClientFlags
+        @OptionGroup var format: OutputOptions
+
+        func run() async throws {
+            let reports = try await QueueCommand.connect(flags) { try await $0.queues().map(QueueReport.init) }
+            format.print(["queues": reports], items: reports, lines: QueueReport.lines(reports))
+        }
+    }
+
+    struct Show: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Show a queue's settings and the backlog of each partition.",
+            discussion: """
+                DEAD counts dead letters, and LOST the records that retention deleted before they were settled. OLDEST is the \
+                age of the oldest ready message. Exits with 1 when there is no such queue.
+                """, aliases: ["describe"])
+
+        @Argument(help: "The queue.") var queue: String
+        @OptionGroup var flags: ClientFlags
+        @OptionGroup var format: OutputOptions
+
+        func run() async throws {
+            let report = try await QueueCommand.connect(flags) { [queue] in try await QueueCommand.report(queue, by: $0)
+            }
+            format.print(report, lines: report.lines)
+        }
+    }
+
+    struct Create: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Create a queue, and its topic if that does not exist.",
+            discussion: "Settings cannot be changed later. Exits with 1 when the queue exists with other settings.")
+
+        @Argument(help: "The queue.") var queue: String
+        @Option(help: "The topic whose records it hands out. Default: the queue's name.") var topic: String?
+        @Option(parsing: .unconditional, help: ArgumentHelp("Where it starts: \(TopicPlace.help).")) var from = "start"
+        @Option(help: "How long a worker has to settle a message before it is delivered again.") var ackWait = "30s"
+        @Option(help: "Deliveries before a message becomes a dead letter.") var maxAttempts = 5
+        @Option(help: "Delays after the first, second and each further nack; the last one repeats.")
+        var backoff = "1s,10s,1m"
+        @Flag(help: "Hand out the records of one key one at a time, in order.") var ordered = false
+        @Option(help: "The topic for dead letters. Default: QUEUE.dead.") var deadLetterTopic: String?
+        @OptionGroup var flags: ClientFlags
+        @OptionGroup var format: OutputOptions
+
+        func run() async throws {
+            guard TopicInfo.isName(queue), queue.utf8.count <= QueueLimits.nameBytesMax else {
+                throw ValidationError(
+                    "a queue's name is 1 to \(QueueLimits.nameBytesMax) letters, digits, '_', '-' or '.' (not dots alone)"
+                )
+            }
+            let settings = QueueConfiguration(
+                topic: try TopicCommand.name(topic ?? queue), ackWaitMs: try Self.milliseconds(ackWait, "--ack-wait"),
+                attemptsMax: maxAttempts,
+                backoffMs: try backoff.split(separator: ",").map { try Self.milliseconds(String($0), "--backoff") },
+                isOrdered: ordered, deadLetterTopic: try deadLetterTopic.map(TopicCommand.name))
+            let start = try QueueCommand.place(from, "--from")
+            let report = try await QueueCommand.connect(flags) { [queue] client in
+                try await client.createQueue(queue, settings, from: start)
+                return try await QueueCommand.report(queue, by: client)
+            }
+            format.print(report, lines: report.lines)
+        }
+
+        private static func milliseconds(_ text: String, _ option: String) throws -> UInt64 {
+            if let ms = Quantity.durationMs(text, unit: "s") { return ms }
+            throw ValidationError("\(option) takes times such as 500ms, 30s or 5m, found '\(text.prefix(80))'")
+        }
+    }
+
+    struct Delete: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Delete a queue, also when there is none.",
+            discussion: "Its topic and its dead letters stay. On a terminal it asks for --yes.")
+
+        @Argument(help: "The queue.") var queue: String
+        @Flag(help: "Yes, forget which of its messages are settled.") var yes = false
+        @OptionGroup var flags: ClientFlags
+        @OptionGroup var format: OutputOptions
+
+        func run() async throws {
+            try TopicCommand.confirm(yes, "forgets which messages of queue '\(queue)' are settled")
+            let existed = try await QueueCommand.connect(flags) { [queue] in try await $0.deleteQueue(queue) }
+            format.print(["deleted": queue], lines: [existed ? "\(queue) is deleted" : "\(queue) did not exist"])
+        }
+    }
+
+    struct Seek: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Move a queue to a position in its topic.",
+            discussion: """
+                Every record from there on is delivered again, acknowledged or not, and no earlier one is. Exits with 3 when it \
+                is unknown whether the queue moved.
+                """)
+
+        @Argument(help: "The queue.") var queue: String
+        @Option(parsing: .unconditional, help: ArgumentHelp("Where: \(TopicPlace.help).")) var to: String
+        @Option(help: "Only in this partition.") var partition: UInt32?
+        @OptionGroup var flags: ClientFlags
+        @OptionGroup var format: OutputOptions
+
+        /// The new positions, as `-o json` prints them.
+        private struct Printed: Encodable {
+            let queue: String
+            let positions: [TopicCommand.Publish.Printed]
+        }
+
+        func run() async throws {
+            let place = try QueueCommand.place(to, "--to")
+            let positions = try await QueueCommand.connect(flags) { [queue, partition] in
+                try await $0.seek(queue: queue, partition: partition, to: place)
+            }.map { TopicCommand.Publish.Printed(partition: $0.partition, offset: $0.offset) }
+            format.print(
+                Printed(queue: queue, positions: positions), items: positions,
+                lines: positions.map { "\($0.partition)@\($0.offset)" })
+        }
+    }
+
+    /// Runs `body` with a client, and throws a queue's errors as those that decide the exit code.
+    static func connect<Value: Sendable>(
+        _ flags: ClientFlags, _ body: @escaping @Sendable (StormoClient) async throws -> Value
+    ) async throws -> Value {
+        do { return try await ClientSession(flags, name: "queue").run(body) } catch let error as QueueError {
+            switch error {
+            case .cluster(let cause): throw cause
+            case .invalid: throw ValidationError(error.description)
+            default: throw error
+            }
+        }
+    }
+
+    private static func report(_ name: String, by client: StormoClient) async throws(QueueError) -> QueueReport {
+        guard let queue = try await client.queue(name) else { throw .unknownQueue(name) }
+        return QueueReport(queue)
+    }
+
+    private static func place(_ text: String, _ option: String) throws -> OffsetQuery {
+        if let place = TopicPlace.query(text, nowMs: SystemClock.wallMs) { return place }
+        throw ValidationError(TopicPlace.problem(option, text))
+    }
+}
