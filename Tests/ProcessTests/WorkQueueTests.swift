@@ -1,0 +1,124 @@
+import Foundation
+import StormoClient
+import Testing
+import Wire
+
+@testable import Stormo
+
+extension ProcessTests {
+    /// Work queues with real processes: their commands, their backups, and kills.
+    @Suite struct WorkQueueTests {
+        private static let project = URL(filePath: #filePath).appending(path: "../../..").standardized.path
+
+        @Test func `the promises hold while workers, gateways and nodes are killed`() async throws {
+            let flags = "--seconds 10 --messages 1000 --workers 4 --keys 100 --poison-every 199 --kill-every 0.6"
+            let output = try await runCommand(
+                [
+                    "/usr/bin/env", "python3", "-B", "\(Self.project)/Tests/Benchmarks/queue-faults.py",
+                    StormoProcess.binary,
+                ]
+                    + flags.split(separator: " ").map(String.init), in: TestDirectory(), within: 300)
+            #expect(output.contains("verdict: PASSED"), "\(output)")
+            #expect(output.contains(/killed: [1-9]\d* workers, [1-9]\d* gateways, [1-9]\d* nodes/), "\(output)")
+        }
+
+        @Test func `a worker settles by exit code, extends, and stops on signals`() async throws {
+            try await TestCluster.with(nodes: 1) { cluster, client in
+                _ = try await client.topic("jobs", creating: TopicConfiguration(partitions: 1))
+                let created = try await cluster.command("queue create jobs --ack-wait 2s --max-attempts 2 --backoff 0s")
+                #expect(created.code == 0 && created.output.contains("jobs.dead after attempt 2"), "\(created.output)")
+                #expect(try await cluster.command("queue create jobs").code == 1)
+                #expect(try await cluster.command("queue create other --max-attempts 0").code == 64)
+                try await publish(["good", "bad"], by: client)
+                let unstartable = try await cluster.shell("stormo queue work jobs -- /no/such/program")
+                #expect(unstartable.last == "127", "\(unstartable)")
+
+                // The successful command runs for longer than the ack wait.
+                let job =
+                    #"v=$(cat); echo "$v $STORMO_MESSAGE_KEY $STORMO_MESSAGE_ATTEMPT"; [ "$v" = good ] && sleep 3"#
+                let lines = try await cluster.shell(
+                    "stormo queue work jobs --count 3 -o jsonl -- sh -c '\(job)' 2> errors")
+                #expect(lines.prefix(3).sorted() == ["bad k 1", "bad k 2", "good k 1"])
+                #expect(lines.dropFirst(3) == [#"{"failed":2,"succeeded":1}"#, "0"])
+                try await cluster.expectStatus(0, "IN FLIGHT", "note: queue 'jobs' has sent 1 dead letter")
+
+                try await publish(["slow"], by: client)
+                let gate = cluster.directory.newPath("gate")
+                let aborted = try await startWorker(cluster, waitingFor: gate)
+                aborted.signal(SIGTERM)
+                #expect(try await aborted.waitForExit() == .code(143), "\(aborted.log)")
+                let finishing = try await startWorker(cluster, waitingFor: gate)
+                try Data().write(to: URL(filePath: gate))
+                #expect(try await finishing.waitForExit() == .code(0), "\(finishing.log)")
+                let queue = try #require(try await client.queue("jobs"))
+                #expect([queue.ready, queue.inFlight, queue.delayed, queue.dead] == [0, 0, 0, 1])
+
+                #expect(try await cluster.command("queue seek jobs --to -2").output == "0@1\n")
+                #expect(try await client.queue("jobs")?.ready == 2)
+                try await client.deleteTopic("jobs")
+                try await cluster.expectStatus(1, "problem: topic 'jobs' of queue 'jobs' was deleted")
+                #expect(try await cluster.command("queue delete jobs").code == 0)
+                #expect(try await cluster.command("queue show jobs").code == 1)
+            }
+        }
+
+        /// Starts a worker, and sends it SIGTERM once its command has the first attempt at a message.
+        private func startWorker(_ cluster: TestCluster, waitingFor gate: String) async throws -> StormoProcess {
+            let job = "echo began $STORMO_MESSAGE_ATTEMPT; until [ -e \(gate) ]; do sleep 0.05; done"
+            let worker = try StormoProcess(
+                "worker", ["queue", "work", "jobs", "--seeds", cluster.seeds[0], "--", "sh", "-c", job],
+                log: cluster.directory.newPath("worker.log"))
+            try await eventually("the command runs", [worker]) { worker.log.contains("began 1") }
+            worker.signal(SIGTERM)
+            try await eventually("the worker waits for its command", [worker]) {
+                worker.log.contains("a second signal")
+            }
+            return worker
+        }
+
+        @Test func `a backup and a salvage keep what is settled and what is not`() async throws {
+            let directory = try TestDirectory()
+            let settings = QueueConfiguration(topic: "jobs", attemptsMax: 7, deadLetterTopic: "failed")
+            try await TestCluster.with(nodes: 1) { cluster, client in
+                _ = try await client.topic("jobs", creating: TopicConfiguration(partitions: 1))
+                try await client.createQueue("q", settings)
+                try await client.createQueue("orphan", QueueConfiguration(topic: "gone"))
+                try await client.deleteTopic("gone")
+                _ = try await client.topic("gone", creating: TopicConfiguration(partitions: 1))
+                try await publish(["held", "done", "dead", "delayed", "new"], by: client)
+                let taken = try await client.receive(from: "q", max: 4, ackWaitMs: 1_000).map(\.receipt)
+                try #require(taken.count == 4)
+                try await client.ack([taken[1]], in: "q")
+                try await client.reject([taken[2]], in: "q", reason: "bad")
+                try await client.nack([taken[3]], in: "q", delayMs: 3_600_000)
+                #expect(try await cluster.command("backup save \(directory.path)/saved").code == 0)
+                try await cluster[0].killNow()
+                let salvaged = try await runStormo(
+                    ["backup", "salvage", cluster.data(0), "--to", "\(directory.path)/salvaged"], in: directory)
+                #expect(salvaged.code == 0, "\(salvaged.output)")
+            }
+            for backup in ["saved", "salvaged"] {
+                try await TestCluster.with(nodes: 1) { cluster, client in
+                    let restored = try await cluster.command("backup restore \(directory.path)/\(backup)")
+                    #expect(restored.code == 0, "\(restored.output)")
+                    var attempts: [String: Int] = [:]
+                    try await eventually("the unsettled messages of the \(backup) queue arrive") {
+                        for message in try await client.receive(from: "q", max: 10, waitMs: 500) {
+                            attempts[String(decoding: message.record.value, as: UTF8.self)] = message.attempt
+                        }
+                        return attempts.count >= 2
+                    }
+                    #expect(attempts == ["held": 2, "new": 1])
+                    let queue = try #require(try await client.queue("q"))
+                    #expect(queue.configuration == settings && [queue.ready, queue.delayed, queue.dead] == [0, 1, 1])
+                    #expect(try await client.topic("failed")?.records == 1)
+                    #expect(try await client.queue("orphan")?.isTopicDeleted == true)
+                }
+            }
+        }
+
+        private func publish(_ values: [String], by client: StormoClient) async throws {
+            try await client.publish("jobs", values.map { Record(key: [0x6B], value: Array($0.utf8), timestampMs: 1) })
+        }
+    }
+}
