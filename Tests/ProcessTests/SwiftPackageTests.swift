@@ -60,6 +60,8 @@ extension ProcessTests {
 
             try await expect(program, ["publish"], prints: "offsets [0, 1]")
             try await expect(program, "group", writes: "invoice/order-2", client)
+            // The queue is ordered, so the second order is delivered only after the first is acknowledged.
+            try await expect(program, "queue", writes: "parcel/order-2", client)
         }
 
         /// Returns the program's path, after checking that the build needed nothing of the server or its applications.

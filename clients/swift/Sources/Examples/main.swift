@@ -12,8 +12,9 @@ do {
     case "lock": try await StormoClient.connect(to: .context(), writeReport)
     case "publish": try await StormoClient.connect(to: .context(), publishOrders)
     case "group": try await StormoClient.connect(to: .context(), billOrders)
+    case "queue": try await StormoClient.connect(to: .context(), shipOrders)
     default:
-        print("usage: Examples context | folder FOLDER SEED... | keys | watch | lock | publish | group")
+        print("usage: Examples context | folder FOLDER SEED... | keys | watch | lock | publish | group | queue")
         exit(64)
     }
 } catch {
