@@ -16,6 +16,7 @@ extension QueueEngine {
         let round = lane.register.plan(
             lane.commands.map(\.command), claims, records: lane.records, policy: definition.policy, nowMs: clusterMs)
         let deal = round.deal
+        lane.skipped = deal.missing
         lane.exhaustion = deal.hasRoom ? .init(missing: deal.missing, nextDueMs: deal.nextDueMs) : nil
         if lane.isDrained { lane.drainedTicket = lane.refreshedTicket }
         guard let request = round.request else { return false }

@@ -37,6 +37,9 @@ final class QueueLane {
     /// Whether the register was read at least once.
     var isLoaded = false
     var exhaustion: Exhaustion?
+    /// The first record that the last deal lacked, even if later records filled its claims. Unless it is loaded, a retry would wait
+    /// behind the whole backlog.
+    var skipped: Offset?
 
     var commands: [Pending] = []
     var flight: Flight?
@@ -72,6 +75,11 @@ final class QueueLane {
     /// The offset to fetch without waiting: a record that a deal has missed, or else the read-ahead for the next batch.
     func offsetToLoad(cacheBytesMax: Int) -> Offset? {
         if let missing = exhaustion?.missing, missing < records.highWatermark { return missing }
+        if let skipped, skipped >= records.firstOffset, skipped < records.highWatermark,
+            records.records(from: skipped) == nil
+        {
+            return skipped
+        }
         guard let flight, !flight.takers.isEmpty, records.bytes <= cacheBytesMax / 2 else { return nil }
         let next = flight.round.state.next
         let end = records.firstMissing(from: next)
