@@ -2,7 +2,7 @@
 
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help up deb http-clients release static-libraries sample-data tests test test-long test-upgrade sim sim-mutants \
+.PHONY: help up deb http-clients release static-libraries cxx-headers sample-data tests test test-long test-upgrade sim sim-mutants \
   sim-mutants-recorded stormo-sim-with-mutants sim-long bench measure verify fix packages swift lint test-packages test-tools
 
 # Flags for `stormo up`, as in: make up ARGS="--http 9000 --apps fleet"
@@ -31,7 +31,8 @@ RELEASE := .build/release/stormo
 STATIC := $(CURDIR)/.build/static-libraries
 # Line tables serve backtraces and profiles, and compile faster than full debug information.
 OPTIMISED := -c release -Xswiftc -gline-tables-only -Xcc -gline-tables-only
-BUILD := PKG_CONFIG_PATH=$(STATIC) swift build $(OPTIMISED)
+CXX_HEADERS := $(CURDIR)/.build/cxx-headers
+BUILD := PKG_CONFIG_PATH=$(STATIC) swift build $(OPTIMISED) -Xcxx -include-pch -Xcxx $(CXX_HEADERS).pch
 # Tests are compiled with what users run, and once: a second build with other options would take as long again.
 TEST := Tests/run swift test -c release --skip-build
 # Suites without connections, processes and waiting.
@@ -83,8 +84,17 @@ up: release
 release: packages static-libraries
 	$(BUILD) --product stormo
 
+# BoringSSL's 283 files would spend a third of their compile time parsing these headers. Swift's own clang must precompile them,
+# with the options that it later compiles with.
+cxx-headers: packages
+	@mkdir -p .build
+	@[ -e $(CXX_HEADERS).h ] || printf '#include <%s>\n' algorithm array atomic functional iterator limits memory optional \
+	  string_view tuple utility variant > $(CXX_HEADERS).h
+	@"$$(swift -print-target-info | sed -n 's/.*"runtimeResourcePath": "\(.*\)".*/\1/p')/../../bin/clang" -x c++-header -std=c++17 \
+	  -O2 -fPIC -fblocks -fpch-instantiate-templates $(CXX_HEADERS).h -o $(CXX_HEADERS).pch
+
 # jemalloc goes in as an object: Swift hides the symbols of archives, and the C library must find the same malloc as the program.
-static-libraries: packages
+static-libraries: packages cxx-headers
 	@mkdir -p $(STATIC)
 	@for names in sqlite3:sqlite3 lz4:liblz4 crypto:libcrypto; do library=$${names%:*}; \
 	  for directory in /usr/lib/$$(uname -m)-linux-gnu /usr/lib64 /usr/lib; do \
