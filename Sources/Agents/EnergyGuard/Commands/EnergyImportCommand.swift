@@ -349,8 +349,13 @@ struct EnergyImportCommand: AsyncParsableCommand {
             let past = waiting.filter { $0.timestampMs <= knownUntilMs[$0.piano] ?? .min }
             if let store, !past.isEmpty {
                 line.show("storing the consumption of \(past.count) earlier readings", change: nil)
-                try await untilReachable(pausesMs: store.settings.pausesMs, store.logger) {
+                let full = try await untilReachable(pausesMs: store.settings.pausesMs, store.logger) {
                     try await store.archive(fileReadings: past)
+                }
+                if let day = full.min() {
+                    throw ConfigurationError.refused(
+                        "the import stopped: \(day) holds parts of \(SampleDay.filesMax) earlier files already;"
+                            + " import one file with that whole day")
                 }
             }
             try await publish(past, archived: true)

@@ -3,29 +3,6 @@ package import EnergyGuardRules
 package import StormoClient
 import Wire
 
-/// A floor's samples of one day (UTC), stored under `energy:p{n}:samples:{yyyy-mm-dd}`.
-struct SampleDay: Equatable, Sendable, Codable {
-    /// The register of energy drawn from the grid. Further registers take further names, which every writer preserves.
-    static let imported = "import"
-    /// Precedes the time of the import in the name of a file's own register.
-    static let filePrefix = "file:"
-    /// Files that a day keeps; the oldest import is dropped first.
-    private static let filesMax = 8
-
-    var version = 1
-    /// ``FloorState/removedMs`` of the state that wrote it. Samples that a detector writes late do not survive a floor's removal.
-    var generation: Int64?
-    var registers: [String: RegisterSamples] = [:]
-
-    /// The names of files' registers, the newest import first.
-    var files: [String] { registers.keys.filter { $0.hasPrefix(Self.filePrefix) }.sorted(by: >) }
-
-    mutating func merge(_ samples: RegisterSamples, into register: String) {
-        registers[register, default: RegisterSamples()].merge(samples)
-        for name in files.dropFirst(Self.filesMax) { registers[name] = nil }
-    }
-}
-
 extension EnergyStore {
     /// Days with a moving register that are read on each side of a range: a wrong register may return within a week.
     private static let contextDays = 8
@@ -34,33 +11,47 @@ extension EnergyStore {
 
     /// Stores readings from before their floors' newest, whose register an import has summed up. That register has its own
     /// origin, so it is kept apart from the meter's, and only fills in what the meter's samples know less well.
-    func archive(fileReadings readings: [Reading]) async throws(ClientError) {
+    /// - Returns: the keys of the days that have ``SampleDay/filesMax`` files already, and did not take this one.
+    func archive(fileReadings readings: [Reading]) async throws(ClientError) -> [Key] {
         let register = SampleDay.filePrefix + EnergyTime.text(EnergyTime.nowMs())
+        var full: [Key] = []
         for (floor, readings) in Dictionary(grouping: readings, by: \.piano) {
-            try await archive(
+            full += try await archive(
                 RegisterSamples(readings.map { .init(atMs: $0.timestampMs, kwh: $0.kwh) }), of: register, floor: floor,
                 generation: detectorDocument(floor: floor)?.state.removedMs)
         }
+        return full
     }
 
     /// Merges samples into a floor's stored days. Repeating the call changes nothing.
+    /// - Returns: the keys of the days that have no room for the register. The meter's own register always has room.
+    @discardableResult
     func archive(_ samples: RegisterSamples, of register: String = SampleDay.imported, floor: Int, generation: Int64?)
-        async throws(ClientError)
+        async throws(ClientError) -> [Key]
     {
         let days = Dictionary(grouping: samples.samples) { CivilTime.floorDivide($0.atMs, CivilTime.dayMs) }
-        _ = try await pipelined(Array(days), inFlightMax: settings.sampleDaysInFlightMax) {
-            day, samples throws(ClientError) in
+        let full = try await pipelined(Array(days), inFlightMax: settings.sampleDaysInFlightMax) {
+            day, samples throws(ClientError) -> Key? in
             let key = EnergyKeys.samples(floor: floor, atMs: day * CivilTime.dayMs)
+            var (isKnownVersion, hasRoom) = (true, true)
             try await client.update(key, attemptsMax: settings.casAttemptsMax) { stored in
                 let known = decode(SampleDay.self, stored?.value, key)
-                guard known?.generation ?? 0 <= generation ?? 0 else { return .keep }
+                isKnownVersion = known?.isKnownVersion ?? true
+                guard isKnownVersion, known?.generation ?? 0 <= generation ?? 0 else { return .keep }
                 var merged =
                     known.flatMap { $0.generation == generation ? $0 : nil } ?? SampleDay(generation: generation)
-                merged.merge(RegisterSamples(samples), into: register)
+                hasRoom = merged.merge(RegisterSamples(samples), into: register)
                 guard merged != known, let value = bytes(of: merged) else { return .keep }
                 return .set(value)
             }
+            guard isKnownVersion else { throw Self.laterVersion(key) }
+            return hasRoom ? nil : key
         }
+        return full.compactMap(\.self)
+    }
+
+    private static func laterVersion(_ key: Key) -> ClientError {
+        .refused(.wrongVersion, "a later release wrote \(key): upgrade this process")
     }
 
     /// Returns a floor's consumption in every period that touches `fromMs..<toMs` (milliseconds since 1970).
@@ -81,10 +72,10 @@ extension EnergyStore {
         for day in days {
             for name in day.files { files[name, default: []] += day.registers[name]?.samples ?? [] }
         }
-        var quarters = released.quarters(continuedBy: curve, in: range)
-        for (_, samples) in files.sorted(by: { $0.key > $1.key }) {
-            quarters = quarters.refined(by: EnergyCurve(cumulative: samples.sorted()).quarters(in: range))
+        let imported = files.sorted { $0.key > $1.key }.flatMap {
+            EnergyCurve(cumulative: $0.value.sorted()).quarters(in: range)
         }
+        let quarters = released.quarters(continuedBy: curve, in: range).refined(by: imported)
         return Consumption.list(quarters, by: period, fromMs: fromMs, toMs: toMs, zone: zone)
     }
 
@@ -102,6 +93,7 @@ extension EnergyStore {
                     isDescending: isDescending)
                 for item in page.items where needsMore {
                     guard let day = decode(SampleDay.self, VersionedValue(item.cell)?.value, item.key) else { continue }
+                    guard day.isKnownVersion else { throw Self.laterVersion(item.key) }
                     days.append(day)
                     guard isDescending || item.key > last else { continue }
                     outside += 1

@@ -40,9 +40,10 @@ package struct QuarterEnergy: Equatable, Sendable {
 }
 
 extension [QuarterEnergy] {
-    /// Adds the quarters of another source, and returns all in order. One replaces a known quarter only if its samples are
+    /// Adds the quarters of other sources, and returns all in order. One replaces a known quarter only if its samples are
     /// closer together, or as close where no energy was known.
     package func refined(by others: [QuarterEnergy]) -> [QuarterEnergy] {
+        guard !others.isEmpty else { return self }
         var quarters = Dictionary(map { ($0.startMs, $0) }) { first, _ in first }
         for other in others {
             let isBetter = quarters[other.startMs].map {

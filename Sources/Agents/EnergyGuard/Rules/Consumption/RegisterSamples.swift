@@ -34,6 +34,9 @@ package struct RegisterSamples: Equatable, Sendable {
     /// The retained samples in ascending order.
     package private(set) var samples: [Sample] = []
 
+    /// The quarters of an hour that have a sample, counted from 1970.
+    package var quarters: Set<Int64> { Set(samples.map(\.quarter)) }
+
     /// Collects samples, given in any order.
     package init(_ samples: some Sequence<Sample> = []) {
         for sample in samples.sorted() { insert(sample) }
