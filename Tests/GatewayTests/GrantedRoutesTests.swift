@@ -146,6 +146,10 @@ struct GrantedRoutesTests {
             #expect(try await gateway.call("PUT /topics/audit", #"{"cleanup":"compact"}"#).status == "403")
             #expect(try await gateway.call("DELETE /topics/audit").status == "403")
             #expect(try await gateway.call("PUT /topics/audit", #"{"retention_ms":172800000}"#).status == "200")
+            let lock = #"{"name":"gateway/audit","owner":"me"}"#
+            #expect(try await gateway.call("POST /lock/acquire", lock).status == "403")
+            let queue = #"{"topic":"jobs","dead_letter_topic":"audit"}"#
+            #expect(try await gateway.call("PUT /queues/q", queue).status == "403")
             #expect(try await writer.call("GET /topics/audit").status == "200")
         }
     }

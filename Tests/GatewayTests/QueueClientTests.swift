@@ -38,6 +38,19 @@ import Wire
         }
     }
 
+    @Test func `a due retry comes before the backlog at a client that has not cached it`() async throws {
+        try await QueueClients.with { clients in
+            try await clients.publish(["retry"])
+            let first = try await clients.receive(1, through: clients.a)
+            try await clients.publish((0..<500).map { "\($0)" })
+            _ = try await clients.receive(1, through: clients.b)
+            #expect(try await clients.a.nack(first.map(\.receipt), in: "q", delayMs: 0).isEmpty)
+            var before = 0
+            while try await clients.receive(1, through: clients.b)[0].text != "retry" { before += 1 }
+            #expect(before < 499)
+        }
+    }
+
     @Test func `arguments out of range are refused with their name`() async throws {
         try await QueueClients.with { clients in
             func refused(_ body: (StormoClient) async throws -> Any) async -> QueueError.Argument? {

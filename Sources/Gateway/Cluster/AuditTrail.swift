@@ -29,7 +29,7 @@ final class AuditTrail: Sendable {
     /// Up to where the events of the nodes are in the topic, for all gateways.
     private static let progressKey = Key.system("gateway/audit")
     /// The lock of the gateway that publishes them, and how long it may take, in milliseconds.
-    private static let lock = "gateway/audit"
+    static let lock = "gateway/audit"
     private static let leaseMs: UInt64 = 10_000
 
     private let topic: String

@@ -34,6 +34,9 @@ struct LockRoutes {
         let waitMs = (fields.has("wait_ms") ? fields.whole("wait_ms", 0...Self.waitMsMax) : nil) ?? 0
         try fields.check()
         guard let name, let owner else { preconditionFailure("fields without errors are all there") }
+        if services.audit != nil, name == AuditTrail.lock {
+            throw Problem.forbidden("\(name) is the lock under which gateways write the audit topic")
+        }
         let acquire: @Sendable () async throws -> LockOutcome = {
             try await client.acquire(
                 name, owner: owner, ttlMs: ttlMs, waitMs: UInt64(waitMs), request: call.idempotencyNumber,
