@@ -285,7 +285,7 @@ def fleet():
 def simulator():
     rows = [["workload", "seeds", "histories per minute"]]
     seeds = sized(300, 2)
-    for name, flags in (("keys", []), ("topics", ["--logs"]), ("consumer groups", ["--groups"])):
+    for name, flags in (("keys", []), ("topics", ["--logs"]), ("consumer groups", ["--groups"]), ("work queues", ["--queues"])):
         progress(f"  {name}")
         text = output(options.program.with_name("stormo-sim"), "run", *flags, "--seeds", seeds)
         (rate,) = groups(r"(\d+) histories per minute", text)
