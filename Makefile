@@ -32,7 +32,7 @@ STATIC := $(CURDIR)/.build/static-libraries
 # Line tables serve backtraces and profiles, and compile faster than full debug information.
 OPTIMISED := -c release -Xswiftc -gline-tables-only -Xcc -gline-tables-only
 CXX_HEADERS := $(shell realpath -m .build)/cxx-headers
-BUILD := PKG_CONFIG_PATH=$(STATIC) swift build $(OPTIMISED) -Xcxx -include-pch -Xcxx $(CXX_HEADERS).pch
+BUILD := PKG_CONFIG_PATH=$(STATIC) swift build $(OPTIMISED) -Xcxx -gline-tables-only -Xcxx -include-pch -Xcxx $(CXX_HEADERS).pch
 # Tests are compiled with what users run, and once: a second build with other options would take as long again.
 TEST := Tests/run swift test -c release --skip-build
 # Suites without connections, processes and waiting.
