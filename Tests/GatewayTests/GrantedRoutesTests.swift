@@ -135,6 +135,21 @@ struct GrantedRoutesTests {
         }
     }
 
+    @Test func aDeadLetterCanOnlyNameATopicThatItsPublisherMayWrite() async throws {
+        try await withGateway { gateway in
+            _ = try await gateway.call("PUT /topics/jobs.dead", #"{"partitions":1}"#)
+            let writer = try await gateway.account("w", "write:topic:jobs*")
+            func letter(of topic: String) -> String {
+                let others = ["partition", "offset", "group", "attempts"].map { #""dead-letter-\#($0)":"1","# }.joined()
+                return #"{"records":[{"value":1,"headers":{\#(others)"dead-letter-topic":"\#(topic)"}}]}"#
+            }
+            let publish = "POST /topics/jobs.dead/records"
+            #expect(try await writer.call(publish, letter(of: "jobs")).status == "200")
+            #expect(try await writer.call(publish, letter(of: "payments")).status == "403")
+            #expect(try await gateway.call(publish, letter(of: "audit")).status == "403")
+        }
+    }
+
     @Test func onlyGatewaysWriteTheAuditTopic() async throws {
         try await withGateway { gateway in
             #expect(try await gateway.call("PUT /topics/audit", #"{"cleanup":"compact"}"#).status == "403")

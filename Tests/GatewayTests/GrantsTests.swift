@@ -21,6 +21,7 @@ struct GrantsTests {
         ("write:key:a*b", "only at the end"), ("write:key:a**", "only at the end"),
         ("write:*:*", "the only grant for every kind"), ("read:*:a", "the only grant for every kind"),
         ("read:topic:a/b", "expected letters"), ("read:key:\0lock/*", "byte 0"),
+        ("read:key:a,write:key:b", "several grants"), ("read:key:a ", "white space"),
         ("read:key:" + String(repeating: "k", count: 513), "513 bytes"),
     ])
     func aMalformedGrantSaysWhy(text: String, reason: String) {

@@ -48,6 +48,11 @@ extension Grant {
 
     /// Parses a grant that an administrator typed: its kind must be one of `kinds`, and its name possible for that kind.
     package init(_ text: String, kinds: [ResourceKind]) throws(GrantError) {
+        let words = text.split { $0 == "," || $0 == ";" || $0.isWhitespace }
+        guard !words.dropFirst().contains(where: { $0.hasPrefix("read:") || $0.hasPrefix("write:") }) else {
+            throw GrantError(text, "it looks like several grants; give each one separately")
+        }
+        guard text.last?.isWhitespace != true else { throw GrantError(text, "it ends with white space") }
         try self.init(text)
         guard let name = kind else { return }
         guard let kind = kinds.first(where: { $0.name == name }) else {

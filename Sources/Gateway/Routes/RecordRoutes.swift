@@ -27,6 +27,11 @@ struct RecordRoutes {
         let topic = try TopicRoutes.name(call)
         try services.context.refuseWrite(toTopic: topic)
         let records = try RecordDocument.records(of: call, limits: limits, nowMs: SystemClock.wallMs)
+        // A replay publishes a dead letter to the topic that its header names, with an administrator's rights.
+        for origin in records.lazy.compactMap(DeadLetter.init).map(\.topic) {
+            try call.identity.require(.write, .topic, origin)
+            try services.context.refuseWrite(toTopic: origin)
+        }
         let client = services.client
         let outcome: PublishOutcome
         if let number = call.idempotencyNumber {

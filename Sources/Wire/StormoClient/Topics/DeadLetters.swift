@@ -64,6 +64,7 @@ public struct DeadLetter: Sendable, Hashable {
         func text(_ name: String) -> String? {
             record.headers.first { $0.name == name }.map { String(decoding: $0.value, as: UTF8.self) }
         }
+        guard record.headers.contains(where: { $0.name == Self.names[0] }) else { return nil }
         let values = Self.names.map(text)
         guard let topic = values[0], let partition = values[1].flatMap({ UInt32($0) }),
             let offset = values[2].flatMap({ Offset($0) }), let group = values[3],
