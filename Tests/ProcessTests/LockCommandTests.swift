@@ -53,6 +53,11 @@ extension ProcessTests {
                 holder.process.signal(SIGTERM)
                 #expect(try await holder.process.waitForExit() == .code(9))
                 #expect(try await client.holder(ofLock: "t") == nil)
+
+                let interrupted = try await hold("i", "echo $$ $$ $STORMO_LOCK_TOKEN; exec sleep 300", in: cluster)
+                interrupted.process.signal(SIGINT)
+                #expect(try await interrupted.process.waitForExit() == .signal(SIGINT))
+                #expect(try await client.holder(ofLock: "i") == nil)
             }
         }
 

@@ -62,6 +62,11 @@ struct LockCommand: AsyncParsableCommand {
         if watch { return try await printChanges() }
         let run = try lockedRun()
         let code = try await ClientSession(flags, name: "lock").run { try await run.run(on: $0) }
+        if code == 128 + SIGINT {
+            // A shell stops its script after Ctrl-C only if the program was ended by the signal.
+            signal(SIGINT, SIG_DFL)
+            kill(getpid(), SIGINT)
+        }
         if code != 0 { throw ExitCode(code) }
     }
 
