@@ -9,6 +9,7 @@ package struct QueueHealth {
 
     private let queues: [QueueInfo]
 
+    /// Finds nothing if the queues could not be read.
     package init(_ answers: ClusterAnswers) { queues = answers.queues ?? [] }
 
     var problems: [Problem] {
@@ -25,14 +26,21 @@ package struct QueueHealth {
         }
     }
 
-    /// Dead letters, and losses of queues that have caught up.
+    /// Stalls, dead letters, and losses of queues that have caught up.
     package var notes: [String] {
         let losses = queues.filter { $0.lost > 0 && !Self.isLosing($0) }.map(Self.loss)
-        return losses
+        return queues.compactMap(Self.stall) + losses
             + queues.filter { $0.dead > 0 }.map { queue in
                 let topic = queue.configuration.deadLetterTopic ?? "?"
                 return "queue '\(queue.name)' has sent \(Self.count(queue.dead, "dead letter")) to topic '\(topic)'"
             }
+    }
+
+    private static func stall(of queue: QueueInfo) -> String? {
+        let stalled = UInt64(queue.partitions.count(where: \.isStalled))
+        guard stalled > 0 else { return nil }
+        return
+            "queue '\(queue.name)' has too many unsettled messages in \(count(stalled, "partition")), where new records wait"
     }
 
     private static func isLosing(_ queue: QueueInfo) -> Bool {

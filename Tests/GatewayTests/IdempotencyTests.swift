@@ -142,7 +142,9 @@ import Wire
                 if answer.code != "idempotency_key_reused" { ignoring.insert(head) }
             }
             let reads = ["POST /kv/batch/read", "POST /key/batch/read"]
-            #expect(routes.count > 20 && ignoring == Set(["POST /login", "POST /logout"] + reads))
+            // A receipt makes these safe to repeat, and the messages of a lost receive come back.
+            let work = ["receive", "ack", "nack", "extend", "release", "reject"].map { "POST /queues/x/\($0)" }
+            #expect(routes.count > 20 && ignoring == Set(["POST /login", "POST /logout"] + reads + work))
         }
     }
 

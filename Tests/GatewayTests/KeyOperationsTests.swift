@@ -211,7 +211,9 @@ import Wire
             #expect(eventFields("event", in: askedText) == ["put", "put", "synced", "put"])
             #expect(eventFields("event", in: plainText) == ["put", "put", "put"])
             let resumed = try await events("&synced=true", until: "w/c", headers: ["Last-Event-ID: \(position)"])
-            #expect(eventFields("event", in: resumed) == ["synced", "put"])
+            // A resumed watch may repeat the changes of its last moments, but never the end of its initial state.
+            let names = eventFields("event", in: resumed)
+            #expect(names.first == "synced" && Set(names.dropFirst()) == ["put"])
             let lost = try await events("&synced=true", until: "event: synced", headers: ["Last-Event-ID: unknown"])
             #expect(eventFields("event", in: lost) == ["reset", "put", "put", "put", "synced"])
         }

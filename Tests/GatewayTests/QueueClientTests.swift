@@ -285,6 +285,30 @@ import Wire
         }
     }
 
+    @Test func `a restore counts the unsettled records that retention had deleted`() async throws {
+        try await QueueClients.with { clients in
+            try await clients.publish(["done", "held", "unseen", "kept"])
+            try await clients.a.ack([try await clients.receive(2, through: clients.a)[0].receipt], in: "q")
+            for _ in 0..<2 { try await QueueBackup.attachRestoredQueues(in: clients.a, firstOffsets: ["jobs": [3]]) }
+            let info = try await clients.info()
+            #expect((info.lost, info.ready, info.inFlight) == (2, 1, 0))
+        }
+    }
+
+    @Test func `a full window is reported, and a release costs no attempt`() async throws {
+        try await QueueClients.with { clients in
+            try await clients.publish(Array(repeating: "x", count: 4_100))
+            var receipts: [QueueReceipt] = []
+            for count in [1_000, 1_000, 1_000, 1_000, 96] {
+                #expect(try await !clients.info().partitions[0].isStalled)
+                receipts = try await clients.receive(count, through: clients.a, ackWaitMs: 600_000).map(\.receipt)
+            }
+            #expect(try await clients.info().partitions[0].isStalled)
+            #expect(try await clients.b.release(receipts, in: "q").isEmpty)
+            #expect(try await clients.receive(96, through: clients.a).allSatisfy { $0.attempt == 1 })
+        }
+    }
+
     @Test func `a restored queue goes on in the restored topic, at most at its end`() async throws {
         var saved: [(Key, VersionedValue)] = []
         try await QueueClients.with { clients in
@@ -299,7 +323,7 @@ import Wire
             for topic in ["jobs", "gone"] { _ = try await clients.a.topic(topic, creating: .init(partitions: 1)) }
             try await clients.publish(["done", "open"])
             for (key, value) in saved { try await clients.a.put(key, value.value) }
-            try await QueueBackup.attachRestoredQueues(in: clients.a)
+            try await QueueBackup.attachRestoredQueues(in: clients.a, firstOffsets: [:])
             try await clients.publish(["new"])
             #expect(try await clients.receive(2, through: clients.b).map(\.text).sorted() == ["new", "open"])
             #expect(try await clients.a.queues().map(\.isTopicDeleted) == [true, false])

@@ -44,6 +44,13 @@ import Wire
         #expect(try findings(queue(dead: 1, lost: 4)) == ([], notes))
     }
 
+    @Test func aStallIsANote() throws {
+        var stalled = queue(ready: 9)
+        stalled.partitions[0].isStalled = true
+        let note = "queue 'q' has too many unsettled messages in 1 partition, where new records wait"
+        #expect(try findings(stalled) == ([], [note]))
+    }
+
     @Test func anUnknownBacklogIsNotShownAsZero() {
         let rows = QueueReport.lines([QueueReport(queue(ready: nil)), QueueReport(queue())]).dropFirst()
         #expect(

@@ -127,6 +127,10 @@ extension Operation {
 
     static let extendMessages = settlement("extendMessages", "Moves the deadline of messages.", [ackWait])
 
+    static let releaseMessages = settlement(
+        "releaseMessages",
+        "Returns messages that the worker has not begun. They are ready at once, and the attempt does not count.")
+
     static let rejectMessages = settlement(
         "rejectMessages", "Sends messages to the dead-letter topic now.",
         [.required("reason", reason, "The dead letter keeps the first 1,024 bytes.")],

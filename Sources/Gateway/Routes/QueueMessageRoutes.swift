@@ -3,7 +3,7 @@ import JSON
 import StormoClient
 import Wire
 
-/// The requests of a queue's workers: receive, ack, nack, extend and reject.
+/// The requests of a queue's workers: receive, ack, nack, extend, release and reject.
 struct QueueMessageRoutes {
     /// The longest `wait_ms`: below the 75 s after which the shipped HAProxy configuration gives up.
     static let waitMsMax = 60_000
@@ -19,6 +19,7 @@ struct QueueMessageRoutes {
             Route(.post, "/queues/{name}/ack", .client, Operation.ackMessages.quick, touches: queue, ack),
             Route(.post, "/queues/{name}/nack", .client, Operation.nackMessages.quick, touches: queue, nack),
             Route(.post, "/queues/{name}/extend", .client, Operation.extendMessages.quick, touches: queue, extend),
+            Route(.post, "/queues/{name}/release", .client, Operation.releaseMessages.quick, touches: queue, release),
             Route(.post, "/queues/{name}/reject", .client, Operation.rejectMessages.quick, touches: queue, reject),
         ]
     }
@@ -43,7 +44,7 @@ struct QueueMessageRoutes {
         }
         guard wait.hasClientLeft, !messages.isEmpty else { return Self.response(messages) }
         // If this fails, the messages come back at their deadline.
-        try? await client.release(messages.map(\.receipt), in: queue)
+        _ = try? await client.release(messages.map(\.receipt), in: queue)
         return Self.response([])
     }
 
@@ -84,6 +85,11 @@ struct QueueMessageRoutes {
         let ackWaitMs = fields.optionalSeconds("ack_wait_sec", msRange: QueueLimits.ackWaitMs)
         let (queue, receipts) = try Self.receipts(call, fields)
         return Self.response(stale: try await services.client.extend(receipts, in: queue, ackWaitMs: ackWaitMs))
+    }
+
+    private func release(_ call: Call) async throws -> Response {
+        let (queue, receipts) = try Self.receipts(call, FieldReader(call))
+        return Self.response(stale: try await services.client.release(receipts, in: queue))
     }
 
     private func reject(_ call: Call) async throws -> Response {

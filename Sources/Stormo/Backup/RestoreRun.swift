@@ -37,7 +37,8 @@ struct RestoreRun: Sendable {
     private func bring() async throws {
         for topic in entry.manifest.topics { try await restore(topic) }
         for part in entry.manifest.keys { try await restore(keys: part) }
-        try await QueueBackup.attachRestoredQueues(in: client)
+        let firstOffsets = entry.manifest.topics.map { ($0.name, $0.partitions.map(\.firstOffset)) }
+        try await QueueBackup.attachRestoredQueues(in: client, firstOffsets: Dictionary(firstOffsets) { $1 })
         for position in entry.manifest.positions {
             _ = try await client.seek(
                 group: position.group, topic: position.topic, partition: position.partition,

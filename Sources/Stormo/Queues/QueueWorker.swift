@@ -84,7 +84,7 @@ final class QueueWorker: Sendable {
                 command, variables: MessageVariables.of(message, queue: queue, topic: settings.topic),
                 input: message.record.value, deadlineMs: deadlineMs(from: SystemClock.monotonicMs))
         } catch {
-            try? await client.release(receipts, in: queue)
+            _ = try? await client.release(receipts, in: queue)
             throw error
         }
         state.withLock { $0.running = running }
@@ -99,7 +99,7 @@ final class QueueWorker: Sendable {
         if exit == .code(0) {
             try await settle(message) { () throws(QueueError) in try await client.ack(receipts, in: queue) }
         } else if isAborted {
-            try? await client.release(receipts, in: queue)
+            _ = try? await client.release(receipts, in: queue)
         } else {
             let reason = "\(command[0]) ended with \(exit)"
             report(message, reason)

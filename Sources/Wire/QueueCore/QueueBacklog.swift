@@ -10,10 +10,13 @@ package struct QueueBacklog: Hashable, Sendable {
     package private(set) var lost: UInt64
     /// The offset of the oldest ready message.
     package private(set) var firstReady: Offset?
+    /// Whether new records wait because the window is full.
+    package let isStalled: Bool
 
     /// Counts the messages, given the offsets that the partition's log has.
     package init(_ state: QueueState, _ policy: QueuePolicy, log: Range<Offset>, nowMs: UInt64) {
         lost = state.lost
+        isStalled = state.window.count >= policy.windowMax && state.next < log.upperBound
         let unseen = QueueState.Entry(
             offset: state.next, count: log.upperBound - min(log.upperBound, state.next), phase: .blocked)
         for var entry in state.window + [unseen] {

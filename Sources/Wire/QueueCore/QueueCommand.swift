@@ -22,7 +22,7 @@ package enum QueueVerdict: Hashable, Sendable {
     case extend(ackWaitMs: UInt64)
     /// The message is to become a dead letter.
     case reject(reason: String)
-    /// The message never reached a worker, so the attempt does not count.
+    /// No worker has begun the message, so the attempt does not count.
     case release
     /// The message's dead letter is durable.
     case letterPublished

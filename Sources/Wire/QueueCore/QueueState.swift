@@ -80,6 +80,17 @@ package struct QueueState: Hashable, Sendable {
         if let last = window.last, last.end > end { window[window.count - 1].count = end - last.offset }
     }
 
+    /// Counts the unsettled records before an offset as lost. A restored log reports a gap there, as if they were compacted.
+    package mutating func loseRecords(before first: Offset) {
+        for index in window.indices where window[index].offset < first {
+            setReason(nil, at: window[index].offset)
+            lost += window[index].dropRecords(before: first)
+        }
+        window.removeAll { $0.count == 0 }
+        lost += first - min(first, next)
+        next = max(next, first)
+    }
+
     /// Whether a record in the range may still be handed out.
     func needsRecords(in range: Range<Offset>) -> Bool {
         let index = firstEntry(endingAfter: range.lowerBound)

@@ -28,7 +28,10 @@ package enum QueueBackup {
 
     /// Attaches the restored queues to the restored topics, which have new ids, and moves positions beyond the end of a log back to
     /// it. Call it after all topics and keys are restored. It can be repeated.
-    package static func attachRestoredQueues(in client: StormoClient) async throws(QueueError) {
-        try await QueueDirectory(client: client).attachRestoredQueues()
+    /// - Parameter firstOffsets: for each topic, the first saved offset of each partition. Retention had deleted what came before.
+    package static func attachRestoredQueues(
+        in client: StormoClient, firstOffsets: [String: [Offset]]
+    ) async throws(QueueError) {
+        try await QueueDirectory(client: client).attachRestoredQueues(firstOffsets: firstOffsets)
     }
 }

@@ -75,7 +75,8 @@ struct QueueDirectory: Sendable {
         }
         return QueueInfo.Partition(
             index: partition.index, ready: log == nil ? nil : backlog.ready, inFlight: backlog.inFlight,
-            delayed: backlog.delayed, dead: state.dead, lost: backlog.lost, oldestReadyAgeMs: ageMs)
+            delayed: backlog.delayed, dead: state.dead, lost: backlog.lost, oldestReadyAgeMs: ageMs,
+            isStalled: backlog.isStalled)
     }
 
     private func scan(_ name: String?, max: Int = QueueLimits.registersMax) async throws(QueueError) -> [Found] {
@@ -195,7 +196,7 @@ struct QueueDirectory: Sendable {
     }
 
     /// See `QueueBackup.attachRestoredQueues`.
-    func attachRestoredQueues() async throws(QueueError) {
+    func attachRestoredQueues(firstOffsets: [String: [Offset]]) async throws(QueueError) {
         for queue in try await scan(nil, max: .max) where queue.definition.topicID != nil {
             var definition = queue.definition
             let topic = try await inCluster { () throws(ClientError) in try await client.topic(queue.definition.topic) }
@@ -206,8 +207,12 @@ struct QueueDirectory: Sendable {
                     if index < definition.starts.count {
                         definition.starts[index] = min(definition.starts[index], end.offset)
                     }
-                    guard let state = queue.states[end.partition], state.next > end.offset else { continue }
-                    try await updateState(of: queue.name, definition, end.partition) { $0.truncate(to: end.offset) }
+                    let first = firstOffsets[topic.name]?.dropFirst(index).first ?? 0
+                    guard first > 0 || queue.states[end.partition]?.next ?? 0 > end.offset else { continue }
+                    try await updateState(of: queue.name, definition, end.partition) {
+                        $0.truncate(to: end.offset)
+                        $0.loseRecords(before: first)
+                    }
                 }
             }
             let key = QueueKey.definition(queue: queue.name).key

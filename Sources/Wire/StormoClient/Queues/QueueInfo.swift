@@ -16,10 +16,12 @@ public struct QueueInfo: Hashable, Sendable {
         public var lost: UInt64
         /// How long ago the oldest ready message was published, in milliseconds; nil when none is ready, or `ready` is nil.
         public var oldestReadyAgeMs: UInt64?
+        /// Whether the partition has so many unsettled messages that it hands out no new record until some are settled.
+        public var isStalled: Bool
 
         public init(
             index: UInt32, ready: UInt64?, inFlight: UInt64, delayed: UInt64, dead: UInt64, lost: UInt64,
-            oldestReadyAgeMs: UInt64?
+            oldestReadyAgeMs: UInt64?, isStalled: Bool = false
         ) {
             self.index = index
             self.ready = ready
@@ -28,6 +30,7 @@ public struct QueueInfo: Hashable, Sendable {
             self.dead = dead
             self.lost = lost
             self.oldestReadyAgeMs = oldestReadyAgeMs
+            self.isStalled = isStalled
         }
     }
 

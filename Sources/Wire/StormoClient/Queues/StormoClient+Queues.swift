@@ -93,10 +93,11 @@ extension StormoClient {
         try await settle(receipts, in: queue) { _ in .reject(reason: reason) }
     }
 
-    /// Returns messages that never reached a worker, for example because its connection closed. They are ready at once, and the
-    /// delivery does not count as an attempt.
-    package func release(_ receipts: [QueueReceipt], in queue: String) async throws(QueueError) {
-        _ = try await settle(receipts, in: queue) { _ in .release }
+    /// Returns messages that the worker has not begun. They are ready at once, and the delivery does not count as an attempt.
+    /// Returns the stale receipts, which include those of messages that were released already.
+    @discardableResult
+    public func release(_ receipts: [QueueReceipt], in queue: String) async throws(QueueError) -> [QueueReceipt] {
+        try await settle(receipts, in: queue) { _ in .release }
     }
 
     private func settle(
