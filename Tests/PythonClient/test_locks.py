@@ -1,5 +1,8 @@
 import asyncio
+import subprocess
+import sys
 import threading
+from pathlib import Path
 
 import httpx
 import kit
@@ -114,3 +117,29 @@ def test_cancelling_a_task_releases_its_lock(cluster, other, name):
 
     asyncio.run(scene())
     assert other.lock_owner(name) is None
+
+
+def test_a_forked_child_does_not_release_the_lock_of_its_parent(cluster, name):
+    program = f"""
+import os, sys, stormo
+with stormo.Client({cluster.urls!r}) as client, client.lock({name!r}, owner="parent"):
+    if os.fork() == 0:
+        sys.exit(0)
+    os.wait()
+    print(client.lock_owner({name!r}))
+"""
+    sources = Path(stormo.__file__).parents[1]
+    assert subprocess.check_output([sys.executable, "-B", "-c", program], cwd=sources, text=True) == "parent\n"
+
+
+def test_a_second_event_loop_is_refused_before_it_writes(cluster, other, name):
+    client = stormo.AsyncClient(cluster.urls, token=kit.TOKEN)
+    asyncio.run(client.get(name))
+    with pytest.raises(stormo.ClientClosed, match="event loop"):
+        asyncio.run(client.increment(name))
+    assert other.get(name) is None
+
+
+def test_a_coroutine_is_refused_as_on_lost(client, name):
+    with pytest.raises(TypeError, match="plain function"), client.lock(name, on_lost=asyncio.sleep):
+        pass

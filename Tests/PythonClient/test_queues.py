@@ -147,3 +147,10 @@ def test_a_worker_needs_only_the_grant_to_read_its_queue(cluster, queue):
         with pytest.raises(stormo.Denied) as denial:
             worker.put(queue, 1)
         assert denial.value.status == 403
+
+
+def test_a_failing_job_costs_the_rest_of_its_batch_no_attempt(client, queue):
+    with contextlib.suppress(ValueError):
+        for _ in client.consume(queue, batch=10):
+            raise ValueError
+    assert sorted((message.value, message.attempt) for message in take(client, queue, 3)) == [(0, 2), (1, 1), (2, 1)]

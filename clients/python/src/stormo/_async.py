@@ -10,6 +10,7 @@ import httpx
 
 from . import _http, _keys, _locks, _queues, _topics, _watches
 from ._effects import Abandoned, Close, Closing, Effect, Emit, Plan, Read, Send, Source, Wait
+from ._errors import ClientClosed
 from ._http import AnyPlan, Authority, Done
 from ._session import Session
 
@@ -24,6 +25,7 @@ class _Shell:
     def __init__(self, gateways: str | Sequence[str], token: str | None, ca: Authority, timeout: float) -> None:
         self.session = Session(gateways, token, timeout, self)
         self._http = httpx.AsyncClient(**_http.client_options(ca))
+        self._loop: asyncio.AbstractEventLoop | None = None
         # The plans whose last item is with the application. Removing a plan grants the right to resume it.
         self._suspended: dict[AnyPlan, bool] = {}
         self._background: set[asyncio.Task[Any]] = set()
@@ -82,12 +84,16 @@ class _Shell:
             await self.advance(plan, reason)
 
     async def _perform(self, effect: Effect) -> object:
+        self._loop = self._loop or asyncio.get_running_loop()
         with _http.network_errors():
             match effect:
                 case Close((response, _)):
                     return await response.aclose()
                 case _ if self._http.is_closed:
                     raise _http.closed()
+                case _ if self._loop is not asyncio.get_running_loop():
+                    # A connection of the first loop would send the request, and then fail to read the response.
+                    raise ClientClosed("the client belongs to another event loop: create one in each `asyncio.run`")
                 case Send():
                     return await self._send(effect)
                 case Read((_, chunks)):
@@ -211,4 +217,5 @@ class AsyncClient:
     ack = _call(_queues.ack)
     nack = _call(_queues.nack)
     extend = _call(_queues.extend)
+    release = _call(_queues.release)
     reject = _call(_queues.reject)

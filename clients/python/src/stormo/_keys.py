@@ -136,7 +136,8 @@ def update(
     """Atomically replaces a key's value by `change(value)`, and returns the new value.
 
     `change` gets `default` if the key does not exist. It runs again whenever another client wrote first, so it must
-    have no side effects. Raises Conflict if that goes on for the client's timeout.
+    have no side effects. Raises Conflict if that goes on for the client's timeout. As with `put`, the key expires only
+    if `ttl` is given.
     """
     deadline = session.runtime.now() + session.timeout
     for conflicts in itertools.count():

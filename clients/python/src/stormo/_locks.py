@@ -1,5 +1,6 @@
 """Locks whose leases renew themselves."""
 
+import inspect
 import math
 import os
 import socket
@@ -156,6 +157,8 @@ def lock(
     Waits without limit, or for `wait` seconds and then raises LockHeld. When the lock is lost, `held` turns false,
     `lost` is set and `on_lost` is called in the background. The block is not interrupted, but its end raises LockLost.
     """
+    if inspect.iscoroutinefunction(on_lost):
+        raise TypeError("on_lost must be a plain function; a coroutine can await the lock's `lost.wait()`")
     until = math.inf if wait is None else session.runtime.now() + wait
     holder = f"{socket.gethostname()}:{os.getpid()}" if owner is None else owner
     lease = yield from session.outlast(f"the lock {name!r}", lambda: _acquire(session, name, holder, ttl, until), until)

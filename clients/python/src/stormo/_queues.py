@@ -25,13 +25,13 @@ class Message(Record):
 
 @dataclass(frozen=True)
 class _Settlement:
-    action: Literal["ack", "nack", "reject"]
+    action: Literal["ack", "nack", "release", "reject"]
     delay: float | None = None
     reason: str | None = None
 
 
 _DONE = _Settlement("ack")
-_NOT_STARTED = _Settlement("nack", 0, "the worker left its loop before it reached this message")
+_NOT_STARTED = _Settlement("release")
 _INTERRUPTED = _Settlement("nack", None, "the worker left its loop while it handled this message")
 
 
@@ -55,6 +55,8 @@ class Job(Message):
 
     def retry(self, reason: str | None = None, *, delay: float | None = None) -> None:
         """Has the message delivered again after `delay` seconds, or after the queue's backoff."""
+        if delay is not None and not delay >= 0:
+            raise ValueError(f"delay must be a number of seconds from 0, not {delay}")
         self._mark(_Settlement("nack", delay, reason))
 
     def reject(self, reason: str) -> None:
@@ -151,6 +153,11 @@ def nack(
 def extend(session: Session, queue: str, messages: Iterable[Message], *, ack_wait: float | None = None) -> Plan[list[Message]]:
     """Moves the messages' deadline to `ack_wait` seconds from now. Returns the stale ones."""
     return _tell(session, queue, "extend", messages, ack_wait_sec=ack_wait)
+
+
+def release(session: Session, queue: str, messages: Iterable[Message]) -> Plan[list[Message]]:
+    """Returns messages that were not begun, without counting their attempt. Returns the stale ones."""
+    return _tell(session, queue, "release", messages)
 
 
 def reject(session: Session, queue: str, messages: Iterable[Message], reason: str) -> Plan[list[Message]]:

@@ -1,5 +1,6 @@
 """The shell that blocks. Background work runs in daemon threads."""
 
+import os
 import threading
 from collections.abc import Callable, Generator, Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager, suppress
@@ -10,6 +11,7 @@ import httpx
 
 from . import _http, _keys, _locks, _queues, _topics, _watches
 from ._effects import Abandoned, Close, Closing, Effect, Emit, Plan, Read, Send, Source, Wait
+from ._errors import ClientClosed
 from ._http import AnyPlan, Authority, Done
 from ._session import Session
 
@@ -24,6 +26,7 @@ class _Shell:
     def __init__(self, gateways: str | Sequence[str], token: str | None, ca: Authority, timeout: float) -> None:
         self.session = Session(gateways, token, timeout, self)
         self._http = httpx.Client(**_http.client_options(ca))
+        self._pid = os.getpid()
         # The plans whose last item is with the application. Removing a plan grants the right to resume it.
         self._suspended: dict[AnyPlan, bool] = {}
 
@@ -79,6 +82,9 @@ class _Shell:
                     return response.close()
                 case _ if self._http.is_closed:
                     raise _http.closed()
+                case _ if os.getpid() != self._pid:
+                    # A child that leaves its parent's blocks would release the parent's locks and jobs.
+                    raise ClientClosed("the client belongs to the parent process: create one after the fork")
                 case Send():
                     return self._send(effect)
                 case Read((_, chunks)):
@@ -193,4 +199,5 @@ class Client:
     ack = _call(_queues.ack)
     nack = _call(_queues.nack)
     extend = _call(_queues.extend)
+    release = _call(_queues.release)
     reject = _call(_queues.reject)
