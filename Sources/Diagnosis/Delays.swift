@@ -31,6 +31,7 @@ package struct Delays {
             (try? report.statistics.get()).map { (name: labels[report.member.id], statistics: $0) }
         }.sorted { $0.name < $1.name }
         // Causes come before their symptoms.
+        problems = nodes.compactMap { Self.slowedWrites(at: $0.name, $0.statistics) }
         for (find, age) in [
             (Self.pauses, "recent_pause_age_ms"), (Self.flapping, "recent_in_sync_age_ms"),
             (Self.slowRequests, "recent_slow_age_ms"),
@@ -44,6 +45,30 @@ package struct Delays {
                 }
             }
         }
+    }
+
+    // The node decides itself when its waits are worth reporting, and for how long.
+    private static func slowedWrites(at node: String, _ statistics: NodeStatistics) -> Problem? {
+        let cause: (text: String, fix: String)
+        if statistics["writes_slowed_by_flush"] == 1 {
+            cause = (
+                "data arrives faster than it can be flushed to the database",
+                "write less, add nodes (stormo ring add), or give \(node) a faster disk or more CPU"
+            )
+        } else if statistics["writes_slowed_by_journal"] == 1 {
+            cause = (
+                "data arrives faster than its disk can sync the journal",
+                "on \(node): iostat -x 5; move other work to another disk, or the data to an SSD"
+            )
+        } else if statistics["writes_slowed_by_replicas"] == 1 {
+            cause = (
+                "large values arrive faster than the replicas acknowledge them",
+                "send fewer large values at a time, or check the network and the disks of the other nodes"
+            )
+        } else {
+            return nil
+        }
+        return Problem(.writesSlowed, "\(node) slows its writers: \(cause.text)", fix: cause.fix)
     }
 
     private static func pauses(of node: String, _ statistics: NodeStatistics) -> Problem? {

@@ -31,6 +31,7 @@ package struct Problem: Encodable, Sendable, Hashable {
         case nodePaused = "node_paused"
         case inSyncFlapping = "in_sync_flapping"
         case slowRequests = "slow_requests"
+        case writesSlowed = "writes_slowed"
         case logConflict = "log_conflict"
         case queueWithoutTopic = "queue_without_topic"
         case queueLosesRecords = "queue_loses_records"

@@ -5,7 +5,7 @@ import Wire
 @testable import NodeStorage
 
 /// The number of keys is exact: it can be compared between replicas, and with what a scan shows.
-@Suite struct KeyCountTests {
+@Suite(.timeLimit(.minutes(2))) struct KeyCountTests {
     private static let bounds: @Sendable (inout StorageConfiguration) -> Void = {
         $0.memtableBytesMax = 64 << 10
         $0.journalSegmentBytes = 64 << 10
@@ -39,10 +39,14 @@ import Wire
                 }
                 if number % 50 == 0 { test.engine.commit() }
             }
-            #expect(test.engine.statistics[storage: "keys"] == (try listed(test)), "round \(round)")
+            // Keys that were overwritten unread are looked up in the background.
+            let expected = try listed(test)
+            test.until {
+                test.engine.maintain(nowMs: 0)
+                return test.engine.statistics[storage: "keys"] == expected
+            }
             test.settle()
             // What the journal has is counted again after a start, as soon as it is in the database.
-            let expected = try listed(test)
             try test.engine.close()
             test = try TestEngine(directory, Self.bounds)
             test.until { test.engine.frozen.isEmpty }
@@ -50,6 +54,26 @@ import Wire
         }
         test.drain()
         #expect(test.engine.statistics[storage: "keys"] == (try listed(test)))
+        try test.engine.close()
+    }
+
+    @Test func `a value over a tombstone that was not read is counted without a flush`() throws {
+        let directory = TemporaryDirectory()
+        let test = try TestEngine(directory)
+        let keys = (0..<100).map { Key("k\($0)") }
+        for (number, key) in keys.enumerated() {
+            test.apply(.register(key, number < 60 ? tombstone(2) : state(2, String(repeating: "v", count: number))))
+        }
+        test.drain()
+        for key in keys + [Key("new")] { test.apply(.register(key, state(3, ""))) }
+        #expect(test.engine.valueCount == 41)
+        test.until {
+            test.engine.maintain(nowMs: 0)
+            return test.engine.valueCount == 101
+        }
+        #expect(test.engine.statistics[storage: "flushes_total"] == 1)
+        test.drain()
+        #expect(test.engine.valueCount == 101)
         try test.engine.close()
     }
 

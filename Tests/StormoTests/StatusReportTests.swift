@@ -124,6 +124,16 @@ import Wire
         ),
     ]
 
+    @Test(arguments: [("flush", "flushed to the database"), ("journal", "sync the journal"), ("replicas", "replicas")])
+    func `a node that slows its writers names the cause`(_ cause: String, _ words: String) {
+        var scene = Scene()
+        scene.statistics[2] = ["writes_slowed_by_\(cause)": 1]
+        let text = scene.report.problems.first?.text ?? ""
+        #expect(scene.report.problems.map(\.kind) == [.writesSlowed])
+        #expect(text.hasPrefix("n2 slows its writers: ") && text.contains(words))
+        #expect(DoctorReport(scene.answers, [:]).lines.contains("problem  latency       \(text)"))
+    }
+
     @Test(arguments: delays)
     func `a delay is a problem while it goes on, and then a note`(
         _ statistics: [String: UInt64], _ age: String, _ kind: Problem.Kind, _ text: String

@@ -14,6 +14,8 @@ package enum Mutation: String, CaseIterable, Sendable {
     case overwrittenAnsweredEarly
     /// An accept below the promise is taken.
     case acceptIgnoresPromise
+    /// An accept is decided without the stored state although that may have a higher ballot.
+    case acceptsAllUnread
     /// Replies leave before their state is durable.
     case answerBeforeDurable
     /// Reads leave before the state they report is durable.

@@ -42,7 +42,7 @@ package struct Node {
         context = NodeContext(
             identity: identity, clusterName: clusterName, limits: limits, store: store, time: time,
             randomSeed: randomSeed)
-        coordinator = RegisterCoordinator(limits: limits.coordinator)
+        coordinator = RegisterCoordinator(limits: limits)
         topics = TopicAdmin(limits: limits.topics)
         watches = WatchHub(limits: limits.watches)
         rings = RingManager(&context)

@@ -71,6 +71,13 @@ package protocol NodeStore: AnyObject {
     /// Bytes that wait for the journal; the core refuses new work above its bound.
     var backlogBytes: Int { get }
 
+    /// How far the store is behind its writers.
+    var writePressure: WritePressure { get }
+
+    /// Whether `ballot` is certainly above the promise and the accepted ballot last applied for a key since the start.
+    /// Reads no disk.
+    func exceedsStoredBallots(_ ballot: Ballot, of key: Key) -> Bool
+
     /// Why no writes are taken, or nil when they are.
     var readOnlyReason: String? { get }
 

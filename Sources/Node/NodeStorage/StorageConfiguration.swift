@@ -22,6 +22,9 @@ package struct StorageConfiguration: Sendable, Hashable {
     /// too much counts as backlog, so that the core refuses writes before memory grows without bound.
     package var memtablesWaitingMax = 1
 
+    /// Bytes that the newest memtable must have before a flush counts as late: a smaller one is flushed within moments.
+    package var lateFlushBytesMin = 4 << 20
+
     /// After how long the writing of a memtable pauses, in milliseconds.
     package var flushWorkMs = 2
     /// How many times as long it pauses then: it takes a quarter of the disk and of a processor at most, unless the next memtable is half
@@ -34,6 +37,8 @@ package struct StorageConfiguration: Sendable, Hashable {
     package var cacheBytesMax = 64 << 20
     /// Registers in that cache; 0 switches it off.
     package var cacheItemsMax = 1_000_000
+    /// Bytes of the filter of stored keys: enough for 22 million. As much again is used while a new filter is built.
+    package var keyFilterBytesMax = 32 << 20
     /// Bytes of SQLite's page cache, for each of its two connections: the inner pages of the key index stay in it.
     package var sqliteCacheBytes = 16 << 20
 

@@ -34,6 +34,9 @@ final class StorageCounters: Sendable {
     /// Bytes of a register in it, in the mean of a sample.
     let registerBytesMean = Atomic<UInt64>(0)
 
+    /// The monotonic clock, in milliseconds.
+    static func nowMs() -> UInt64 { now() / 1_000_000 }
+
     /// The monotonic clock, in nanoseconds.
     static func now() -> UInt64 {
         var time = timespec()

@@ -1,5 +1,5 @@
 package import NodeCore
-import Wire
+package import Wire
 
 /// What a node keeps on disk, and the core's `NodeStore`. Confined to the thread that opened it: the node's event loop.
 ///
@@ -26,6 +26,10 @@ package final class StorageEngine: NodeStore {
     var reader: StorageReader
     var cache: LRUCache
     var logs: LogTable
+    let storedKeys: StoredKeys
+    var assumedValues = AssumedValues()
+    // The highest ballot of this run's memtables before the active one.
+    private var highestFrozenBallot = Ballot.zero
     private var facts: [NodeFact: [UInt8]]
     private let recovered: [RecoveredLog]
     // The last register read that the active memtable does not have: who changes one has mostly just read it.
@@ -40,6 +44,9 @@ package final class StorageEngine: NodeStore {
     private var sequence: UInt64 = 0
     // Bytes that the active memtable has in the journal.
     private var journalledBytes = 0
+    // The same of all memtables since the start.
+    private var appliedBytes: UInt64 = 0
+    private var pace = FlushPace()
     // How full the active memtable and its journal segment may become.
     private var share = 1.0
     /// Entries that came when the active memtable was full and could not be handed on.
@@ -59,9 +66,12 @@ package final class StorageEngine: NodeStore {
         let health = StorageHealth()
         let counters = StorageCounters()
         let notice = DurableNotice(parts.onDurable)
+        storedKeys = StoredKeys(
+            databaseIsEmpty: parts.reader.keys == 0 && parts.reader.values != nil,
+            bytesMax: parts.configuration.keyFilterBytesMax)
         let background = FlushWorker(
             configuration: parts.configuration, disk: parts.disk, health: health, counters: counters, notice: notice,
-            damage: parts.damage, reserve: parts.reserve)
+            damage: parts.damage, reserve: parts.reserve, storedKeys: storedKeys)
         let journal = JournalWorker(
             configuration: parts.configuration, health: health, counters: counters, notice: notice,
             want: { background.prepare($0) })
@@ -123,6 +133,7 @@ package final class StorageEngine: NodeStore {
         let before = pending.count
         pending.append(entry)
         journalledBytes += pending.count - before
+        appliedBytes += UInt64(pending.count - before)
         switch entry {
         case .register(let key, let state): set(key, state)
         case .forget(let key): set(key, .empty)
@@ -141,7 +152,7 @@ package final class StorageEngine: NodeStore {
         // A promise alone has no value either, but precedes one.
         if !state.hasValue, state.accepted != nil || state == .empty { active.hasDeletions = true }
         if !key.isSystem, let change = active.valueChange {
-            active.valueChange = change + (state.hasValue ? 1 : 0) - (hadValue ?? hasValueBelow(key) ? 1 : 0)
+            active.valueChange = change + (state.hasValue ? 1 : 0) - (hadValue ?? hadValueOrIsAssumedTo(key) ? 1 : 0)
         }
         cache.update(key, state)
     }
@@ -174,10 +185,8 @@ package final class StorageEngine: NodeStore {
         guard !isClosed else { return }
         collect()
         measureSpace()
-        if active.hasDeletions, !expectsSeal {
-            expectsSeal = true
-            outgoing.append(.expectSeal)
-        }
+        checkAssumedValues(background)
+        if active.hasDeletions { expectSeal() }
         if background.owesRebuild { space.oweShrink() }
         let due = space.due(
             nowMs: nowMs, hasDeletions: active.hasDeletions, isFull: health.isFull, isFlushing: !frozen.isEmpty,
@@ -203,6 +212,12 @@ package final class StorageEngine: NodeStore {
         }
         preview.advance(durable: notice.durable, background: background)
         commit()
+    }
+
+    private func expectSeal() {
+        guard !expectsSeal else { return }
+        expectsSeal = true
+        outgoing.append(.expectSeal)
     }
 
     private var mayFreeze: Bool { frozen.count < configuration.memtablesWaitingMax }
@@ -245,9 +260,26 @@ package final class StorageEngine: NodeStore {
     }
 
     /// See `NodeStore`. What the active memtable holds above its size counts too: it waits for those before it.
-    package var backlogBytes: Int {
-        pending.count + outgoingBytes + journal.inFlightBytes + max(0, active.bytes - configuration.memtableBytesMax)
+    package var backlogBytes: Int { unsyncedBytes + max(0, active.bytes - configuration.memtableBytesMax) }
+
+    private var unsyncedBytes: Int { pending.count + outgoingBytes + journal.inFlightBytes }
+
+    /// See `NodeStore`.
+    package var writePressure: WritePressure {
+        WritePressure(
+            appliedBytes: appliedBytes, unsyncedBytes: unsyncedBytes,
+            flushBytesPerSecond: pace.bytesPerSecond(nowMs: StorageCounters.nowMs()),
+            excessBytes: max(
+                0, active.bytes - configuration.memtableBytesMax, journalledBytes - configuration.journalSegmentBytes))
     }
+
+    /// See `NodeStore`.
+    package func exceedsStoredBallots(_ ballot: Ballot, of key: Key) -> Bool {
+        ballot > active.state(key)?.highestBallot ?? highestFrozenBallot
+    }
+
+    /// False only when the database has no row for the key. Reads nothing.
+    func mayBeInDatabase(_ key: Key) -> Bool { storedKeys.mayContain(key) }
 
     /// See `NodeStore`.
     package var readOnlyReason: String? { health.reason }
@@ -294,9 +326,23 @@ package final class StorageEngine: NodeStore {
         let fullness = max(
             Double(active.bytes) / Double(configuration.memtableBytesMax),
             Double(journalledBytes) / Double(configuration.journalSegmentBytes))
-        if !frozen.isEmpty, fullness >= share / 2 { background.hurry(nextFullness: fullness / share) }
+        let isLarge = max(active.bytes, journalledBytes) >= configuration.lateFlushBytesMin
+        if isLarge, fullness >= share / 2 { expectSeal() }
+        if !frozen.isEmpty {
+            if isLarge, fullness >= share * 0.75, !pace.isBehind {
+                pace.fallBehind(bytes: journalledBytes, nowMs: StorageCounters.nowMs())
+            }
+            if pace.isBehind || fullness >= share / 2 {
+                background.hurry(nextFullness: pace.isBehind ? 1 : fullness / share)
+            }
+        }
         guard fullness >= share else { return }
-        if mayFreeze { freeze() } else { memtableWaits += 1 }
+        guard mayFreeze else {
+            memtableWaits += 1
+            return
+        }
+        if isLarge { pace.beginFlush(bytes: journalledBytes, nowMs: StorageCounters.nowMs()) }
+        freeze()
     }
 
     private func freeze() {
@@ -305,6 +351,8 @@ package final class StorageEngine: NodeStore {
         logs.summarize(&active)
         active.sort()
         frozen.append(active)
+        highestFrozenBallot = max(highestFrozenBallot, active.highestBallot)
+        assumedValues = AssumedValues()
         space.froze(withDeletions: active.hasDeletions)
         preview.settle(journalledBytes: 0)
         expectsSeal = false
@@ -318,6 +366,7 @@ package final class StorageEngine: NodeStore {
     private func written(_ generation: UInt64, _ indexedBytes: [PartitionID: UInt64]) {
         reader.refresh()
         writtenGeneration = generation
+        pace.endFlush(nowMs: StorageCounters.nowMs())
         if let index = frozen.firstIndex(where: { $0.generation == generation }) {
             let memtable = frozen.remove(at: index)
             logs.flushed(memtable, indexedBytes: indexedBytes)

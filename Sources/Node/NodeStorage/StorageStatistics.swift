@@ -19,6 +19,7 @@ extension StorageEngine {
         add("cache_hits_total", cache.hits)
         add("cache_misses_total", cache.misses)
         add("cache_evictions_total", cache.evictions)
+        add("key_filter_bytes", storedKeys.bytes)
         add("journal_bytes_total", counters.journalBytes.value)
         add("journal_records_total", counters.journalRecords.value)
         add("journal_syncs_total", counters.journalSyncs.value)

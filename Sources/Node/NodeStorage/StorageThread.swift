@@ -16,11 +16,11 @@ struct StorageThread: Sendable {
         }
     }
 
-    /// How much a thread in the background gives way to the others of its process (`nice(2)`; Linux has it by thread).
-    private static let backgroundNice: Int32 = 10
+    /// Linux's `SCHED_BATCH`: the thread has a full share of the CPU, but preempts no other when it wakes. A lower share
+    /// would stall the writers that wait for it whenever the host is busy.
+    private static let backgroundPolicy: Int32 = 3
 
-    /// Starts a thread; `name` has at most 15 bytes and is what debuggers and `top -H` show. One in the background gets what
-    /// processor time the others leave, first of all those that clients wait for.
+    /// Starts a thread; `name` has at most 15 bytes and is what debuggers and `top -H` show.
     init(
         name: String, isInBackground: Bool = false, _ body: @escaping @Sendable () -> Void
     ) throws(StorageOpenError) {
@@ -39,7 +39,8 @@ struct StorageThread: Sendable {
                 StorageThread.label(start.name)
                 // Only a help as well: where it is refused the thread goes on as it is.
                 if start.isInBackground {
-                    setpriority(__priority_which_t(PRIO_PROCESS.rawValue), 0, StorageThread.backgroundNice)
+                    var parameters = sched_param()
+                    sched_setscheduler(0, StorageThread.backgroundPolicy, &parameters)
                 }
                 start.body()
                 return nil

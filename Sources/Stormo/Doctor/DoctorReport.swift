@@ -105,7 +105,7 @@ struct DoctorReport: Encodable, Sendable {
             check(
                 "queues", [.queueWithoutTopic, .queueLosesRecords],
                 cluster.ring == nil ? withoutRing : Self.queues(answers)),
-            check("latency", [.nodePaused, .inSyncFlapping, .slowRequests], Self.latency(answers)),
+            check("latency", [.nodePaused, .inSyncFlapping, .slowRequests, .writesSlowed], Self.latency(answers)),
             check("redundancy", [], Self.redundancy(answers) ?? withoutRing),
             check("certificates", [.certificateExpires, .certificateExpired, .credentialsUnusable], certificates),
             check(

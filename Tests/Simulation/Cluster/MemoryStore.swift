@@ -102,6 +102,10 @@ package final class MemoryStore: NodeStore {
     var hasLostState: Bool { disk.facts[.stateLoss]?.isEmpty == false }
     /// Bytes that wait for the journal, when a test makes it so.
     package var backlogBytes = 0
+    /// How far it is behind its writers, when a test makes it so.
+    package var writePressure = WritePressure()
+    /// The highest ballot applied for each key since the start.
+    private var appliedBallots: [Key: Ballot] = [:]
 
     /// An empty disk.
     package init() {}
@@ -166,8 +170,14 @@ package final class MemoryStore: NodeStore {
     package func apply(_ entry: JournalEntry) -> JournalSequence {
         unsynced.append(entry)
         live.change(entry)
+        if case .register(let key, let state) = entry {
+            appliedBallots[key] = max(state.promised, state.accepted?.ballot ?? .zero)
+        }
         return applied
     }
+
+    /// See `NodeStore`.
+    package func exceedsStoredBallots(_ ballot: Ballot, of key: Key) -> Bool { ballot > appliedBallots[key] ?? .zero }
 
     /// The acceptor's state of a key.
     package func register(_ key: Key) throws(StoreError) -> RegisterState {

@@ -75,5 +75,6 @@ extension RegisterCoordinator {
             guard let operation = operations[id], case .pausing(_, let purpose) = operation.phase else { continue }
             resume(operation, purpose, &context)
         }
+        resumePaced(&context)
     }
 }

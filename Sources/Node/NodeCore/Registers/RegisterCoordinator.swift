@@ -14,8 +14,13 @@ struct RegisterCoordinator {
     var collisions = Collisions()
     /// Operations that are answered and wait for their last replicas.
     var awaitingLate = 0
+    var pacer: WritePacer<OperationID>
+    var loggedPacingCause: PacingCause?
 
-    init(limits: CoreLimits.Coordinator) { self.limits = limits }
+    init(limits: CoreLimits) {
+        self.limits = limits.coordinator
+        pacer = WritePacer(backlogBytesMax: limits.backlogBytesMax)
+    }
 
     /// Begins an operation, or refuses it at once.
     mutating func start(_ goal: Operation.Goal, key: Key, for requester: Requester, _ context: inout NodeContext) {
@@ -70,6 +75,7 @@ struct RegisterCoordinator {
         case .read(.serial), .deliver, .settle: prepare(operation, .read, &context)
         case .read: read(operation, &context)
         case .write(let change, let consistency):
+            guard admit(operation, change, &context) else { return }
             if change.isConditional || consistency == .serial {
                 if !runFast(operation, &context) { prepare(operation, .change, &context) }
             } else if consistency == .quorum, collisions.isHot(operation.key, nowMs: context.nowMs) {
@@ -491,6 +497,7 @@ struct RegisterCoordinator {
 
     mutating func finish(_ operation: Operation, _ result: OperationResult, _ context: inout NodeContext) {
         let wasQueued = if case .queued = operation.phase { true } else { false }
+        pacer.finish(operation.id)
         if case .written = result { finishOverwritten(by: operation, &context) }
         if !awaitLate(operation, after: result, &context) { remove(operation, &context) }
         give(result, to: operation.requester, stampMs: operation.stampMs, &context)
@@ -580,6 +587,6 @@ extension RegisterCoordinator {
         [
             .init(name: "operations_in_flight", value: UInt64(operations.count - awaitingLate)),
             .init(name: "operations_awaiting_late_acks", value: UInt64(awaitingLate)),
-        ]
+        ] + pacer.gauges
     }
 }

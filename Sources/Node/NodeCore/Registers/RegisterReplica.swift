@@ -62,7 +62,9 @@ struct RegisterReplica {
                 return persist(Acceptor.prepare(state, ballot: prepare.ballot), prepare.key, from: state, &context)
             case .accept(let accept):
                 if let refusal = refusalIfRecovering(accept.key, &context) { return (refusal, nil) }
-                let state = try acceptorState(accept.key, context)
+                let state =
+                    acceptsUnread(accept, context)
+                    ? promiseFloor.applied(to: .empty) : try acceptorState(accept.key, context)
                 return persist(Acceptor.accept(state, accept), accept.key, from: state, &context)
             case .replicaRead(let read):
                 if let refusal = refusalIfRecovering(read.key, &context) { return (refusal, nil) }

@@ -66,6 +66,13 @@ struct PosixFile: Sendable {
         guard Self.retried({ Int(fdatasync(descriptor)) }) == 0 else { throw failure("sync") }
     }
 
+    /// Reserves blocks for the first `count` bytes. Those that were never written read as zeros.
+    func allocate(_ count: Int) throws(DiskError) {
+        var code = EINTR
+        while code == EINTR { code = posix_fallocate(descriptor, 0, off_t(count)) }
+        guard code == 0 else { throw DiskError(operation: "allocation", path: path, code: code) }
+    }
+
     /// Cuts the file to `count` bytes, unless it is shorter.
     func shorten(to count: Int) throws(DiskError) {
         guard try self.count() > count else { return }

@@ -22,6 +22,8 @@ package protocol JournalDisk: Sendable {
     func slots() throws(DiskError) -> [JournalSlot]
     /// Creates a slot filled with zeros. When this returns it is durable; after a crash it is there as a whole or not.
     func prepare(_ slot: Int, bytes: Int) throws(DiskError)
+    /// The same, but once `isAwaited` returns true the disk may finish in a way that makes the slot's first use slower.
+    func prepare(_ slot: Int, bytes: Int, isAwaited: () -> Bool) throws(DiskError)
     /// Cuts a slot to `bytes`. After a crash it may have its previous size.
     func shorten(_ slot: Int, to bytes: Int) throws(DiskError)
     /// Deletes a slot. After a crash it may be there again.
@@ -34,4 +36,11 @@ package protocol JournalDisk: Sendable {
     func read(_ slot: Int, at offset: Int, count: Int) throws(DiskError) -> [UInt8]
     /// The slot's name for messages.
     func name(_ slot: Int) -> String
+}
+
+extension JournalDisk {
+    /// For a disk that has only one way to prepare a slot.
+    package func prepare(_ slot: Int, bytes: Int, isAwaited: () -> Bool) throws(DiskError) {
+        try prepare(slot, bytes: bytes)
+    }
 }

@@ -38,8 +38,12 @@ package final class PosixJournalDisk: JournalDisk {
         return found
     }
 
-    /// See `JournalDisk`. Written under another name first.
-    package func prepare(_ slot: Int, bytes: Int) throws(DiskError) {
+    /// See `JournalDisk`.
+    package func prepare(_ slot: Int, bytes: Int) throws(DiskError) { try prepare(slot, bytes: bytes) { false } }
+
+    /// See `JournalDisk`. Written under another name first. The rest of a slot that is awaited is allocated without being
+    /// written, so syncs there also have to update the file system's metadata.
+    package func prepare(_ slot: Int, bytes: Int, isAwaited: () -> Bool) throws(DiskError) {
         let path = name(slot)
         let temporary = path + ".new"
         let file = try PosixFile(temporary, O_WRONLY | O_CREAT | O_TRUNC)
@@ -51,6 +55,11 @@ package final class PosixJournalDisk: JournalDisk {
         var background = BackgroundWriter()
         var zeros = [UInt8](repeating: 0, count: min(bytes, Self.zerosBytes))
         for offset in stride(from: 0, to: bytes, by: Self.zerosBytes) {
+            if isAwaited() {
+                try file.allocate(bytes)
+                try file.sync()
+                break
+            }
             if bytes - offset < zeros.count { zeros.removeLast(zeros.count - (bytes - offset)) }
             try background.write(zeros, to: file, at: offset)
         }

@@ -34,6 +34,10 @@ final class FlushWorker: Sendable {
         // The active memtable as far as the journal has it, while a full disk holds up the one before.
         var preview: (memtable: Memtable, sequence: UInt64)?
         var previewedSequence: UInt64 = 0
+        var valuesToCheck: AssumedValues.Check?
+        var checkedValues: AssumedValues.Check?
+        // False after a failed read, until the next flush.
+        var mayBuildFilter = true
         var closing = false
         var events: [FlushEvent] = []
     }
@@ -43,6 +47,8 @@ final class FlushWorker: Sendable {
         case flush(Flush)
         case checkpoint
         case shrink
+        case checkValues(AssumedValues.Check)
+        case buildFilter
     }
 
     private let mailbox = Monitor(Mailbox())
@@ -58,12 +64,14 @@ final class FlushWorker: Sendable {
     private let notice: DurableNotice
     private let damage: DatabaseDamage
     private let reserve: DiskReserve
+    private let storedKeys: StoredKeys
 
     /// A worker for the journal's `disk`.
     init(
         configuration: StorageConfiguration, disk: any JournalDisk, health: StorageHealth, counters: StorageCounters,
-        notice: DurableNotice, damage: DatabaseDamage, reserve: DiskReserve
+        notice: DurableNotice, damage: DatabaseDamage, reserve: DiskReserve, storedKeys: StoredKeys
     ) {
+        self.storedKeys = storedKeys
         self.reserve = reserve
         self.damage = damage
         self.configuration = configuration
@@ -102,6 +110,12 @@ final class FlushWorker: Sendable {
     /// The last entry of a preview that was carried out, as far as that was possible.
     var previewedSequence: UInt64 { mailbox.withLock { $0.previewedSequence } }
 
+    /// Asks which of some keys have a value in the database. It replaces a request that was not begun.
+    func checkValues(_ check: AssumedValues.Check) { mailbox.change { $0.valuesToCheck = check } }
+
+    /// The answer to `checkValues`, once.
+    func takeCheckedValues() -> AssumedValues.Check? { mailbox.withLock { $0.checkedValues.take() } }
+
     /// The loop has taken up all events: its view is of what is written, and it has released written memtables.
     func viewMoved() { mailbox.change { $0.viewIsBehind = !$0.events.isEmpty } }
 
@@ -125,7 +139,11 @@ final class FlushWorker: Sendable {
         // Given up only after the loop has released it: taking apart so many small values would stall it.
         var written: Memtable?
         measure(writer)
-        writer.restBetweenPieces { self.rest() }
+        writer.restBetweenPieces {
+            // A commit or a checkpoint can take seconds, for which the journal must not wait.
+            self.prepareUrgentSlot(journal)
+            self.rest()
+        }
         // What the first flush needs is read again, so that damage is found which has come meanwhile.
         writer.releaseMemory()
         var reclaimer = SpaceReclaimer(
@@ -150,9 +168,32 @@ final class FlushWorker: Sendable {
                 guard done else { continue }
                 shrink(writer, &reclaimer, tightly: false)
             case .shrink: shrink(writer, &reclaimer, tightly: true)
+            case .checkValues(let check): checkValues(check, writer)
+            case .buildFilter:
+                do throws(FlushFailure) { try storedKeys.build(from: writer) } catch {
+                    mailbox.withLock { $0.mayBuildFilter = false }
+                }
+                if storedKeys.needsBuilding { rest() } else { notice.news() }
             }
         }
         writer.close()
+    }
+
+    private func checkValues(_ check: AssumedValues.Check, _ writer: borrowing MemtableWriter) {
+        var check = check
+        while let key = check.keys.popLast() {
+            // A key that cannot be read stays as assumed.
+            if (try? writer.hasValue(key)) == false { check.withoutValue += 1 }
+            // On a slow disk the lookups take seconds. Other work goes first.
+            let isInterrupted = mailbox.withLock { [check] mailbox in
+                guard mailbox.closing || !mailbox.flushes.isEmpty || Self.hasUrgentSlot(mailbox) else { return false }
+                mailbox.valuesToCheck = mailbox.valuesToCheck ?? check
+                return true
+            }
+            if isInterrupted { return }
+        }
+        mailbox.withLock { [check] in $0.checkedValues = check }
+        notice.news()
     }
 
     private func shrink(_ writer: borrowing MemtableWriter, _ reclaimer: inout SpaceReclaimer, tightly: Bool) {
@@ -200,8 +241,12 @@ final class FlushWorker: Sendable {
                 return .checkpoint
             }
             if !mailbox.flushes.isEmpty { return .flush(mailbox.flushes.removeFirst()) }
-            defer { mailbox.needsShrink = false }
-            return mailbox.needsShrink ? .shrink : nil
+            if mailbox.needsShrink {
+                mailbox.needsShrink = false
+                return .shrink
+            }
+            if let check = mailbox.valuesToCheck.take() { return .checkValues(check) }
+            return mailbox.mayBuildFilter && storedKeys.needsBuilding ? .buildFilter : nil
         }
     }
 
@@ -218,7 +263,7 @@ final class FlushWorker: Sendable {
     private func prepare(_ slot: JournalSlot, _ journal: JournalWorker) {
         let prepared: JournalSlot
         do throws(DiskError) {
-            prepared = try prepareWhatFits(slot)
+            prepared = try prepareWhatFits(slot, journal)
         } catch {
             let failures = mailbox.withLock { mailbox in
                 mailbox.prepares.insert(slot, at: 0)
@@ -244,11 +289,11 @@ final class FlushWorker: Sendable {
     }
 
     // Where space is scarce a short segment will do, and the reserve is there for it.
-    private func prepareWhatFits(_ slot: JournalSlot) throws(DiskError) -> JournalSlot {
+    private func prepareWhatFits(_ slot: JournalSlot, _ journal: JournalWorker) throws(DiskError) -> JournalSlot {
         var bytes = slot.bytes
         let short = min(bytes, Journal.shortBytes(segmentBytes: configuration.journalSegmentBytes))
         if let freeBytes = reserve.freeBytes, freeBytes < 4 * bytes + reserve.bytes { bytes = short }
-        do throws(DiskError) { try disk.prepare(slot.number, bytes: bytes) } catch {
+        do throws(DiskError) { try disk.prepare(slot.number, bytes: bytes) { journal.awaitsSegment } } catch {
             guard error.isFull, reserve.bytes > 0 else { throw error }
             reserve.release()
             defer { reserve.refill() }
@@ -285,7 +330,8 @@ final class FlushWorker: Sendable {
             }
         }
         guard done else { return false }
-        mailbox.withLock { $0.preview = nil }
+        storedKeys.insert(flush.memtable)
+        mailbox.withLock { ($0.preview, $0.mayBuildFilter) = (nil, true) }
         do throws(FlushFailure) {
             try writer.removeFiles(after: flush.memtable, compacted: false)
         } catch {
@@ -316,12 +362,12 @@ final class FlushWorker: Sendable {
 
     // While a memtable is written, the journal may ask for a segment, and the storage may close.
     private func between(_ journal: JournalWorker) throws(FlushFailure) {
-        let (closing, slot) = mailbox.withLock { mailbox in
-            let slot = Self.hasUrgentSlot(mailbox) ? mailbox.prepares.first : nil
-            if slot != nil { mailbox.prepares.removeFirst() }
-            return (mailbox.closing, slot)
-        }
-        if closing { throw .closing }
+        if mailbox.withLock({ $0.closing }) { throw .closing }
+        prepareUrgentSlot(journal)
+    }
+
+    private func prepareUrgentSlot(_ journal: JournalWorker) {
+        let slot = mailbox.withLock { Self.hasUrgentSlot($0) ? $0.prepares.removeFirst() : nil }
         if let slot { prepare(slot, journal) }
     }
 

@@ -22,7 +22,7 @@ struct Memtable: Sendable {
     private(set) var facts: [NodeFact: [UInt8]] = [:]
     /// What changed of logs.
     var logs: [PartitionID: LogDelta] = [:]
-    /// By how much it changes the number of keys with a value; nil when that was not counted, as after a replay.
+    /// By how much it changes the number of keys with a value, but for `AssumedValues`; nil after a replay.
     var valueChange: Int? = 0
     /// Whether it deletes values or records, so that writing it frees space.
     var hasDeletions = false
@@ -30,6 +30,8 @@ struct Memtable: Sendable {
     private(set) var bytes = 0
     /// Bytes of its registers' keys and values, with what copying one to another node takes beside them.
     private(set) var registerBytes = 0
+    /// The highest ballot of any state that it has held.
+    private(set) var highestBallot = Ballot.zero
     private var index = KeyIndex()
 
     /// An empty one.
@@ -50,6 +52,7 @@ struct Memtable: Sendable {
     /// Sets a key's state. Returns whether it had a value before; nil when it had not changed in this memtable.
     @discardableResult
     mutating func update(_ key: Key, _ state: RegisterState) -> Bool? {
+        highestBallot = max(highestBallot, state.highestBallot)
         if let number = index.find(key.token, { entries[$0].key.bytes == key.bytes }) {
             let hadValue = entries[number].state.hasValue
             let more = state.contentBytes - entries[number].state.contentBytes
@@ -99,6 +102,9 @@ struct Memtable: Sendable {
 extension RegisterState {
     /// Whether there is a value, and not only a deletion or a promise.
     var hasValue: Bool { if case .value = accepted?.cell.content { true } else { false } }
+
+    /// The higher of the promised and the accepted ballot.
+    var highestBallot: Ballot { max(promised, accepted?.ballot ?? .zero) }
 
     /// Bytes that a register takes beside its key and value: ballots, times and lengths.
     static let rowBytes = 64

@@ -44,8 +44,6 @@ struct MemtableWriter: Sendable {
     private var quarantined: Set<PartitionID> = []
     // How far later memtables delete each log: the present one need not write those batches.
     private var deletedLater: [PartitionID: Offset] = [:]
-    // The last memtable whose values were deleted ahead, so that its count of values is out of date.
-    private var recountedThrough: UInt64 = 0
 
     /// Rows between two calls of `between`.
     private static let rowsBetween = 512
@@ -150,12 +148,11 @@ struct MemtableWriter: Sendable {
         -> Bool
     {
         var piece = Memtable(generation: generation)
-        for entry in entries where try sql({ () throws(SQLiteError) in try registers.hasValue(entry.key) }) {
+        for entry in entries where try hasValue(entry.key) {
             piece.update(entry.key, entry.state)
         }
         guard !piece.isEmpty else { return false }
         piece.sort()
-        recountedThrough = max(recountedThrough, generation)
         defer { if database.isInTransaction { try? database.execute("ROLLBACK") } }
         try sql { () throws(SQLiteError) in try database.execute("BEGIN IMMEDIATE") }
         try writeRegisters(piece) { () throws(FlushFailure) in }
@@ -207,12 +204,26 @@ struct MemtableWriter: Sendable {
     /// See ``SQLiteDatabase/truncateLog()``.
     func truncateLog() throws(FlushFailure) { try sql { () throws(SQLiteError) in try database.truncateLog() } }
 
+    /// Registers in the database, without the node's own.
+    func keyCount() throws(FlushFailure) -> Int {
+        try sql { () throws(SQLiteError) in
+            Int(try database.number("SELECT value FROM progress WHERE name = 'keys'") ?? 0)
+        }
+    }
+
+    /// See ``RegisterWriter/hasValue(_:)``.
+    func hasValue(_ key: Key) throws(FlushFailure) -> Bool {
+        try sql { () throws(SQLiteError) in try registers.hasValue(key) }
+    }
+
+    /// See ``RegisterWriter/tokenPlaces(from:limit:)``.
+    func tokenPlaces(from first: Int64, limit: Int) throws(FlushFailure) -> [Int64] {
+        try sql { () throws(SQLiteError) in try registers.tokenPlaces(from: first, limit: limit) }
+    }
+
     /// Bytes of all registers with their index entries, by a sample.
     func registerBytesEstimate() throws(FlushFailure) -> Int {
-        let keys = try sql { () throws(SQLiteError) in
-            try database.number("SELECT value FROM progress WHERE name = 'keys'") ?? 0
-        }
-        return Int(keys) * (Int(try registerBytesMean()) + RegisterState.rowBytes)
+        try keyCount() * (Int(try registerBytesMean()) + RegisterState.rowBytes)
     }
 
     /// Bytes of a register, key and state, in the mean of a sample: the first ones in the order of tokens, which are as good as
@@ -252,12 +263,12 @@ struct MemtableWriter: Sendable {
         var cursor = memtable.cursor()
         var known: [(id: Int64, entry: Memtable.Entry)] = []
         var rows = 0
-        let counted = memtable.generation > recountedThrough ? memtable.valueChange : nil
-        var valueChange = counted ?? 0
+        var valueChange = 0
         while let entry = cursor.current {
             do throws(SQLiteError) {
-                if counted == nil, !entry.key.isSystem {
-                    valueChange += (entry.state.hasValue ? 1 : 0) - (try registers.hasValue(entry.key) ? 1 : 0)
+                if !entry.key.isSystem {
+                    if entry.state.hasValue { valueChange += 1 }
+                    if entry.state == .empty, try registers.hasValue(entry.key) { valueChange -= 1 }
                 }
                 if let id = try registers.write(entry.key, entry.state) { known.append((id, entry)) }
             } catch { throw .sqlite(error) }
@@ -269,7 +280,10 @@ struct MemtableWriter: Sendable {
         // again whenever the cache is full.
         known.sort { $0.id < $1.id }
         for (id, entry) in known {
-            try sql { () throws(SQLiteError) in try registers.update(id, entry.key, entry.state) }
+            do throws(SQLiteError) {
+                if !entry.key.isSystem, try registers.hasValue(entry.key, inRow: id) { valueChange -= 1 }
+                try registers.update(id, entry.key, entry.state)
+            } catch { throw .sqlite(error) }
             rows += 1
             if rows % Self.rowsBetween == 0 { try between() }
         }

@@ -112,7 +112,9 @@ struct RegisterWriter {
     private let deleteToken: SQLiteStatement
     private let count: SQLiteStatement
     private let countValues: SQLiteStatement
-    private let one: SQLiteStatement
+    private let shortStateOfKey: SQLiteStatement
+    private let shortStateOfRow: SQLiteStatement
+    private let tokenPlaces: SQLiteStatement
     private var writer = ByteWriter()
     private var changes: [TokenChange] = []
 
@@ -130,8 +132,15 @@ struct RegisterWriter {
         deleteToken = try database.prepare("DELETE FROM tokens WHERE token = ?1 AND id = ?2")
         count = try database.prepare("UPDATE progress SET value = value + ?1 WHERE name = 'keys'")
         countValues = try database.prepare("UPDATE progress SET value = value + ?1 WHERE name = 'values'")
-        one = try database.prepare("SELECT state FROM registers WHERE key = ?1")
+        // A longer state has a value, whose overflow pages are then not read.
+        let shortState = "SELECT CASE WHEN length(state) <= \(Self.valuelessBytesMax) THEN state END FROM registers"
+        shortStateOfKey = try database.prepare(shortState + " WHERE key = ?1")
+        shortStateOfRow = try database.prepare(shortState + " WHERE id = ?1")
+        tokenPlaces = try database.prepare("SELECT token FROM tokens WHERE token >= ?1 ORDER BY token LIMIT ?2")
     }
+
+    // More than the row of any tombstone or promise takes.
+    private static let valuelessBytesMax = 128
 
     /// Adds a key's row or removes it: an empty state is kept in none. Returns the id of a row that is there and has another state now:
     /// it is left to ``update(_:_:_:)``.
@@ -205,12 +214,30 @@ struct RegisterWriter {
 
     /// Whether the table has a value for a key. A state that cannot be read counts as one.
     func hasValue(_ key: Key) throws(SQLiteError) -> Bool {
-        one.bind(1, key.bytes)
-        defer { one.reset() }
-        guard try one.step() else { return false }
-        do throws(StoreError) {
-            return try RegisterRow.decode(one.view(0), key: key, path: database.path).hasValue
-        } catch { return true }
+        shortStateOfKey.bind(1, key.bytes)
+        return try hasValue(key, by: shortStateOfKey)
+    }
+
+    /// The same for a key whose row is known.
+    func hasValue(_ key: Key, inRow id: Int64) throws(SQLiteError) -> Bool {
+        shortStateOfRow.bind(1, id)
+        return try hasValue(key, by: shortStateOfRow)
+    }
+
+    private func hasValue(_ key: Key, by statement: SQLiteStatement) throws(SQLiteError) -> Bool {
+        defer { statement.reset() }
+        guard try statement.step() else { return false }
+        let row = statement.view(0)
+        return row.isEmpty || (try? RegisterRow.decode(row, key: key, path: database.path))?.hasValue ?? true
+    }
+
+    /// Up to `limit` places of the order of tokens, from `first` on.
+    func tokenPlaces(from first: Int64, limit: Int) throws(SQLiteError) -> [Int64] {
+        tokenPlaces.bind(1, first)
+        tokenPlaces.bind(2, Int64(limit))
+        var places: [Int64] = []
+        while try tokenPlaces.step() { places.append(tokenPlaces.int64(0)) }
+        return places
     }
 
     /// Notes that a key's row came or went, for `takeTokenChanges`.

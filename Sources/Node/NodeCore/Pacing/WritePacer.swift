@@ -1,0 +1,128 @@
+import DequeModule
+import Wire
+
+/// Admission control for client writes: a write starts only when storage can take it. Until then it waits in order of
+/// arrival, and one that waits too long is refused before any replica has seen it.
+struct WritePacer<ID: Hashable> {
+    /// What becomes of a write.
+    enum Admission: Equatable {
+        case start
+        case wait
+        case refuse(PacingCause)
+    }
+
+    /// Writes up to this size wait only for a flush: the bound on operations limits their bytes.
+    static var smallBytesMax: Int { 2 << 10 }
+    /// Bytes of started large writes without an answer, and bytes that wait for the journal, at which large writes wait.
+    /// A disk that writes 30 MB a second syncs those of three coordinators within a round's timeout.
+    static var windowBytes: Int { 4 << 20 }
+
+    private struct Write {
+        let bytes: Int
+        var isStarted: Bool
+
+        var windowBytes: Int { bytes > WritePacer.smallBytesMax ? bytes : 0 }
+    }
+
+    private let waitingBytesMax: Int
+    private var budget: WriteBudget
+    private var alarm = PacingAlarm()
+    // The writes that are large or have waited, until they finish.
+    private var writes: [ID: Write] = [:]
+    private var queue: Deque<(id: ID, refuseAtMs: UInt64)> = []
+    private var waitingBytes = 0
+    private var startedBytes = 0
+    private var lastMs: UInt64 = 0
+    // Why the first write of the queue waits; nil when none does.
+    private var waitingFor: PacingCause?
+    private var waits: UInt64 = 0
+
+    /// `backlogBytesMax` is the backlog at which replicas refuse writes that have started; pacing stays below it.
+    init(backlogBytesMax: Int) {
+        waitingBytesMax = backlogBytesMax
+        budget = WriteBudget(excessBytesMax: backlogBytesMax / 4 * 3)
+    }
+
+    /// The main cause while writes are slowed noticeably.
+    var alarmCause: PacingCause? { alarm.cause }
+
+    /// Decides about a write of `bytes`. One that waits is returned by `next`, and may then ask again.
+    mutating func admit(_ id: ID, bytes: Int, refuseAtMs: UInt64, _ pressure: WritePressure, nowMs: UInt64)
+        -> Admission
+    {
+        if !writes.isEmpty, let write = writes[id] { return write.isStarted ? .start : .wait }
+        update(pressure, nowMs: nowMs)
+        let write = Write(bytes: bytes, isStarted: false)
+        if write.windowBytes == 0, budget.spendSmall(bytes) { return .start }
+        guard let cause = waitingFor ?? obstacle(to: write, pressure) else {
+            start(id, write)
+            return .start
+        }
+        guard nowMs < refuseAtMs, waitingBytes < waitingBytesMax else { return .refuse(cause) }
+        writes[id] = write
+        queue.append((id, refuseAtMs))
+        waitingBytes += bytes
+        waitingFor = cause
+        waits += 1
+        return .wait
+    }
+
+    /// The next write whose wait is over. Call it until it returns nil whenever time has passed or the journal has synced.
+    mutating func next(_ pressure: WritePressure, nowMs: UInt64) -> (id: ID, admission: Admission)? {
+        update(pressure, nowMs: nowMs)
+        while let (id, refuseAtMs) = queue.first {
+            guard let write = writes[id] else {
+                queue.removeFirst()
+                continue
+            }
+            let obstacle = obstacle(to: write, pressure)
+            if nowMs >= refuseAtMs {
+                finish(id)
+                return (id, .refuse(obstacle ?? waitingFor ?? .flush))
+            }
+            if let obstacle {
+                waitingFor = obstacle
+                return nil
+            }
+            queue.removeFirst()
+            waitingBytes -= write.bytes
+            start(id, write)
+            return (id, .start)
+        }
+        waitingFor = nil
+        return nil
+    }
+
+    /// Releases what a write holds, whether it has started or still waits.
+    mutating func finish(_ id: ID) {
+        guard !writes.isEmpty, let write = writes.removeValue(forKey: id) else { return }
+        if write.isStarted { startedBytes -= write.windowBytes } else { waitingBytes -= write.bytes }
+    }
+
+    /// The pacer's statistics.
+    var gauges: [NodeStatistics.Item] {
+        [
+            .init(name: "writes_paced_total", value: waits),
+            .init(name: "writes_waiting_bytes", value: UInt64(waitingBytes)),
+        ] + PacingCause.allCases.map { .init(name: "writes_slowed_by_\($0)", value: alarm.cause == $0 ? 1 : 0) }
+    }
+
+    private mutating func update(_ pressure: WritePressure, nowMs: UInt64) {
+        budget.update(pressure, nowMs: nowMs)
+        alarm.record(waitingFor, forMs: nowMs - lastMs)
+        lastMs = nowMs
+    }
+
+    private func obstacle(to write: Write, _ pressure: WritePressure) -> PacingCause? {
+        guard budget.isAvailable else { return .flush }
+        guard write.windowBytes > 0 else { return nil }
+        if pressure.unsyncedBytes >= Self.windowBytes { return .journal }
+        return startedBytes >= Self.windowBytes ? .replicas : nil
+    }
+
+    private mutating func start(_ id: ID, _ write: Write) {
+        budget.spend(write.bytes)
+        startedBytes += write.windowBytes
+        writes[id] = Write(bytes: write.bytes, isStarted: true)
+    }
+}

@@ -1,0 +1,13 @@
+import Wire
+
+extension RegisterReplica {
+    /// Whether an accept can be decided as if the key had no state, so that an overwrite needs no read from disk.
+    ///
+    /// An acceptor looks at the stored state only to compare its ballots with the accept's. Those of earlier runs are at most
+    /// the ballot ceiling that this run found, and the store bounds those of this run.
+    func acceptsUnread(_ accept: Accept, _ context: NodeContext) -> Bool {
+        // A full disk takes a write or not depending on the stored value.
+        guard context.store.readOnlyReason == nil, accept.ballot.time > context.ceiling.floor else { return false }
+        return context.store.exceedsStoredBallots(accept.ballot, of: accept.key) || Mutation.acceptsAllUnread.isOn
+    }
+}

@@ -1,0 +1,64 @@
+import NodeCore
+import Wire
+
+/// Keys of the active memtable that were written without a read and are assumed to have had a value in the database.
+///
+/// The flush counts exactly. Before it, the background looks these keys up so that the count of an idle node is exact too.
+struct AssumedValues {
+    /// Keys for the background to look up, and then its answer.
+    struct Check: Sendable {
+        let generation: UInt64
+        var keys: [Key]
+        /// How many of the keys that were looked up had no value.
+        var withoutValue = 0
+    }
+
+    /// Keys of one check while more keep coming, and once they have stopped.
+    private static let busyKeysMax = 16
+    private static let idleKeysMax = 512
+
+    // Numbers of the memtable's entries.
+    private var unchecked: [UInt32] = []
+    private var hasGrown = false
+    private var isChecking = false
+
+    mutating func append(entry number: Int) {
+        unchecked.append(UInt32(number))
+        hasGrown = true
+    }
+
+    /// The next check, unless one is under way or nothing is left.
+    mutating func nextCheck(of memtable: borrowing Memtable) -> Check? {
+        guard !isChecking, !unchecked.isEmpty else { return nil }
+        let count = min(unchecked.count, hasGrown ? Self.busyKeysMax : Self.idleKeysMax)
+        (hasGrown, isChecking) = (false, true)
+        defer { unchecked.removeLast(count) }
+        let entries = memtable.entries
+        return Check(generation: memtable.generation, keys: unchecked.suffix(count).map { entries[Int($0)].key })
+    }
+
+    /// The background has answered.
+    mutating func endCheck() { isChecking = false }
+}
+
+extension StorageEngine {
+    /// Whether a key that has just entered the active memtable had a value before, as far as memory knows.
+    func hadValueOrIsAssumedTo(_ key: Key) -> Bool {
+        for memtable in frozen.reversed() {
+            if let state = memtable.state(key) { return state.hasValue }
+        }
+        guard mayBeInDatabase(key) else { return false }
+        if let state = cache.peek(key) { return state.hasValue }
+        assumedValues.append(entry: active.entries.count - 1)
+        return true
+    }
+
+    /// Corrects the count by the background's last answer, and asks for the next one.
+    func checkAssumedValues(_ background: FlushWorker) {
+        if let check = background.takeCheckedValues(), check.generation == active.generation {
+            active.valueChange? += check.withoutValue
+            assumedValues.endCheck()
+        }
+        if let check = assumedValues.nextCheck(of: active) { background.checkValues(check) }
+    }
+}
