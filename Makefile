@@ -69,6 +69,7 @@ help:
 	@echo "make fuzz    run libFuzzer on each parser (or on FUZZ_TARGETS) for FUZZ_SECONDS"
 	@echo "make bench   measure the cluster that runs by 'make up'"
 	@echo "make figures  measure the tables of docs/benchmarks, in about ten minutes; ARGS=--update writes them into the page"
+	@echo "make bench-peers  measure Stormo beside NATS, Valkey, etcd and nginx, and write the result into docs/benchmarks"
 	@echo "make measure how long clients wait when nodes are killed (REPETITIONS times each) or added to MEASURE_KEYS keys"
 	@echo "make lint    lint the Swift, Python, shell and JavaScript files added since the first release"
 	@echo "make verify  check format and rules; writes nothing"
@@ -185,6 +186,11 @@ bench: release
 figures: release
 	$(BUILD) --product stormo-sim
 	Tests/Benchmarks/figures.py $(RELEASE) $(ARGS)
+
+.PHONY: bench-peers
+bench-peers: release
+	@.ci/packages python3 python3-venv
+	Tests/Benchmarks/peers.py $(RELEASE) $(ARGS)
 
 measure: tests
 	STORMO_MEASURE=$(REPETITIONS) STORMO_MEASURE_KEYS=$(MEASURE_KEYS) STORMO_BINARY=$(CURDIR)/$(RELEASE) $(TEST) --no-parallel --filter Measurements

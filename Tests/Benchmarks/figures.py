@@ -7,124 +7,40 @@ Each section starts a cluster of its own on this machine. All of them take about
 be otherwise idle. The section `simulator` needs stormo-sim in the program's folder."""
 
 import argparse
-import contextlib
-import http.client
 import itertools
 import json
 import os
 import pathlib
 import re
-import resource
 import signal
 import statistics
-import subprocess
-import sys
-import tempfile
 import threading
 import time
 
-HERE = pathlib.Path(__file__).resolve().parent
-PAGE = HERE.parents[1] / "docs/benchmarks/README.md"
+from figures_kit import (
+    HERE,
+    PAGE,
+    groups,
+    local_cluster,
+    markdown,
+    number,
+    output,
+    progress,
+)
+from queue_kit import prepare_process
+
 # A killed node stays down this long: longer than an election, and than a gateway's wait for a lost write.
 DOWN_SECONDS = 4
-HEALTHY_SECONDS_MAX = 90
-
-
-def progress(text):
-    print(f"{time.strftime('%T')} {text}", file=sys.stderr, flush=True)
 
 
 def sized(full, quick):
     return quick if options.quick else full
 
 
-def output(*command):
-    """Returns a command's standard output, and ends the script if the command fails."""
-    words = [str(word) for word in command]
-    result = subprocess.run(words, capture_output=True, text=True, check=False)
-    if result.returncode != 0:
-        raise SystemExit(f"{' '.join(words)} exited with {result.returncode}:\n{result.stdout}{result.stderr}")
-    return result.stdout
-
-
-def groups(pattern, text):
-    match = re.search(pattern, text)
-    if not match:
-        raise SystemExit(f"expected {pattern!r} in:\n{text}")
-    return match.groups()
-
-
-def number(value):
-    """Formats a measurement with three significant digits."""
-    rounded = float(f"{value:.3g}")
-    return f"{rounded:,.0f}" if rounded >= 100 else f"{rounded:g}"
-
-
-class Cluster:
-    """The processes of one `stormo up`."""
-
-    def __init__(self, data, supervisor):
-        self.data = data
-        self.supervisor = supervisor
-
-    @property
-    def state(self):
-        return json.loads((self.data / "up.json").read_text())
-
-    @property
-    def url(self):
-        return f"http://127.0.0.1:{self.state['gateway_ports'][0]}"
-
-    def pid(self, name):
-        return next(process["pid"] for process in self.state["processes"] if process["name"] == name)
-
-    def memory_mib(self, name):
-        (kib,) = groups(r"VmRSS:\s+(\d+)", pathlib.Path(f"/proc/{self.pid(name)}/status").read_text())
-        return int(kib) / 1024
-
-    def connect(self):
-        return http.client.HTTPConnection(self.url.removeprefix("http://"), timeout=30)
-
-    def run(self, *arguments):
-        return output(options.program, *arguments, "--data", self.data)
-
-    def wait_until(self, condition):
-        deadline = time.monotonic() + HEALTHY_SECONDS_MAX
-        while not condition():
-            if self.supervisor.poll() is not None or time.monotonic() > deadline:
-                raise SystemExit(f"the cluster is not healthy:\n{(self.data.parent / 'up.log').read_text()}")
-            time.sleep(0.3)
-
-    def is_healthy(self):
-        command = [options.program, "status", "--data", self.data]
-        return subprocess.run(command, capture_output=True, check=False).returncode == 0
-
-
-@contextlib.contextmanager
-def local_cluster(*flags, **environment):
-    with tempfile.TemporaryDirectory(prefix="stormo-figures-") as folder:
-        data, log = pathlib.Path(folder, "data"), pathlib.Path(folder, "up.log")
-        with log.open("w") as file:
-            command = [options.program, "up", "--http", "0", "--data", data, *map(str, flags)]
-            supervisor = subprocess.Popen(command, env=os.environ | environment, stdout=file, stderr=subprocess.STDOUT)
-        try:
-            cluster = Cluster(data, supervisor)
-            cluster.wait_until(lambda: " ready" in log.read_text())
-            yield cluster
-        finally:
-            supervisor.terminate()
-            supervisor.wait()
-
-
 def bench(cluster, workload, *flags):
-    """Returns the runs of one `stormo bench`."""
     progress(f"  bench {workload} {' '.join(flags)}")
     times = sized(["--duration", "4s"], ["--duration", "100ms", "--warm-up", "100ms", "--keys", "100"])
-    runs = json.loads(cluster.run("bench", *workload.split(), *flags, *times, "-o", "json"))["runs"]
-    for run in runs:
-        if run["errors"] or run.get("missing"):
-            raise SystemExit(f"operations of bench {workload} failed: {run}")
-    return runs
+    return cluster.bench(workload, *flags, *times)
 
 
 def latency(run):
@@ -139,7 +55,7 @@ def cpu_us(run, prefix):
 
 def keys():
     rows = [["operation", "in flight", "per second", "p50 ms", "p99 ms", "CPU µs per node"]]
-    with local_cluster("--apps", "none") as cluster:
+    with local_cluster(options.program, "--apps", "none") as cluster:
         for operation in ("put", "get", "cas"):
             for run in bench(cluster, f"kv {operation}", "--concurrency", "1,32,256"):
                 rows.append([operation, run["concurrency"], number(run["per_second"]), *latency(run), cpu_us(run, "node")])
@@ -149,7 +65,7 @@ def keys():
 def topics():
     rows = [["operation", "in flight", "records per second", "p50 ms", "p99 ms"]]
     flow = [["records per second", "publish to consumer, p50 ms", "p99 ms"]]
-    with local_cluster("--apps", "none") as cluster:
+    with local_cluster(options.program, "--apps", "none") as cluster:
         for run in bench(cluster, "topic flow", "--topic", "flow", "--rate", sized("2000,50000", "200")):
             flow.append([number(run["rate"]), *latency(run["delivery"])])
         for name, workload, flags in (
@@ -164,7 +80,7 @@ def topics():
 
 def gateway():
     rows = [["request", "per second", "p50 ms", "p99 ms", "gateway CPU µs"]]
-    with local_cluster("--apps", "none") as cluster:
+    with local_cluster(options.program, "--apps", "none") as cluster:
         for method in ("get", "put"):
             (run,) = bench(cluster, f"http {method}", "--concurrency", "64")
             rows.append([method.upper(), number(run["per_second"]), *latency(run), cpu_us(run, "gateway")])
@@ -209,7 +125,7 @@ def failover():
         "publish": lambda key: ("POST", "/topics/failover/records", {"records": [{"key": str(key), "value": key}]}),
     }
     stop, kills, pause = threading.Event(), [], f"{DOWN_SECONDS}s"
-    with local_cluster("--apps", "none", "--restart-pause", pause, "--restart-pause-max", pause) as cluster:
+    with local_cluster(options.program, "--apps", "none", "--restart-pause", pause, "--restart-pause-max", pause) as cluster:
         cluster.run("topic", "create", "failover", "--partitions", "6")
         writer = Client(cluster.connect(), requests["PUT of a key"], stop)
         for key in range(100):
@@ -247,7 +163,7 @@ def failover():
 def streams():
     idle, active = sized((10_000, 1_000), (100, 10))
     limits = {"STORMO_GATEWAY_STREAMS_MAX": "15000", "STORMO_GATEWAY_CONNECTIONS_MAX": "15000"}
-    with local_cluster("--at-once", 5, **limits) as cluster:
+    with local_cluster(options.program, "--at-once", 5, **limits) as cluster:
         text = output(HERE / "streams.py", cluster.url, "--idle", idle, "--active", active, "--seconds", sized(15, 2))
     idle_kib, mib = groups(r"idle clients \((-?\d+) KiB each\), (\d+) with", text)
     events, delay = groups(r"([\d,]+) a second, the latest (\d+) ms", text)
@@ -257,7 +173,7 @@ def streams():
 
 def alerts():
     floors, warm_up, seconds = sized((100_000, 45, 90), (1_000, 1, 2))
-    with local_cluster("--apps", "energy") as cluster:
+    with local_cluster(options.program, "--apps", "energy") as cluster:
         text = output(HERE / "energy-latency.py", cluster.url, "--floors", floors, "--warm-up", warm_up, "--seconds", seconds)
         memory = cluster.memory_mib("detector")
     progress(text)
@@ -270,7 +186,7 @@ def alerts():
 def fleet():
     drones, seconds = sized((10_000, 180), (100, 3))
     # Orders also arrive at ten times their rate: 50 per second.
-    with local_cluster("--apps", "fleet", "--flight-speed", 10, "--drones", drones, "--orders", 300) as cluster:
+    with local_cluster(options.program, "--apps", "fleet", "--flight-speed", 10, "--drones", drones, "--orders", 300) as cluster:
         time.sleep(seconds)
         connection = cluster.connect()
         connection.request("GET", "/fleet/service-levels")
@@ -291,11 +207,6 @@ def simulator():
         (rate,) = groups(r"(\d+) histories per minute", text)
         rows.append([name, seeds, number(int(rate))])
     return [rows]
-
-
-def markdown(rows):
-    lines = [f"| {' | '.join(map(str, row))} |\n" for row in rows]
-    return lines[0] + "|---" * len(rows[0]) + "|\n" + "".join(lines[1:])
 
 
 def replace_in_page(table):
@@ -321,11 +232,7 @@ if unknown := [name for name in options.sections if name not in SECTIONS]:
 if not os.access(options.program, os.X_OK):
     parser.error(f"{options.program} is not a program")
 
-# The gateway inherits the limit, and needs a descriptor per stream.
-_, descriptors = resource.getrlimit(resource.RLIMIT_NOFILE)
-resource.setrlimit(resource.RLIMIT_NOFILE, (descriptors, descriptors))
-# Unwinding stops the cluster.
-signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))
+prepare_process()
 chosen = options.sections or list(SECTIONS)
 for position, name in enumerate(chosen, 1):
     progress(f"{name} ({position} of {len(chosen)})")

@@ -1,0 +1,112 @@
+"""What the scripts that write docs/benchmarks share: commands, tables, and a local cluster."""
+
+import contextlib
+import http.client
+import json
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+import time
+
+HERE = pathlib.Path(__file__).resolve().parent
+PAGE = HERE.parents[1] / "docs/benchmarks/README.md"
+HEALTHY_SECONDS_MAX = 90
+
+
+def progress(text):
+    print(f"{time.strftime('%T')} {text}", file=sys.stderr, flush=True)
+
+
+def output(*command):
+    """Returns a command's standard output, and ends the script if the command fails."""
+    words = [str(word) for word in command]
+    result = subprocess.run(words, capture_output=True, text=True, check=False)
+    if result.returncode != 0:
+        raise SystemExit(f"{' '.join(words)} exited with {result.returncode}:\n{result.stdout}{result.stderr}")
+    return result.stdout
+
+
+def groups(pattern, text):
+    match = re.search(pattern, text)
+    if not match:
+        raise SystemExit(f"expected {pattern!r} in:\n{text}")
+    return match.groups()
+
+
+def number(value):
+    """Formats a measurement with three significant digits."""
+    rounded = float(f"{value:.3g}")
+    return f"{rounded:,.0f}" if rounded >= 100 else f"{rounded:g}"
+
+
+def markdown(rows):
+    lines = [f"| {' | '.join(map(str, row))} |\n" for row in rows]
+    return lines[0] + "|---" * len(rows[0]) + "|\n" + "".join(lines[1:])
+
+
+class Cluster:
+    """The processes of one `stormo up`."""
+
+    def __init__(self, program, data, supervisor):
+        self.program = program
+        self.data = data
+        self.supervisor = supervisor
+
+    @property
+    def state(self):
+        return json.loads((self.data / "up.json").read_text())
+
+    @property
+    def url(self):
+        return f"http://127.0.0.1:{self.state['gateway_ports'][0]}"
+
+    def pid(self, name):
+        return next(process["pid"] for process in self.state["processes"] if process["name"] == name)
+
+    def memory_mib(self, name):
+        (kib,) = groups(r"VmRSS:\s+(\d+)", pathlib.Path(f"/proc/{self.pid(name)}/status").read_text())
+        return int(kib) / 1024
+
+    def connect(self):
+        return http.client.HTTPConnection(self.url.removeprefix("http://"), timeout=30)
+
+    def run(self, *arguments):
+        return output(self.program, *arguments, "--data", self.data)
+
+    def bench(self, workload, *flags):
+        """Returns the runs of one `stormo bench`, and ends the script if an operation failed."""
+        runs = json.loads(self.run("bench", *workload.split(), *flags, "-o", "json"))["runs"]
+        for run in runs:
+            if run["errors"] or run.get("missing"):
+                raise SystemExit(f"operations of bench {workload} failed: {run}")
+        return runs
+
+    def wait_until(self, condition):
+        deadline = time.monotonic() + HEALTHY_SECONDS_MAX
+        while not condition():
+            if self.supervisor.poll() is not None or time.monotonic() > deadline:
+                raise SystemExit(f"the cluster is not healthy:\n{(self.data.parent / 'up.log').read_text()}")
+            time.sleep(0.3)
+
+    def is_healthy(self):
+        command = [self.program, "status", "--data", self.data]
+        return subprocess.run(command, capture_output=True, check=False).returncode == 0
+
+
+@contextlib.contextmanager
+def local_cluster(program, *flags, **environment):
+    with tempfile.TemporaryDirectory(prefix="stormo-figures-") as folder:
+        data, log = pathlib.Path(folder, "data"), pathlib.Path(folder, "up.log")
+        with log.open("w") as file:
+            command = [program, "up", "--http", "0", "--data", data, *map(str, flags)]
+            supervisor = subprocess.Popen(command, env=os.environ | environment, stdout=file, stderr=subprocess.STDOUT)
+        try:
+            cluster = Cluster(program, data, supervisor)
+            cluster.wait_until(lambda: " ready" in log.read_text())
+            yield cluster
+        finally:
+            supervisor.terminate()
+            supervisor.wait()

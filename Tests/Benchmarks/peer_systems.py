@@ -1,0 +1,326 @@
+"""The systems that peers.py compares, each as three servers on loopback (nginx as one).
+
+A system has a method for each kind of work that it supports. The method takes the number of operations in flight and returns
+operations per second."""
+
+import concurrent.futures
+import contextlib
+import itertools
+import json
+import os
+import random
+import socket
+import subprocess
+import time
+
+from figures_kit import HERE, groups, local_cluster, output
+from peer_clients import (
+    GrpcSession,
+    NatsSession,
+    PeerError,
+    field,
+    fields,
+    grpc_headers,
+)
+
+VALUE = b"v" * 100
+RECORD = b'{"note":"%b"}' % (b"r" * 189)
+HTTP_KEYS = 10_000
+WARM_UP_SECONDS = 1
+START_SECONDS_MAX = 60
+FILL_CLIENTS = 256
+
+
+def free_ports(count):
+    with contextlib.ExitStack() as stack:
+        return [stack.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1] for _ in range(count)]
+
+
+class System:
+    """`start` launches the servers and stores the keys. Closing `stack` stops the servers."""
+
+    def __init__(self, options, folder, stack):
+        self.options, self.stack = options, stack
+        self.folder = folder / self.name
+        self.folder.mkdir()
+        self.pids = []
+
+    def tool(self, name):
+        return self.options.tools / "bin" / name
+
+    def launch(self, *command):
+        with (self.folder / "servers.log").open("a") as log:
+            server = subprocess.Popen([str(word) for word in command], cwd=self.folder, stdout=log, stderr=log)
+        self.stack.callback(server.wait)
+        self.stack.callback(server.kill)
+        self.pids.append(server.pid)
+        return server
+
+    def wait_for(self, attempt):
+        """Returns the first true result of `attempt`, which may fail while the servers start or elect a leader."""
+        deadline, failure = time.monotonic() + START_SECONDS_MAX, None
+        while time.monotonic() < deadline:
+            try:
+                if result := attempt():
+                    return result
+            except (OSError, PeerError) as error:
+                failure = error
+            time.sleep(0.2)
+        raise SystemExit(f"{self.name} is not ready ({failure}):\n{(self.folder / 'servers.log').read_text()[-4000:]}")
+
+    def wrk(self, url, method, connections):
+        def run(seconds):
+            flags = ["-t", 1, "-c", connections, "-d", seconds, "--timeout", 30, "-s", HERE / "peers-wrk.lua"]
+            text = output(self.tool("wrk"), *flags, url, "--", method, min(HTTP_KEYS, self.options.keys))
+            if "Non-2xx" in text or "Socket errors" in text:
+                raise SystemExit(f"requests to {self.name} failed:\n{text}")
+            return float(*groups(r"Requests/sec:\s+([\d.]+)", text))
+
+        run(WARM_UP_SECONDS)
+        return run(self.options.seconds)
+
+
+class Stormo(System):
+    name = "Stormo"
+    durability = "synced by 2 of 3; a record by every in-sync replica"
+
+    def start(self):
+        self.version = output(self.options.program, "--version").strip()
+        self.cluster = self.stack.enter_context(local_cluster(self.options.program, "--apps", "none"))
+        self.pids = [process["pid"] for process in self.cluster.state["processes"]]
+        # This workload first writes every key.
+        self.cluster.bench("kv get", "--keys", self.options.keys, "--concurrency", 1, "--duration", "100ms", "--warm-up", "100ms")
+        keys = range(min(HTTP_KEYS, self.options.keys))
+        with concurrent.futures.ThreadPoolExecutor(32) as pool:
+            list(pool.map(self.write_over_http, (keys[first::32] for first in range(32))))
+
+    def write_over_http(self, keys):
+        """Stores the keys of peers-wrk.lua."""
+        body = json.dumps({"value": VALUE[2:].decode()})
+        with contextlib.closing(self.cluster.connect()) as connection:
+            for key in keys:
+                connection.request("PUT", f"/kv/http:{key}", body, {"Content-Type": "application/json"})
+                response = connection.getresponse()
+                text = response.read().decode()
+                if response.status != 200:
+                    raise SystemExit(f"the gateway refused a PUT: {text}")
+
+    def bench(self, workload, in_flight, *flags):
+        times = ["--duration", f"{self.options.seconds}s", "--warm-up", f"{WARM_UP_SECONDS}s"]
+        (run,) = self.cluster.bench(workload, "--concurrency", in_flight, "--keys", self.options.keys, *times, *flags)
+        return run["per_second"]
+
+    def put(self, in_flight):
+        return self.bench("kv put", in_flight, "--value-bytes", len(VALUE))
+
+    def cas(self, in_flight):
+        return self.bench("kv cas", in_flight, "--value-bytes", len(VALUE))
+
+    def get(self, in_flight):
+        return self.bench("kv get", in_flight, "--value-bytes", len(VALUE))
+
+    def publish(self, in_flight):
+        return self.bench("topic publish", in_flight, "--record-bytes", len(RECORD), "--batch", 1)
+
+    def http_get(self, connections):
+        return self.wrk(self.cluster.url, "GET", connections)
+
+    def http_put(self, connections):
+        return self.wrk(self.cluster.url, "PUT", connections)
+
+
+class DrivenSystem(System):
+    """A system under a load generator of peer_clients.py. A subclass connects to its leader and defines the clients."""
+
+    cas_keys = (b"cas.%d" % number for number in itertools.count())
+
+    def fill(self):
+        keys = [b"key.%d" % number for number in range(self.options.keys)]
+        with self.connect() as session:
+            for _ in session.run([self.writer(keys[first::FILL_CLIENTS]) for first in range(min(FILL_CLIENTS, len(keys)))]):
+                pass
+
+    def random_keys(self):
+        while True:
+            yield b"key.%d" % (random.random() * self.options.keys)
+
+    def rate(self, session, clients):
+        with session:
+            return session.rate(clients, WARM_UP_SECONDS, self.options.seconds)
+
+    def put(self, in_flight):
+        return self.rate(self.connect(), [self.writer(self.random_keys()) for _ in range(in_flight)])
+
+    def cas(self, in_flight):
+        return self.rate(self.connect(), [self.swapper(next(self.cas_keys)) for _ in range(in_flight)])
+
+    def get(self, in_flight):
+        return self.rate(self.connect(), [self.reader(self.random_keys()) for _ in range(in_flight)])
+
+
+class Nats(DrivenSystem):
+    name = "NATS"
+    durability = "synced by 2 of 3 (`sync_interval: always`)"
+
+    def start(self):
+        program = self.options.tools / "python/bin/nats-server"
+        (self.version,) = groups(r"v([\d.]+)", output(program, "--version"))
+        ports = free_ports(6)
+        self.ports = {f"n{index}": port for index, port in enumerate(ports[:3])}
+        for (name, port), route in zip(self.ports.items(), ports[3:], strict=True):
+            settings = {
+                "server_name": name,
+                "listen": f"127.0.0.1:{port}",
+                "jetstream": {"store_dir": str(self.folder / name), "sync_interval": "always"},
+                "cluster": {"name": "peers", "listen": f"127.0.0.1:{route}", "routes": [f"nats://127.0.0.1:{to}" for to in ports[3:]]},
+            }
+            (self.folder / f"{name}.conf").write_text(json.dumps(settings, indent=1))
+            self.launch(program, "-c", f"{name}.conf")
+        # A key-value bucket is a stream that keeps the last message of each subject.
+        self.create("KV_bench", subjects=["$KV.bench.>"], max_msgs_per_subject=1, discard="new", allow_rollup_hdrs=True, deny_delete=True)
+        self.create("records", subjects=["records"])
+        self.fill()
+
+    def manage(self, action, stream, body=b""):
+        with NatsSession(self.ports["n0"]) as session:
+            # Nobody responds before JetStream is up.
+            session.socket.settimeout(2)
+            return json.loads(session.call((f"$JS.API.STREAM.{action}.{stream}".encode(), b"", body)))
+
+    def create(self, stream, **settings):
+        body = json.dumps({"name": stream, "storage": "file", "num_replicas": 3, **settings}).encode()
+        self.wait_for(lambda: self.manage("CREATE", stream, body))
+
+    def connect(self, stream="KV_bench"):
+        return NatsSession(self.ports[self.wait_for(lambda: self.manage("INFO", stream)["cluster"].get("leader"))])
+
+    def writer(self, keys):
+        for key in keys:
+            yield b"$KV.bench." + key, b"", VALUE
+
+    def swapper(self, key):
+        sequence = b"0"
+        while True:
+            response = yield b"$KV.bench." + key, b"NATS/1.0\r\nNats-Expected-Last-Subject-Sequence: %b\r\n\r\n" % sequence, VALUE
+            sequence = response.partition(b'"seq":')[2].rstrip(b"}")
+
+    def reader(self, keys):
+        """Asks the stream's leader. A direct get is faster, but any replica may serve it with an old value."""
+        for key in keys:
+            yield b"$JS.API.STREAM.MSG.GET.KV_bench", b"", b'{"last_by_subj":"$KV.bench.%b"}' % key
+
+    def publisher(self):
+        while True:
+            yield b"records", b"", RECORD
+
+    def publish(self, in_flight):
+        return self.rate(self.connect("records"), [self.publisher() for _ in range(in_flight)])
+
+
+class Etcd(DrivenSystem):
+    """The field numbers are those of etcd's rpc.proto."""
+
+    name = "etcd"
+    durability = "synced by 2 of 3"
+    PUT, RANGE, TXN, STATUS = (grpc_headers(b"/etcdserverpb." + method) for method in (b"KV/Put", b"KV/Range", b"KV/Txn", b"Maintenance/Status"))
+
+    def start(self):
+        (self.version,) = groups(r"etcd Version: (\S+)", output(self.tool("etcd"), "--version"))
+        ports = free_ports(6)
+        self.ports = ports[:3]
+        members = {f"e{index}": f"http://127.0.0.1:{port}" for index, port in enumerate(ports[3:])}
+        for (name, peer_url), port in zip(members.items(), self.ports, strict=True):
+            url = f"http://127.0.0.1:{port}"
+            self.launch(
+                *(self.tool("etcd"), "--name", name, "--data-dir", name, "--logger", "zap", "--log-level", "error"),
+                *("--listen-client-urls", url, "--advertise-client-urls", url),
+                *("--listen-peer-urls", peer_url, "--initial-advertise-peer-urls", peer_url),
+                *("--initial-cluster", ",".join(map("=".join, members.items()))),
+            )
+        self.fill()
+
+    def is_leader(self, port):
+        with GrpcSession(port) as session:
+            status = fields(session.call((self.STATUS, b"")))
+        member, leader = fields(status[1])[2], status.get(4)
+        return member == leader
+
+    def connect(self):
+        return GrpcSession(self.wait_for(lambda: next(filter(self.is_leader, self.ports), None)))
+
+    def writer(self, keys):
+        value = field(2, VALUE)
+        for key in keys:
+            yield self.PUT, field(1, key) + value
+
+    def swapper(self, key):
+        comparison, put = field(2, 2) + field(3, key), field(2, field(2, field(1, key) + field(2, VALUE)))
+        revision = 0
+        while True:
+            response = fields((yield self.TXN, field(1, comparison + field(6, revision)) + put))
+            if not response.get(2):
+                raise PeerError(f"the comparison of {key} failed")
+            revision = fields(response[1])[3]
+
+    def reader(self, keys):
+        for key in keys:
+            if VALUE not in (yield self.RANGE, field(1, key)):
+                raise PeerError(f"{key} is missing")
+
+
+class Valkey(System):
+    name = "Valkey"
+    durability = "synced by the primary, received by 1 of 2 replicas (`appendfsync always`, `WAIT 1`)"
+
+    def start(self):
+        (self.version,) = groups(r"v=(\S+)", output(self.tool("valkey-server"), "--version"))
+        self.port, *replicas = free_ports(3)
+        for port in (self.port, *replicas):
+            (self.folder / str(port)).mkdir()
+            self.launch(
+                *(self.tool("valkey-server"), "--bind", "127.0.0.1", "--port", port, "--dir", port, "--save", ""),
+                *("--appendonly", "yes", "--appendfsync", "always", "--repl-diskless-sync-delay", 0),
+                *(("--replicaof", "127.0.0.1", self.port) if port in replicas else ()),
+            )
+        command = [self.tool("valkey-cli"), "-p", str(self.port), "info", "replication"]
+        self.wait_for(lambda: subprocess.run(command, capture_output=True, check=False).stdout.count(b"state=online") == 2)
+        self.benchmark("-n", self.options.keys, "--sequential", "-P", 32, "SET", "key:__rand_int__", "__data__")
+
+    def benchmark(self, *arguments):
+        return output(self.tool("valkey-benchmark"), "-p", self.port, "-r", self.options.keys, "-d", len(VALUE), "--csv", *arguments)
+
+    def put(self, in_flight):
+        times = ["--warmup", WARM_UP_SECONDS, "--duration", self.options.seconds]
+        text = self.benchmark("-c", in_flight, *times, "SET", "key:__rand_int__", "__data__", ";", "WAIT", 1, 0)
+        # The tool counts both commands.
+        return float(*groups(r'WAIT[^"]*","([\d.]+)"', text)) / 2
+
+
+class Nginx(System):
+    name = "nginx"
+    durability = "stores nothing: both rows are a GET of one static file"
+
+    def start(self):
+        program = self.options.tools / "sbin/nginx"
+        (self.version,) = groups(r"nginx/(\S+)", subprocess.run([program, "-v"], capture_output=True, text=True, check=True).stderr)
+        (port,) = free_ports(1)
+        self.url = f"http://127.0.0.1:{port}"
+        (self.folder / "value").write_bytes(RECORD)
+        paths = "".join(f"{kind}_temp_path {kind};" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
+        (self.folder / "nginx.conf").write_text(f"""
+            daemon off; worker_processes auto; pid nginx.pid; {"user root;" if os.getuid() == 0 else ""}
+            events {{}}
+            http {{
+                access_log off; keepalive_requests 1000000000; open_file_cache max=10; default_type application/json; {paths}
+                server {{ listen 127.0.0.1:{port}; location ~ ^/kv/ {{ alias value; }} }}
+            }}""")
+        master = self.launch(program, "-p", self.folder, "-c", "nginx.conf", "-e", "stderr")
+        # A killed master would leave its workers running.
+        self.stack.callback(master.wait)
+        self.stack.callback(master.terminate)
+        self.wait_for(lambda: socket.create_connection(("127.0.0.1", port)).close() is None)
+
+    def http_get(self, connections):
+        return self.wrk(self.url, "GET", connections)
+
+    http_put = http_get
