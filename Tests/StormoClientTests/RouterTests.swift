@@ -218,6 +218,28 @@ import WireTransport
         await cluster.stop()
     }
 
+    @Test func `an overloaded write is not sent again when a node could delay it beyond its deadline`() async throws {
+        let cluster = try await FakeCluster.start(1)
+        let firstMs = Mutex<UInt64?>(nil)
+        // The node refuses at first, and delays what comes in the last quarter of the operation's time.
+        cluster.nodes[0].script { [refusal = cluster.nodes[0].refusal(.overloaded)] message in
+            guard case .writeRequest = message else { return nil }
+            let nowMs = SystemClock.monotonicMs
+            let elapsedMs = firstMs.withLock { firstMs in
+                firstMs = firstMs ?? nowMs
+                return nowMs - (firstMs ?? nowMs)
+            }
+            return elapsedMs < 1_500 ? .answer(refusal) : .silence
+        }
+        try await cluster.withClient({ $0.operationTimeoutMs = 2_000 }) { client in
+            _ = await #expect(throws: ClientError.overloaded("overloaded by n1")) {
+                try await client.put(Key("k"), [1])
+            }
+        }
+        #expect(cluster.nodes[0].received.count > 1)
+        await cluster.stop()
+    }
+
     @Test func aSilentNodeCostsOneAttemptAndIsThenAvoidedUntilItSpeaks() async throws {
         let cluster = try await FakeCluster.start(3)
         let key = try key(at: 1, cluster)

@@ -36,6 +36,7 @@ final class Operation: @unchecked Sendable {
     let safety: Safety
     /// When it ends without an answer.
     let deadline: NIODeadline
+    private let timeoutMs: Int64
     /// How long one node may be silent before another is asked too, in milliseconds.
     let attemptMs: Int64
     /// The trace that it belongs to; nil for most.
@@ -69,6 +70,7 @@ final class Operation: @unchecked Sendable {
         self.route = route
         self.safety = safety
         deadline = .now() + .milliseconds(Int64(timeoutMs))
+        self.timeoutMs = Int64(timeoutMs)
         self.attemptMs = Int64(attemptMs)
         self.completion = completion
         backoff = Backoff(pauseMs: ClientLimits.roundPauseMs)
@@ -78,6 +80,13 @@ final class Operation: @unchecked Sendable {
 
     /// Whether it must not go to a second node once a first may have taken it.
     var isOnce: Bool { safety == .once }
+
+    /// The refusal that ends a write for which overloaded nodes have left less than half of its time; nil if it may be sent. The next node
+    /// could delay it beyond the deadline, which would turn a certain refusal into an unknown outcome.
+    func finalOverload(at now: NIODeadline) -> ClientError? {
+        guard isOnce, case .overloaded? = lastError, deadline - now < .milliseconds(timeoutMs / 2) else { return nil }
+        return lastError
+    }
 
     /// Gives the result to who waits, the first time.
     func complete(_ result: Result<Message, ClientError>) {

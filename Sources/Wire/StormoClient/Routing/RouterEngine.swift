@@ -172,6 +172,7 @@ final class RouterEngine: @unchecked Sendable {
     private func dispatch(_ operation: Operation, _ now: NIODeadline) {
         guard lifecycle != .closed else { return operation.complete(.failure(.closed)) }
         guard !operation.isDone else { return }
+        if let refusal = operation.finalOverload(at: now) { return fail(operation, refusal) }
         let direct = open.choose(for: operation, in: ring)
         let target = direct == nil ? forwardingTarget(of: operation, now) : nil
         guard let link = target == nil ? direct : open.chooseForwarder(for: operation),
