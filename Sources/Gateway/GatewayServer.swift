@@ -69,7 +69,7 @@ package struct GatewayServer: Service {
             try? await services.client.waitUntilReady(timeoutMs: configuration.limits.startMs)
         }
         let listener: HTTPListener
-        do { listener = try await HTTPListener(pipeline) } catch {
+        do { listener = try await HTTPListener(pipeline, clientLoop: services.client.eventLoop) } catch {
             throw Self.gatewayError(error, "\(configuration.host):\(configuration.port)")
         }
         await withTaskCancellationOrGracefulShutdownHandler {

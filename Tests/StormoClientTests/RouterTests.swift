@@ -1,3 +1,4 @@
+import NIOCore
 import Synchronization
 import TestKit
 import Testing
@@ -40,6 +41,24 @@ import WireTransport
             }
         }
         #expect(asked == 120 && cluster.nodes.allSatisfy { !$0.received.isEmpty })
+        await cluster.stop()
+    }
+
+    @Test func `tasks that prefer the client's executor send and resume on its event loop`() async throws {
+        let cluster = try await FakeCluster.start(3)
+        try await cluster.withClient { client in
+            try await withThrowingDiscardingTaskGroup { group in
+                for key in keys(60) {
+                    group.addTask(executorPreference: client.taskExecutor) {
+                        #expect(client.eventLoop.inEventLoop)
+                        try await client.put(key, key.bytes)
+                        #expect(try await client.get(key)?.value == key.bytes)
+                        #expect(client.eventLoop.inEventLoop)
+                    }
+                }
+            }
+            #expect(!client.eventLoop.inEventLoop)
+        }
         await cluster.stop()
     }
 

@@ -10,9 +10,9 @@ import Wire
     /// A thousand operations of 1, 2, … 1000 µs, split over all workers.
     private func tally() -> BenchTally {
         let recorder = LatencyRecorder()
-        for us in 1...1_000 { recorder.record(worker: us, latencyNs: UInt64(us) * 1_000, items: 2) }
-        recorder.record(worker: 3, error: "no quorum", detail: "no quorum: 1 of 3 answered")
-        recorder.record(worker: 3, error: "no quorum", detail: "no quorum: 0 of 3 answered")
+        for us in 1...1_000 { recorder.record(latencyNs: UInt64(us) * 1_000, items: 2) }
+        recorder.record(error: "no quorum", detail: "no quorum: 1 of 3 answered")
+        recorder.record(error: "no quorum", detail: "no quorum: 0 of 3 answered")
         return recorder.total
     }
 
@@ -30,8 +30,8 @@ import Wire
 
     @Test func `times beyond the scale count as the longest`() {
         let recorder = LatencyRecorder()
-        recorder.record(worker: 0, latencyNs: .max, items: 1)
-        recorder.record(worker: 0, latencyNs: 0, items: 1)
+        recorder.record(latencyNs: .max, items: 1)
+        recorder.record(latencyNs: 0, items: 1)
         #expect(recorder.total.latencies.totalCount == 2)
     }
 

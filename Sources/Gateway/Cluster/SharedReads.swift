@@ -31,11 +31,11 @@ final class SharedReads<Question: Hashable & Sendable, Answer: Sendable>: Sendab
         if trace?.isSampled == true { return read(question, trace, done) }
         let caller = Caller(trace: trace, done: done)
         let isFirst = waiting.withLock { waiting in
-            guard waiting[question] != nil else {
+            guard let index = waiting.index(forKey: question) else {
                 waiting[question] = []
                 return true
             }
-            waiting[question]?.append(caller)
+            waiting.values[index].append(caller)
             return false
         }
         if isFirst { ask(question, for: [caller]) }
@@ -45,11 +45,8 @@ final class SharedReads<Question: Hashable & Sendable, Answer: Sendable>: Sendab
         if callers.count > 1 { countShared(callers.count - 1) }
         read(question, callers.first?.trace) { answer in
             let next = self.waiting.withLock { waiting in
-                guard let next = waiting[question], !next.isEmpty else {
-                    waiting[question] = nil
-                    return [Caller]()
-                }
-                waiting[question] = []
+                let next = waiting.removeValue(forKey: question) ?? []
+                if !next.isEmpty { waiting[question] = [] }
                 return next
             }
             if !next.isEmpty { self.ask(question, for: next) }

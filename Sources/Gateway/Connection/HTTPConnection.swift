@@ -14,9 +14,9 @@ struct HTTPConnection {
         /// Run the route's handler, then call `beginResponse`.
         case handle
         /// The request is malformed or too slow: respond with this problem.
-        case refuse(Problem)
+        indirect case refuse(Problem)
         /// The same for a request that has its response already: count it.
-        case abandon(Problem)
+        indirect case abandon(Problem)
         /// The client has left: end its stream, then call `endResponse`.
         case cancelStream
         /// Call `flushed` once all written bytes have left.

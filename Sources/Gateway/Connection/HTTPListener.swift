@@ -2,6 +2,7 @@ import Logging
 import NIOCore
 import NIOPosix
 import Wire
+import WireTransport
 
 /// The listening socket of a gateway and its open connections.
 struct HTTPListener: Sendable {
@@ -9,9 +10,10 @@ struct HTTPListener: Sendable {
     private let connections: OpenConnections
 
     /// Listens on the configured address.
-    init(_ pipeline: CurrentPipeline) async throws {
+    /// - Parameter clientLoop: the event loop of the gateway's client.
+    init(_ pipeline: CurrentPipeline, clientLoop: any EventLoop) async throws {
         let configuration = pipeline.value.configuration
-        let loops = MultiThreadedEventLoopGroup.singleton
+        let loops = Self.loops(beside: clientLoop)
         let executors = Dictionary(
             uniqueKeysWithValues: loops.makeIterator().map { (ObjectIdentifier($0), LoopExecutor($0)) })
         let connections = OpenConnections(
@@ -34,6 +36,13 @@ struct HTTPListener: Sendable {
                 }
             }
             .bind(host: configuration.host, port: configuration.port).get()
+    }
+
+    /// The event loops that serve connections. Of two CPUs the gateway can seldom have both, so it keeps every request on its client's
+    /// loop: a second loop would add two thread changes per request, and halve the batches that go to the nodes.
+    private static func loops(beside clientLoop: any EventLoop) -> any EventLoopGroup {
+        let all = MultiThreadedEventLoopGroup.singleton
+        return Array(all.makeIterator()).count > 2 ? all : clientLoop
     }
 
     var port: Int? { socket.localAddress?.port }

@@ -9,8 +9,8 @@ enum RequestPart {
     case head(RequestHead)
     case body(ByteBuffer)
     case end
-    /// The input is not HTTP. No part follows.
-    case malformed(Problem)
+    /// The input is not HTTP. No part follows. Indirect, to keep the other parts small.
+    indirect case malformed(Problem)
 }
 
 /// Turns the bytes of a connection into parts of requests. SwiftNIO's parser reads them, except for a request that repeats the headers of

@@ -38,24 +38,23 @@ struct ResponseWriter: Sendable {
         // Capacities are rounded up to a power of two: with a short body this is 1 KiB.
         var bytes = channel.allocator.buffer(capacity: 768 + response.body.count)
         bytes.writeStaticString(framing.isHTTP10 ? "HTTP/1.0 " : "HTTP/1.1 ")
-        bytes.writeString("\(status.code) \(status.reasonPhrase)\r\n")
+        bytes.writeString(response.status.code == 200 ? "200 OK\r\n" : "\(status.code) \(status.reasonPhrase)\r\n")
         bytes.writeBytes(commonHeaders)
-        for field in response.headers {
-            bytes.writeString(field.name.rawName)
-            bytes.writeStaticString(": ")
-            bytes.writeString(field.value)
-            bytes.writeStaticString("\r\n")
+        for field in response.headers { bytes.writeHeader(field.name.rawName, field.value) }
+        if let stamp = response.stamp {
+            bytes.writeHeader("Date", stamp.date)
+            bytes.writeHeader("X-Request-Id", stamp.requestID)
+            bytes.writeHeader("Traceparent", stamp.traceparent)
         }
         if framing.isLast {
-            bytes.writeStaticString("Connection: close\r\n")
+            bytes.writeHeader("Connection", "close")
         } else if framing.isHTTP10 {
-            bytes.writeStaticString("Connection: keep-alive\r\n")
+            bytes.writeHeader("Connection", "keep-alive")
         }
         if response.stream != nil {
-            if !framing.isHTTP10 { bytes.writeStaticString("Transfer-Encoding: chunked\r\n") }
+            if !framing.isHTTP10 { bytes.writeHeader("Transfer-Encoding", "chunked") }
         } else if status.mayHaveResponseBody {
-            bytes.writeStaticString("Content-Length: ")
-            bytes.writeString("\(response.body.count)\r\n")
+            bytes.writeHeader("Content-Length", String(response.body.count))
         }
         bytes.writeStaticString("\r\n")
         if status.mayHaveResponseBody, !framing.omitsBody { bytes.writeBytes(response.body) }
@@ -91,4 +90,25 @@ struct ResponseWriter: Sendable {
     }
 
     private static let chunkEnd = ByteBuffer(staticString: "\r\n")
+}
+
+extension ByteBuffer {
+    /// Writes a header line in one step: each write to a buffer checks its capacity and ownership anew.
+    fileprivate mutating func writeHeader(_ name: String, _ value: String) {
+        writeWithUnsafeMutableBytes(minimumWritableBytes: name.utf8.count + value.utf8.count + 4) { line in
+            var count = 0
+            func append(_ text: String) {
+                var text = text
+                count += text.withUTF8 {
+                    UnsafeMutableRawBufferPointer(rebasing: line[count...]).copyMemory(from: UnsafeRawBufferPointer($0))
+                    return $0.count
+                }
+            }
+            append(name)
+            append(": ")
+            append(value)
+            append("\r\n")
+            return count
+        }
+    }
 }

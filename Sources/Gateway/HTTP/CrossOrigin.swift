@@ -24,7 +24,6 @@ struct CrossOrigin: Sendable {
 
     /// What every answer to such a page says.
     func headers(for origin: String?) -> HTTPFields {
-        guard !origins.isEmpty else { return [:] }
         var headers: HTTPFields = [.vary: "Origin"]
         guard let origin, allows(origin) else { return headers }
         headers[.accessControlAllowOrigin] = origin

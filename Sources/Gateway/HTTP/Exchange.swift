@@ -144,7 +144,7 @@ final class Exchange {
             record.audit(audited, response.status.code, isReplayed: isReplayed, at: channel, in: pipeline.audit)
         }
         if isInFlight { pipeline.endRequest(record, response.status) }
-        pipeline.decorate(&response.headers, head.headers, record)
+        pipeline.decorate(&response, head.headers, record)
         if let stream = response.stream, let route = record.route, route.role != .open {
             response.stream = pipeline.authorizing(stream, head.headers, for: route, grants: grants)
         }

@@ -234,13 +234,12 @@ final class Pipeline: Sendable {
     }
 
     /// Adds the headers that every answer has, and each its own.
-    func decorate(_ headers: inout HTTPFields, _ request: RequestHeaders, _ record: RequestRecord) {
-        // No handler sets any of these: looking for them first would take as long as all the rest.
-        headers.append(HTTPField(name: .date, value: date.now))
-        headers.append(HTTPField(name: .requestID, value: record.id))
-        headers.append(HTTPField(name: .traceparent, value: record.trace.context.traceparent))
-        for field in crossOrigin.headers(for: request.fields[.origin]) { headers.append(field) }
-        record.quota?.add(to: &headers)
+    func decorate(_ response: inout Response, _ request: RequestHeaders, _ record: RequestRecord) {
+        response.stamp = .init(date: date.now, requestID: record.id, traceparent: record.trace.context.traceparent)
+        if !crossOrigin.origins.isEmpty {
+            response.headers.append(contentsOf: crossOrigin.headers(for: request.fields[.origin]))
+        }
+        record.quota?.add(to: &response.headers)
     }
 
     private static let unexpected = "unexpected_error"

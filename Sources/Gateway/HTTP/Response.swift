@@ -14,6 +14,15 @@ package struct Response: Sendable {
     /// The body; empty for a stream.
     package var body: [UInt8]
     var stream: Stream?
+    /// Nil for the response to a request that could not be read.
+    var stamp: Stamp?
+
+    /// The headers that differ in every response. The gateway makes or checks their text, so they skip the validation of `HTTPField`.
+    struct Stamp: Sendable {
+        let date: String
+        let requestID: String
+        let traceparent: String
+    }
 
     /// A response whose body is complete.
     package init(status: HTTPResponse.Status, headers: HTTPFields = [:], body: [UInt8] = []) {
@@ -26,11 +35,16 @@ package struct Response: Sendable {
     package static func json(
         _ bytes: [UInt8], status: HTTPResponse.Status = .ok, headers: HTTPFields = [:]
     ) -> Response {
-        var headers = headers
-        headers[.contentType] = "application/json"
-        if headers[.cacheControl] == nil { headers[.cacheControl] = "no-store" }
-        return Response(status: status, headers: headers, body: bytes)
+        var all = HTTPFields()
+        all.reserveCapacity(headers.count + 2)
+        for field in headers where field.name != .contentType { all.append(field) }
+        all.append(jsonType)
+        if !headers.contains(.cacheControl) { all.append(noStore) }
+        return Response(status: status, headers: all, body: bytes)
     }
+
+    private static let jsonType = HTTPField(name: .contentType, value: "application/json")
+    private static let noStore = HTTPField(name: .cacheControl, value: "no-store")
 
     /// A response of one JSON object.
     package static func object(

@@ -60,19 +60,20 @@ struct RouteTable: Sendable {
 
     /// Finds the route of a path as it was sent, still percent-encoded. `HEAD` is answered by what answers `GET`.
     func match(_ method: HTTPRequest.Method, _ path: some StringProtocol) -> Match {
-        let sent = Sent(Substring(path))
-        var rest = sent
+        var rest = Sent(Substring(path))
         guard let first = rest.next(), let firstName = PercentCoding.decoded(first) else { return .malformedPath }
+        let candidates = entries[firstName] ?? []
+        for entry in candidates where entry.route.method == method || (method == .head && entry.route.method == .get) {
+            if case .yes(let parameters) = Self.parameters(entry.segments.dropFirst(), rest) {
+                return .found(entry.route, parameters: parameters)
+            }
+        }
         var methods: [HTTPRequest.Method] = []
-        for entry in entries[firstName] ?? [] {
-            switch Self.parameters(entry.segments, sent) {
+        for entry in candidates {
+            switch Self.parameters(entry.segments.dropFirst(), rest) {
             case .no: continue
             case .malformed: return .malformedPath
-            case .yes(let parameters):
-                if entry.route.method == method || (method == .head && entry.route.method == .get) {
-                    return .found(entry.route, parameters: parameters)
-                }
-                if !methods.contains(entry.route.method) { methods.append(entry.route.method) }
+            case .yes: if !methods.contains(entry.route.method) { methods.append(entry.route.method) }
             }
         }
         if methods.isEmpty { return .unknownPath }
@@ -104,7 +105,7 @@ struct RouteTable: Sendable {
         case yes([(name: String, value: String)])
     }
 
-    private static func parameters(_ segments: [Segment], _ sent: Sent) -> Fit {
+    private static func parameters(_ segments: ArraySlice<Segment>, _ sent: Sent) -> Fit {
         var sent = sent
         var parameters: [(name: String, value: String)] = []
         for segment in segments {

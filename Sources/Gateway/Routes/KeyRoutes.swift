@@ -13,8 +13,8 @@ struct KeyRoutes {
         self.services = services
         let (client, metrics) = (services.client, services.metrics)
         reads = SharedReads(countShared: { metrics.count(.readsShared, by: UInt64($0)) }) { read, trace, done in
-            client.get(read.key, consistency: read.consistency.wire, trace: trace) { found in
-                done(Result { try read.answer(found.get()) })
+            client.cell(of: read.key, consistency: read.consistency.wire, trace: trace) { found in
+                done(Result { try read.answer(VersionedValue(found.get())) })
             }
         }
     }
@@ -193,6 +193,11 @@ struct KeyRoutes {
         let value: [UInt8]
         let ttlMs: UInt64?
 
+        private static let members = [
+            "value", StoredValue.base64Name("value"), "ttl", "ttl_sec", "expires_at", "key", "version",
+            "stale_possible", "replica",
+        ]
+
         init(_ call: Call, _ computedKeys: [any ComputedKeys]) throws(Problem) {
             key = try KeyName.key(call.parameter("key"), field: "key")
             try computedKeys.refuseWrite(to: key)
@@ -205,10 +210,7 @@ struct KeyRoutes {
             value = fields.storedValue("value", of: call.body)
             ttlMs = fields.timeToLive()
             // A misspelt time to live would make the key permanent. What a read gives is accepted.
-            fields.refuseOthers(than: [
-                "value", StoredValue.base64Name("value"), "ttl", "ttl_sec", "expires_at", "key", "version",
-                "stale_possible", "replica",
-            ])
+            fields.refuseOthers(than: Self.members)
             try fields.check()
             try KeyRoutes.checkSize(of: value)
             try computedKeys.check(value, for: key)

@@ -74,40 +74,12 @@ struct BenchRun<Workload: BenchWorkload>: Sendable {
         let begin = clock.now + .milliseconds(Int64(clamping: plan.warmUpMs))
         let end = begin + .milliseconds(Int64(clamping: plan.durationMs))
         let recorder = LatencyRecorder()
-        let workload = workload
-        let traces = plan.traces
+        let beginNs = SystemClock.monotonicNs + plan.warmUpMs * 1_000_000
+        let measuredNs = beginNs..<beginNs + plan.durationMs * 1_000_000
         return try await withThrowingTaskGroup(of: Void.self) { group in
             for number in 0..<concurrency {
-                group.addTask {
-                    var worker = workload.worker(number)
-                    var failures = 0
-                    while true {
-                        let sent = clock.now
-                        if sent >= end || Task.isCancelled { return }
-                        do {
-                            let items = try await Tracing.with(traces.next) {
-                                try await workload.operate(client, &worker)
-                            }
-                            let answered = clock.now
-                            failures = 0
-                            // Only what lies wholly within the measured time counts.
-                            if sent >= begin, answered <= end {
-                                recorder.record(worker: number, latencyNs: (answered - sent).nanoseconds, items: items)
-                            }
-                        } catch let error as ClientError where error == .closed {
-                            throw error
-                        } catch {
-                            if sent >= begin {
-                                recorder.record(
-                                    worker: number, error: BenchErrors.reason(error),
-                                    detail: CommandExit.line(of: error))
-                            }
-                            // A refusal can come at once: without a pause, a cluster that is down would be asked in a
-                            // tight loop. It doubles up to half a second.
-                            failures = min(failures + 1, 10)
-                            try await Task.sleep(for: .milliseconds(min(500, 1 << failures)))
-                        }
-                    }
+                group.addTask(executorPreference: workload.isLight ? client.taskExecutor : nil) {
+                    try await work(as: workload.worker(number), client, measuredNs: measuredNs, recorder)
                 }
             }
             try await clock.sleep(until: begin)
@@ -141,6 +113,37 @@ struct BenchRun<Workload: BenchWorkload>: Sendable {
         }
     }
 
+    /// Repeats the workload's operation until the measured time is over, and records those that lie wholly within it.
+    private func work(
+        as worker: Workload.Worker, _ client: StormoClient, measuredNs: Range<UInt64>, _ recorder: LatencyRecorder
+    ) async throws {
+        var (worker, failures) = (worker, 0)
+        while case let sentNs = SystemClock.monotonicNs, sentNs < measuredNs.upperBound, !Task.isCancelled {
+            do {
+                let items =
+                    if let trace = plan.traces.next {
+                        try await Tracing.with(trace) { try await workload.operate(client, &worker) }
+                    } else {
+                        try await workload.operate(client, &worker)
+                    }
+                let answeredNs = SystemClock.monotonicNs
+                failures = 0
+                if measuredNs.contains(sentNs), measuredNs.contains(answeredNs) {
+                    recorder.record(latencyNs: answeredNs - sentNs, items: items)
+                }
+            } catch let error as ClientError where error == .closed {
+                throw error
+            } catch {
+                if measuredNs.contains(sentNs) {
+                    recorder.record(error: BenchErrors.reason(error), detail: CommandExit.line(of: error))
+                }
+                // A refusal can come at once: without a pause, a cluster that is down would be asked in a tight loop. The
+                // pause doubles up to half a second.
+                failures = min(failures + 1, 10)
+                try await Task.sleep(for: .milliseconds(min(500, 1 << failures)))
+            }
+        }
+    }
 }
 
 /// Failures by what they have in common.

@@ -13,12 +13,18 @@ protocol BenchWorkload: Sendable {
 
     /// Its name: `kv put`.
     var title: String { get }
+    /// Whether its operations compute so little that the workers run on the client's `taskExecutor`.
+    var isLight: Bool { get }
     /// Makes what it needs, before anything is measured. `progress` is informed of it.
     func prepare(_ client: StormoClient, progress: @Sendable (String) -> Void) async throws
     /// A worker, by its number.
     func worker(_ number: Int) -> Worker
     /// One operation; gives how many things it carried.
     func operate(_ client: StormoClient, _ worker: inout Worker) async throws -> Int
+}
+
+extension BenchWorkload {
+    var isLight: Bool { true }
 }
 
 /// An operation of a benchmark that was answered, and not as it should be.
@@ -162,6 +168,8 @@ struct TopicPublishWorkload: BenchWorkload {
     let topic: String
     let batch: Int
 
+    var isLight: Bool { batch == 1 }
+
     func prepare(_ client: StormoClient, progress: @Sendable (String) -> Void) async throws {
         _ = try await client.topic(topic, creating: TopicConfiguration())
     }
@@ -188,6 +196,8 @@ final class TopicConsumeWorkload: BenchWorkload {
     static let recordsMin: UInt64 = 500_000
 
     let title = "topic consume"
+    /// Each worker decompresses and checks what it fetches.
+    let isLight = false
     let records: BenchRecords
     let topic: String
     let fetchBytes: Int

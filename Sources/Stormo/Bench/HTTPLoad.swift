@@ -88,7 +88,7 @@ struct HTTPLoad {
     private mutating func receive(_ index: Int, isMeasured: Bool) -> Bool {
         let count = buffer.withUnsafeMutableBytes { recv(connections[index].descriptor, $0.baseAddress, $0.count, 0) }
         guard count > 0 else {
-            recorder.record(worker: index, error: "closed", detail: "the gateway closed a connection")
+            recorder.record(error: "closed", detail: "the gateway closed a connection")
             return false
         }
         connections[index].answer += buffer[..<count]
@@ -97,11 +97,11 @@ struct HTTPLoad {
         if isMeasured {
             let latencyNs = SystemClock.monotonicNs - connections[index].sentNs
             if length > 9, connections[index].answer[9] == UInt8(ascii: "2") {
-                recorder.record(worker: index, latencyNs: latencyNs, items: 1)
+                recorder.record(latencyNs: latencyNs, items: 1)
             } else {
                 let text = String(decoding: connections[index].answer, as: UTF8.self)
                 recorder.record(
-                    worker: index, error: "status \(text.dropFirst(9).prefix(3))", detail: String(text.suffix(300)))
+                    error: "status \(text.dropFirst(9).prefix(3))", detail: String(text.suffix(300)))
             }
         }
         send(index)

@@ -22,31 +22,15 @@ struct BenchTally: Sendable {
     /// Operations that failed.
     var failed: UInt64 { errors.values.reduce(0, +) }
 
-    /// Puts another one in.
-    mutating func add(_ other: BenchTally) {
-        operations += other.operations
-        items += other.items
-        errors.merge(other.errors) { $0 + $1 }
-        examples.merge(other.examples) { first, _ in first }
-        latencies.add(other.latencies)
-    }
 }
 
-/// Collects what many workers measure, in a few parts so that they do not wait for each other.
+/// Collects what the workers of a run measure.
 final class LatencyRecorder: Sendable {
-    private final class Part: Sendable {
-        let tally = Mutex(BenchTally())
-    }
-
-    private static let partCount = 16
-    private let parts = (0..<LatencyRecorder.partCount).map { _ in Part() }
-
-    /// An empty one.
-    init() {}
+    private let tally = Mutex(BenchTally())
 
     /// Counts an operation that was answered.
-    func record(worker: Int, latencyNs: UInt64, items: Int) {
-        parts[worker % Self.partCount].tally.withLock { tally in
+    func record(latencyNs: UInt64, items: Int) {
+        tally.withLock { tally in
             tally.operations += 1
             tally.items += UInt64(items)
             tally.latencies.record(min(max(latencyNs, 1), BenchTally.latencyNsMax))
@@ -54,22 +38,18 @@ final class LatencyRecorder: Sendable {
     }
 
     /// Counts an operation that failed.
-    func record(worker: Int, error reason: String, detail: String) {
-        parts[worker % Self.partCount].tally.withLock { tally in
+    func record(error reason: String, detail: String) {
+        tally.withLock { tally in
             tally.errors[reason, default: 0] += 1
             if tally.examples[reason] == nil { tally.examples[reason] = detail }
         }
     }
 
     /// How many operations were answered so far.
-    var operations: UInt64 { parts.reduce(0) { $0 + $1.tally.withLock { $0.operations } } }
+    var operations: UInt64 { tally.withLock { $0.operations } }
 
     /// Everything so far.
-    var total: BenchTally {
-        var total = BenchTally()
-        for part in parts { total.add(part.tally.withLock { $0 }) }
-        return total
-    }
+    var total: BenchTally { tally.withLock { $0 } }
 }
 
 extension Histogram<UInt64> {

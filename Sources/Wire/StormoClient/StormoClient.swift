@@ -1,7 +1,9 @@
 import ClusterAccess
 public import Logging
+package import NIOCore
 import Settings
 public import Wire
+import WireTransport
 
 /// A client of the cluster: it finds the nodes by a seed list, keeps the ring, sends every operation to the node that
 /// coordinates it, pipelines what is waiting on one connection per node, and tries again only where that is safe.
@@ -43,6 +45,14 @@ public final class StormoClient: Sendable {
         try await router.waitUntilReady(timeoutMs: timeoutMs)
     }
 
+    /// Runs tasks on the thread that serves this client's connections. A task that prefers it (`addTask(executorPreference:)`) sends
+    /// requests and receives responses without changing threads, which saves CPU time. Such a task must not block or compute for long:
+    /// all requests of the client wait meanwhile.
+    public var taskExecutor: any TaskExecutor { router.executor }
+
+    /// The event loop of ``taskExecutor``.
+    package var eventLoop: any EventLoop { router.executor.loop }
+
     // MARK: Keys
 
     /// The value of a key; nil when there is none (never written, deleted, expired).
@@ -52,11 +62,9 @@ public final class StormoClient: Sendable {
 
     /// What was written to a key last, a deletion included; nil when it was never written, or that is long ago.
     package func cell(of key: Key, consistency: Consistency = .quorum) async throws(ClientError) -> Cell? {
-        guard
-            case .readAnswer(let answer) = try await router.send(
-                .readRequest(ReadRequest(key: key, consistency: consistency)), to: .key(key), safety: .repeatable)
-        else { throw Router.unexpectedAnswer }
-        return answer.cell
+        try await withUnsafeContinuation { next in
+            cell(of: key, consistency: consistency, trace: Tracing.current) { next.resume(returning: $0) }
+        }.get()
     }
 
     /// The own copy of one node (`consistency: .local`), tombstones included, for tests and debugging.
@@ -93,12 +101,9 @@ public final class StormoClient: Sendable {
     public func write(
         _ key: Key, _ change: RegisterChange, consistency: Consistency
     ) async throws(ClientError) -> WriteAnswer {
-        guard
-            case .writeAnswer(let answer) = try await router.send(
-                .writeRequest(WriteRequest(key: key, consistency: consistency, change: change)), to: .key(key),
-                safety: .once)
-        else { throw Router.unexpectedAnswer }
-        return answer
+        try await withUnsafeContinuation { next in
+            write(key, change, consistency: consistency, trace: Tracing.current) { next.resume(returning: $0) }
+        }.get()
     }
 
     // MARK: Locks
@@ -171,19 +176,19 @@ public final class StormoClient: Sendable {
     /// The same as `publish`, but reports what became of each record, so that a caller can publish again only those that
     /// are not in the topic.
     public func publishEach(_ topic: String, _ records: [Record]) async -> PublishOutcome {
-        await router.publish(topic, records, creating: TopicConfiguration())
+        await router.publisher.publish(topic, records, creating: TopicConfiguration())
     }
 
     /// The same for a topic that exists.
     public func publishEach(toExisting topic: String, _ records: [Record]) async -> PublishOutcome {
-        await router.publish(topic, records, creating: nil)
+        await router.publisher.publish(topic, records, creating: nil)
     }
 
     /// Publishes records under a number of one's own, which no other records have: however often, by whichever process, they are
     /// kept once and have the same places. Nodes remember the last 10,000 numbers of each partition. The records must fit into one batch
     /// (4 MiB).
     package func publishOnce(_ topic: String, _ records: [Record], producerID: UInt64) async -> PublishOutcome {
-        await router.publishOnce(topic, records, producerID: max(1, producerID))
+        await router.publisher.publishOnce(topic, records, producerID: max(1, producerID))
     }
 
     /// Records of one partition from `offset` on, waiting up to `waitMs` when there are none yet: at most `bytesMax` as

@@ -104,6 +104,7 @@ package final class Connection: @unchecked Sendable {
         handler.write(encoder.output.bytes)
         // Storage that one large batch needed is not kept for good.
         if encoder.output.bytes.capacity > 2 * chunkBytes { encoder = FrameEncoder() } else { encoder.clear() }
+        guard !handler.isWritable else { return }
         let waiting = handler.socketBufferedBytes
         if waiting > bufferBytesMax { handler.finish(.slowPeer(waitingBytes: waiting, max: bufferBytesMax)) }
     }

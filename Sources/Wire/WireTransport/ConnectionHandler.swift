@@ -9,7 +9,8 @@ final class ConnectionHandler: ChannelInboundHandler {
     typealias OutboundOut = ByteBuffer
 
     private enum State {
-        case handshake(HandshakeMachine)
+        /// Indirect, because every frame reads the state and the machine is large.
+        indirect case handshake(HandshakeMachine)
         case open(Connection)
         /// Ended by this side; what was written last is leaving.
         case closing(Connection?)
@@ -34,6 +35,7 @@ final class ConnectionHandler: ChannelInboundHandler {
     private var pending = ByteBuffer()
     private var pendingNeeds = FrameHeader.size
     private var handshakeBytes = 0
+    private var needsFlush = false
     /// When the last whole message of the handshake came, or else when the socket was connected.
     private(set) var heardAt = NIODeadline.now()
 
@@ -65,14 +67,17 @@ final class ConnectionHandler: ChannelInboundHandler {
         return (try? options.getOption(.bufferedWritableBytes)) ?? 0
     }
 
+    /// Whether the socket's queue is below its high watermark. This is cheaper to ask than `socketBufferedBytes`.
+    var isWritable: Bool { context?.channel.isWritable ?? true }
+
     func write(_ bytes: [UInt8]) {
-        guard let context else { return }
-        var buffer = context.channel.allocator.buffer(capacity: bytes.count)
-        buffer.writeBytes(bytes)
-        context.write(wrapOutboundOut(buffer), promise: nil)
+        needsFlush = true
+        context?.write(wrapOutboundOut(ByteBuffer(bytes: bytes)), promise: nil)
     }
 
-    func flush() { context?.flush() }
+    func flush() {
+        if exchange(&needsFlush, with: false) { context?.flush() }
+    }
 
     /// Sends what waits and `lastWords`, then closes; cuts the connection when that takes too long. After last words the
     /// other side is left to close first: closing on bytes of its that are still on their way would reset the connection,

@@ -18,8 +18,10 @@ public final class LoopInbox<Element: Sendable>: Sendable {
     /// What has come since the last time, oldest first.
     @inlinable public func takeAll() -> [Element] {
         elements.withLock { elements in
-            defer { elements = [] }
-            return elements
+            let taken = exchange(&elements, with: [])
+            // The next batch is likely to be as large, and then needs one allocation.
+            elements.reserveCapacity(min(taken.count, 1_024))
+            return taken
         }
     }
 }

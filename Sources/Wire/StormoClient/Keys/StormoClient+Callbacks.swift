@@ -1,20 +1,21 @@
 package import Wire
 
-/// Keys for callers that answer thousands of requests a second and have no task for each.
+/// Reads and writes of keys without a task. The asynchronous methods wrap these, so that the large `Message` is not copied through
+/// their frames.
 ///
 /// `completion` gets the result once, on a thread of the client, which it must not hold up.
 extension StormoClient {
-    /// See ``get(_:consistency:)``.
-    package func get(
-        _ key: Key, consistency: Consistency, trace: TraceContext?,
-        completion: @escaping @Sendable (Result<VersionedValue?, ClientError>) -> Void
+    /// See ``cell(of:consistency:)``.
+    package func cell(
+        of key: Key, consistency: Consistency, trace: TraceContext?,
+        completion: @escaping @Sendable (Result<Cell?, ClientError>) -> Void
     ) {
         let request = ReadRequest(key: key, consistency: consistency)
         router.engine.send(.readRequest(request), to: .key(key), safety: .repeatable, trace: trace) { result in
             completion(
                 result.flatMap {
                     guard case .readAnswer(let answer) = $0 else { return .failure(Router.unexpectedAnswer) }
-                    return .success(VersionedValue(answer.cell))
+                    return .success(answer.cell)
                 })
         }
     }

@@ -30,14 +30,13 @@ struct OpenLinks {
     }
 
     /// The best node that has not been tried in this round; nil when there is none.
-    mutating func choose(for operation: Operation, in ring: Ring?) -> NodeLink? {
+    mutating func choose(for operation: Operation, in ring: KnownRing?) -> NodeLink? {
         switch operation.route {
         case .node(let id), .primary(let id):
             return byNode[id].flatMap { operation.hasTried(id) ? nil : $0 }
         case .key(let key):
             guard let ring else { return nil }
-            // While the ring changes, its layout in force: there is where a key's operations meet.
-            let replicas = ring.replicas(of: key.token)
+            let replicas = ring.layout.replicas(of: key.token)
             if let link = first(of: replicas, operation, { $0.isGood }) { return link }
             if let link = first(of: replicas, operation, { _ in true }) { return link }
             return next(operation) { _ in true }

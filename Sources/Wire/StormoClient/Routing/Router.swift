@@ -10,12 +10,14 @@ final class Router: Sendable {
     let engine: RouterEngine
     let topicDirectory: TopicDirectory
     let queues = QueueEngines()
-    private let publisher: Publisher
+    let executor: LoopExecutor
+    let publisher: Publisher
     private let fetcher: Fetcher
 
     init(configuration: ClientConfiguration, logger: Logger) {
         engine = RouterEngine(
             configuration: configuration, logger: logger, eventLoop: MultiThreadedEventLoopGroup.singleton.next())
+        executor = LoopExecutor(engine.eventLoop)
         topicDirectory = TopicDirectory(engine: engine)
         publisher = Publisher(engine: engine, directory: topicDirectory)
         fetcher = Fetcher(engine: engine, directory: topicDirectory)
@@ -79,16 +81,6 @@ final class Router: Sendable {
     }
 
     func deleteTopic(_ name: String) async throws(ClientError) { try await topicDirectory.delete(name) }
-
-    func publishOnce(_ topic: String, _ records: [Record], producerID: UInt64) async -> PublishOutcome {
-        await publisher.publishOnce(topic, records, producerID: producerID)
-    }
-
-    func publish(
-        _ topic: String, _ records: [Record], creating configuration: TopicConfiguration?
-    ) async -> PublishOutcome {
-        await publisher.publish(topic, records, creating: configuration)
-    }
 
     func find(
         _ topic: String, partition: UInt32, _ query: OffsetQuery, incarnation: TopicID? = nil

@@ -39,7 +39,7 @@ final class RouterEngine: @unchecked Sendable {
     private var links: [NodeLink] = []
     private var open = OpenLinks()
     private(set) var seedCheck = SeedCheck()
-    private var ring: Ring?
+    private var ring: KnownRing?
     private var book: AddressBook
     private var waiting: [Operation] = []
     private var readyWaiters: [ReadyWaiter] = []
@@ -564,7 +564,7 @@ final class RouterEngine: @unchecked Sendable {
         if let received = state.ring {
             if let link = open[state.answeredBy], !confirm(received.clusterID, of: link) { return }
             guard received.clusterID == clusterID, received.epoch >= epoch else { return }
-            ring = received
+            ring = KnownRing(received)
         } else if ring != nil {
             return
         }

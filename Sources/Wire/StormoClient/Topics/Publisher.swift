@@ -7,16 +7,20 @@ import Wire
 final class Publisher: Sendable {
     /// One caller's publish, which ends when all of its records have. Guarded by the publisher's lock.
     private final class Call: @unchecked Sendable {
-        typealias Continuation = CheckedContinuation<PublishOutcome, Never>
+        typealias Continuation = UnsafeContinuation<PublishOutcome, Never>
 
         var positions: [RecordPosition]
         var unanswered = 0
         var failures: [PublishOutcome.Failure] = []
         /// Partitions that have not taken a part: no later part of this call may overtake it there.
         var failedPartitions: Set<UInt32> = []
+        let deadline: NIODeadline
+        let trace: TraceContext?
         let continuation: Continuation
 
-        init(count: Int, continuation: Continuation) {
+        init(count: Int, deadline: NIODeadline, trace: TraceContext?, continuation: Continuation) {
+            self.deadline = deadline
+            self.trace = trace
             positions = Array(repeating: RecordPosition(partition: 0, offset: 0), count: count)
             self.continuation = continuation
         }
@@ -30,14 +34,30 @@ final class Publisher: Sendable {
         var places: [Int] = []
         var bytes = 0
         var isKeyless = false
-        var deadline: NIODeadline
-        /// The trace of the caller.
-        var context: TraceContext?
     }
 
     private struct Queue {
-        var groups: [Group] = []
-        var isBusy = false
+        private var groups: [Group] = []
+        private var isBusy = false
+
+        /// Returns whether the queue was idle, so that the caller must start draining it.
+        mutating func add(_ group: consuming Group) -> Bool {
+            groups.append(group)
+            return !exchange(&isBusy, with: true)
+        }
+
+        /// Removes the groups of the next batch: at least one, unless the queue is empty.
+        mutating func removeBatch() -> [Group] {
+            var (bytes, records) = (0, 0)
+            let end = groups.indices.first { index in
+                bytes += groups[index].bytes
+                records += groups[index].records.count
+                return index > 0 && (bytes > ClientLimits.batchBytesMax || records > ClientLimits.batchRecordsMax)
+            }
+            guard let end else { return exchange(&groups, with: []) }
+            defer { groups.removeFirst(end) }
+            return Array(groups[..<end])
+        }
     }
 
     private struct State {
@@ -65,10 +85,10 @@ final class Publisher: Sendable {
         let context = Tracing.current
         let records = context?.isSampled == true ? records.map { $0.traced(context) } : records
         do throws(ClientError) {
-            let outcome = try await send(records, to: topic, creating: configuration)
+            let outcome = try await send(records, to: topic, creating: configuration, trace: context)
             // What was known was the topic before this one, which is known now.
-            guard outcome.error == Self.recreated(topic) else { return outcome }
-            return try await send(records, to: topic, creating: configuration)
+            guard let error = outcome.error, error == Self.recreated(topic) else { return outcome }
+            return try await send(records, to: topic, creating: configuration, trace: context)
         } catch {
             return PublishOutcome(count: records.count, error: error)
         }
@@ -80,7 +100,7 @@ final class Publisher: Sendable {
 
     /// Throws when none of the records was sent.
     private func send(
-        _ records: [Record], to topic: String, creating configuration: TopicConfiguration?
+        _ records: [Record], to topic: String, creating configuration: TopicConfiguration?, trace: TraceContext?
     ) async throws(ClientError) -> PublishOutcome {
         for record in records { try Self.check(record) }
         let bytes = records.reduce(0) { $0 + $1.encodedCount }
@@ -101,8 +121,9 @@ final class Publisher: Sendable {
             state.withLock { $0.waitingBytes -= bytes }
             throw error
         }
-        return await withCheckedContinuation { continuation in
-            enqueue(Call(count: records.count, continuation: continuation), records, info, deadline)
+        return await withUnsafeContinuation { continuation in
+            let call = Call(count: records.count, deadline: deadline, trace: trace, continuation: continuation)
+            enqueue(call, records, info)
         }
     }
 
@@ -138,20 +159,14 @@ final class Publisher: Sendable {
 
     // MARK: Queues
 
-    private func enqueue(_ call: Call, _ records: [Record], _ info: TopicInfo, _ deadline: NIODeadline) {
+    private func enqueue(_ call: Call, _ records: [Record], _ info: TopicInfo) {
+        let groups = split(records, call, info)
         let idle = state.withLock { state in
-            // Not the same for all clients: many publish one record and end.
-            let keyless =
-                state.sticky[info.id, default: .random(in: 0...UInt32(Int32.max))] % UInt32(info.partitions.count)
-            state.sticky[info.id] = keyless
-            let groups = Self.split(records, call, info, keyless, deadline)
             call.unanswered = groups.count
             var idle: [PartitionID] = []
             for (partition, group) in groups {
-                state.queues[partition, default: Queue()].groups.append(group)
-                guard state.queues[partition]?.isBusy == false else { continue }
-                state.queues[partition]?.isBusy = true
-                idle.append(partition)
+                let wasIdle = state.queues[partition, default: Queue()].add(group)
+                if wasIdle { idle.append(partition) }
             }
             return idle
         }
@@ -160,16 +175,37 @@ final class Publisher: Sendable {
         for partition in idle { Task.detached { await self.drain(topic, partition) } }
     }
 
+    /// The partition that takes records without a key at present.
+    private func stickyPartition(of info: TopicInfo) -> UInt32 {
+        state.withLock { state in
+            // Not the same for all clients: many publish one record and end.
+            let partition =
+                state.sticky[info.id, default: .random(in: 0...UInt32(Int32.max))] % UInt32(info.partitions.count)
+            state.sticky[info.id] = partition
+            return partition
+        }
+    }
+
     /// A caller's records by partition, each part within the bounds of a batch.
-    private static func split(
-        _ records: [Record], _ call: Call, _ info: TopicInfo, _ keyless: UInt32, _ deadline: NIODeadline
-    ) -> [(PartitionID, Group)] {
+    private func split(_ records: [Record], _ call: Call, _ info: TopicInfo) -> [(PartitionID, Group)] {
+        let keyless = records.contains { $0.key == nil } ? stickyPartition(of: info) : 0
+        func partition(of record: Record) -> PartitionID {
+            let index = record.key.map { UInt32(XXH64.hash($0) % UInt64(info.partitions.count)) } ?? keyless
+            return PartitionID(topic: info.id, index: index)
+        }
+        // The usual publish has one record, and needs neither a dictionary nor a copy.
+        if records.count == 1, let record = records.first {
+            let group = Group(
+                call: call, records: records, places: Self.firstPlace, bytes: record.encodedCount,
+                isKeyless: record.key == nil)
+            return [(partition(of: record), group)]
+        }
         var groups: [(PartitionID, Group)] = []
         var last: [UInt32: Int] = [:]
         for (place, record) in records.enumerated() {
-            let partition = record.key.map { UInt32(XXH64.hash($0) % UInt64(info.partitions.count)) } ?? keyless
+            let partition = partition(of: record)
             let bytes = record.encodedCount
-            var index = last[partition]
+            var index = last[partition.index]
             if let at = index,
                 groups[at].1.bytes + bytes > ClientLimits.batchBytesMax
                     || groups[at].1.records.count >= ClientLimits.batchRecordsMax
@@ -178,12 +214,8 @@ final class Publisher: Sendable {
             }
             let at = index ?? groups.count
             if index == nil {
-                groups.append(
-                    (
-                        PartitionID(topic: info.id, index: partition),
-                        Group(call: call, deadline: deadline, context: Tracing.current)
-                    ))
-                last[partition] = at
+                groups.append((partition, Group(call: call)))
+                last[partition.index] = at
             }
             groups[at].1.records.append(record)
             groups[at].1.places.append(place)
@@ -193,22 +225,24 @@ final class Publisher: Sendable {
         return groups
     }
 
+    private static let firstPlace = [0]
+
     /// Publishes what waits for a partition, batch after batch, until nothing does.
     private func drain(_ topic: String, _ partition: PartitionID) async {
         while let groups = take(partition) {
             let now = NIODeadline.now()
-            let late = groups.filter { $0.deadline <= now }
+            let late = groups.filter { $0.call.deadline <= now }
             if !late.isEmpty {
                 engine.counters.timeouts.count(UInt64(late.count))
                 finish(
                     late, partition,
                     .failure(.overloaded("the records waited too long to be sent to partition \(partition.index)")))
             }
-            let inTime = inOrder(groups.filter { $0.deadline > now }, partition)
-            guard let first = inTime.map(\.deadline).min() else { continue }
+            let inTime = inOrder(late.isEmpty ? groups : groups.filter { $0.call.deadline > now }, partition)
+            guard let first = inTime.lazy.map({ $0.call.deadline }).min() else { continue }
             do throws(ClientError) {
                 // A batch has one trace: the first that somebody wants recorded.
-                let contexts = inTime.compactMap(\.context)
+                let contexts = inTime.compactMap { $0.call.trace }
                 let context = contexts.first { $0.isSampled } ?? contexts.first
                 let base = try await Tracing.with(context) { () async throws(ClientError) in
                     try await send(inTime, topic, partition, first)
@@ -236,21 +270,10 @@ final class Publisher: Sendable {
     /// The groups of the next batch; nil when none wait, and then the partition is idle.
     private func take(_ partition: PartitionID) -> [Group]? {
         state.withLock { state in
-            guard let queue = state.queues[partition], !queue.groups.isEmpty else {
+            guard let groups = state.queues[partition]?.removeBatch(), !groups.isEmpty else {
                 state.queues[partition] = nil
                 return nil
             }
-            var bytes = 0
-            var records = 0
-            var count = 0
-            for group in queue.groups {
-                bytes += group.bytes
-                records += group.records.count
-                if count > 0, bytes > ClientLimits.batchBytesMax || records > ClientLimits.batchRecordsMax { break }
-                count += 1
-            }
-            let groups = Array(queue.groups.prefix(count))
-            state.queues[partition]?.groups.removeFirst(count)
             // The batch leaves: records without a key go to the next partition now.
             if groups.contains(where: \.isKeyless) { state.sticky[partition.topic] = partition.index + 1 }
             return groups
