@@ -125,14 +125,15 @@ import Wire
                 })
         }
         func left(_ topic: TopicInfo, _ members: [UInt64]) -> [UInt32] {
-            PartitionMoves.left([topic], over: members.map(Self.member)).map(\.id.index)
+            let layout = RingLayout(replicationFactor: 3, members: members.map(Self.member))
+            return PartitionMoves.left([topic], in: layout).map(\.id.index)
         }
         #expect(left(topic([[1, 2, 3], [2, 3, 1]]), [1, 2, 3]) == [])
         #expect(left(topic([[1, 2, 3], [1, 2, 3]]), [1, 2, 3]) == [], "another first one moves nothing")
         #expect(left(topic([[1, 2, 3], [2, 3, 4], [3, 4, 1]]), [1, 2, 3]) == [1, 2])
         #expect(left(topic([[1, 2, 3, 4]]), [1, 2, 4]) == [0], "on its way")
         #expect(left(topic([[1], [1], [1], [1]], factor: 1), [1, 2]).count == 2)
-        let members = PartitionMoves.members(after: plan(), in: cluster([1, 2], next: [1, 3]))
+        let members = PartitionMoves.layout(after: plan(), in: cluster([1, 2], next: [1, 3])).members
         #expect(members.map(\.name) == ["n1", "n3"] && members.map(\.zone) == ["z1", "z3"])
     }
 

@@ -15,8 +15,8 @@ enum PartitionMoves {
         let bytes: UInt64?
     }
 
-    /// The partitions that have to move for their replicas to be where they should be among `members`.
-    static func left(_ topics: [TopicInfo], over members: [RingMember]) -> [Move] {
+    /// The partitions that have to move for their replicas to be where they should be in `layout`.
+    static func left(_ topics: [TopicInfo], in layout: RingLayout) -> [Move] {
         let present = topics.flatMap { topic in
             topic.partitions.map { partition in
                 PartitionPlacement.Present(
@@ -24,7 +24,7 @@ enum PartitionMoves {
                     factor: Int(topic.configuration.replicationFactor))
             }
         }.sorted { $0.id < $1.id }
-        let places = members.map { PartitionPlacement.Place(node: $0.id, zone: $0.zone) }
+        let places = PartitionPlacement.places(of: layout)
         let replicas = Dictionary(present.map { ($0.id, Set($0.replicas)) }) { first, _ in first }
         let bytes = Dictionary(
             topics.flatMap { topic in
@@ -48,14 +48,16 @@ enum PartitionMoves {
         }
     }
 
-    /// The members that a change leaves.
-    static func members(after plan: RingPlan, in cluster: ClusterState) -> [RingMember] {
-        plan.shares.filter { $0.after > 0 }.map { share in
+    /// The members that a change leaves, with their zones. Their tokens are not those of the ring.
+    static func layout(after plan: RingPlan, in cluster: ClusterState) -> RingLayout {
+        let known = cluster.ringMembers
+        let members = plan.shares.filter { $0.after > 0 }.map { share in
             let zone =
-                cluster.ring?.allMembers.first { $0.id == share.node }?.zone
+                known.first { $0.id == share.node }?.zone
                 ?? cluster.members.first { $0.identity.id == share.node }?.identity.zone
             return RingMember(id: share.node, name: share.name, address: "", zone: zone ?? "", virtualNodes: 1)
         }
+        return RingLayout(spreading: members, replicationFactor: Int(plan.replicas))
     }
 
     /// How many are left, in words.

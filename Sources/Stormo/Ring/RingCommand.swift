@@ -10,7 +10,8 @@ struct RingCommand: AsyncParsableCommand {
         commandName: "ring", abstract: "Show and change who holds which keys.",
         discussion: """
             A change copies keys to their new owners while the cluster works on, and takes effect when they have all of \
-            them. One runs at a time. Nodes are named by name, id or address.
+            them. One runs at a time. Nodes are named by name, id or address. The name of a host with several nodes \
+            stands for all of them; n1@1 and n1@2 name single ones.
             """,
         subcommands: [Show.self, Add.self, Remove.self, Replace.self, SetReplicas.self, Abort.self],
         defaultSubcommand: Show.self)
@@ -35,10 +36,10 @@ struct RingCommand: AsyncParsableCommand {
 
     struct Add: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Give a node that holds no keys yet its share.",
+            abstract: "Give a node that holds no keys yet its share, or all such nodes of a host.",
             discussion: "The node must run in the cluster: start it with the cluster's name, secret and seeds first.")
 
-        @Argument(help: "The node.") var node: String
+        @Argument(help: "The node or host.") var node: String
         @OptionGroup var options: ChangeOptions
 
         func run() async throws { try await options.run(.add(try RingCommand.name(node))) }
@@ -49,7 +50,7 @@ struct RingCommand: AsyncParsableCommand {
             abstract: "Hand a node's keys over to the others and take it out of the ring.",
             discussion: "The node may be dead, as long as a majority of every key's replicas lives.")
 
-        @Argument(help: "The node.") var node: String
+        @Argument(help: "The node, or a host with all its nodes.") var node: String
         @OptionGroup var options: ChangeOptions
 
         func run() async throws { try await options.run(.remove(try RingCommand.name(node))) }
@@ -58,10 +59,11 @@ struct RingCommand: AsyncParsableCommand {
     struct Replace: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Put a node that holds no keys yet in another's place.",
-            discussion: "The node that goes may be dead. Less is copied than by a removal and an addition.")
+            discussion: "The node that goes may be dead. Less is copied than by a removal and an addition. "
+                + "If some nodes of a host are dead, its name stands for those only.")
 
-        @Argument(help: "The node that goes.") var node: String
-        @Argument(help: "The node that takes its place.") var replacement: String
+        @Argument(help: "The node or host that goes.") var node: String
+        @Argument(help: "The node or host that takes its place.") var replacement: String
         @OptionGroup var options: ChangeOptions
 
         func run() async throws {
@@ -113,6 +115,7 @@ struct RingCommand: AsyncParsableCommand {
             let session = try ClientSession(flags, name: "ring")
             let isAbort = if case .abort = change { true } else { false }
             let report = try await session.run { client in
+                if let cluster = client.cluster { try await HostSupportCheck.run(before: change, in: cluster, session) }
                 // Before it begins: nodes that copy soon hold more than their share.
                 let statistics = await client.statisticsOfNodes()
                 let plan = try await client.changeRing(change, dryRun: dryRun)
@@ -123,8 +126,7 @@ struct RingCommand: AsyncParsableCommand {
                 }
                 // Without their answers the change is the same; the report only says less about it.
                 if let cluster = client.cluster, let topics = try? await client.topics() {
-                    let members = PartitionMoves.members(after: plan, in: cluster)
-                    report.add(PartitionMoves.left(topics, over: members))
+                    report.add(PartitionMoves.left(topics, in: PartitionMoves.layout(after: plan, in: cluster)))
                 }
                 if case .table = output {
                     if !isAbort || dryRun { for line in report.lines { Console.line(line) } }

@@ -44,7 +44,7 @@ struct RingWait: Sendable {
         while true {
             // Nodes that are going away may leave a question unanswered: the next one is answered by others.
             if let topics = try? await client.topics(), let ring = client.cluster?.ring {
-                let left = PartitionMoves.left(topics, over: ring.members).count
+                let left = PartitionMoves.left(topics, in: ring.layout).count
                 let behind = client.cluster.map { PartitionMoves.behind(topics, in: $0) } ?? 0
                 if left == 0, behind == 0 { return }
                 display.show(left > 0 ? PartitionMoves.text(left) : "\(behind) copies of partitions catch up")

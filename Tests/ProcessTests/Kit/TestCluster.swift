@@ -23,6 +23,8 @@ struct NodePlace: Sendable {
     var arguments: [String] = []
     /// The seeds that it is given; nil for where the initial members are now.
     var seeds: [String]?
+    /// Its name; nil for n1, n2 and so on.
+    var name: String?
 
     /// Places on loopback, each with a free port.
     static func loopback(_ count: Int) throws -> [NodePlace] {
@@ -110,6 +112,9 @@ final class TestCluster: Sendable {
     /// `host:port` of each initial member.
     var seeds: [String] { (0..<initialMembers).map(address) }
 
+    /// A node's name in the cluster.
+    func nodeName(_ index: Int) -> String { places.withLock { $0[index].name } ?? "n\(index + 1)" }
+
     private func address(_ index: Int) -> String {
         places.withLock { "\($0[index].address):\($0[index].port)" }
     }
@@ -125,7 +130,7 @@ final class TestCluster: Sendable {
     func arguments(_ index: Int) -> [String] {
         let place = places.withLock { $0[index] }
         return [
-            "node", "--name", "n\(index + 1)", "--listen", address(index), "--seeds",
+            "node", "--name", nodeName(index), "--listen", address(index), "--seeds",
             (place.seeds ?? seeds).joined(separator: ","), "--bootstrap-expect", "\(initialMembers)", "--data",
             data(index),
         ] + place.arguments
@@ -252,7 +257,7 @@ final class TestCluster: Sendable {
         try await eventually("all partitions are in their places and in sync", within: seconds, running) {
             let topics = try await client.topics()
             guard let ring = client.cluster?.ring else { return false }
-            return PartitionMoves.left(topics, over: ring.members).isEmpty
+            return PartitionMoves.left(topics, in: ring.layout).isEmpty
                 && topics.allSatisfy { $0.partitions.allSatisfy { $0.inSync.count == $0.replicas.count } }
         }
     }
@@ -269,7 +274,7 @@ final class TestCluster: Sendable {
 
     /// Waits until the ring is at rest with the nodes named (the initial members when nil), and all of them are alive.
     func waitUntilReady(_ client: StormoClient, nodes: [String]? = nil, within seconds: Double = 30) async throws {
-        let names = Set(nodes ?? (1...initialMembers).map { "n\($0)" })
+        let names = Set(nodes ?? (0..<initialMembers).map(nodeName))
         try await eventually("\(names.sorted()) are the ring and alive", within: seconds, running) {
             guard let cluster = client.cluster, let ring = cluster.ring, ring.next == nil else { return false }
             let alive = Set(cluster.members.filter { $0.state == .alive }.map(\.identity.id))
@@ -295,7 +300,7 @@ final class TestCluster: Sendable {
 
     /// A statistic of a node, as that node says; throws when the node cannot be asked or has no such statistic.
     func statistic(_ name: String, of index: Int, by client: StormoClient) async throws -> UInt64 {
-        guard let node = client.cluster?.members.first(where: { $0.identity.name == "n\(index + 1)" }) else {
+        guard let node = client.cluster?.members.first(where: { $0.identity.name == nodeName(index) }) else {
             throw WaitedInVain(description: "nobody knows n\(index + 1)")
         }
         let items = try await client.statistics(of: node.identity.id).items

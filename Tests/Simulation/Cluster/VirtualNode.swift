@@ -24,15 +24,19 @@ final class VirtualNode {
     var tickPhaseMs: UInt64 = 0
     var tickedMs: UInt64 = 0
     private let id: NodeID
+    private let name: String
 
-    init(id: NodeID) { self.id = id }
+    init(id: NodeID, name: String? = nil) {
+        self.id = id
+        self.name = name ?? "n\(id.rawValue)"
+    }
 
     var isUp: Bool { node != nil }
 
     /// The identity of its present run.
     var identity: PeerIdentity {
         PeerIdentity(
-            role: .node, id: id, name: "n\(id.rawValue)", incarnation: UInt64(max(run, 1)),
+            role: .node, id: id, name: name, incarnation: UInt64(max(run, 1)),
             address: "n\(id.rawValue):1")
     }
 

@@ -92,13 +92,13 @@ extension RingManager {
         writer.text(context.clusterName)
         for initialMember in initialMembers { writer.integer(initialMember.id.rawValue) }
         let id = ClusterID(high: XXH64.hash(writer.bytes, seed: 1), low: XXH64.hash(writer.bytes, seed: 2))
+        let members = initialMembers.map {
+            RingMember(
+                id: $0.id, name: $0.name, address: $0.address, zone: $0.zone, virtualNodes: context.limits.virtualNodes)
+        }
         return Ring(
-            clusterID: id, epoch: Epoch(1), replicationFactor: context.limits.replicationFactor,
-            members: initialMembers.map {
-                RingMember(
-                    id: $0.id, name: $0.name, address: $0.address, zone: $0.zone,
-                    virtualNodes: context.limits.virtualNodes)
-            })
+            clusterID: id, epoch: Epoch(1),
+            layout: RingLayout(spreading: members, replicationFactor: context.limits.replicationFactor))
     }
 
     /// Votes; says when the vote is durable, or nil when this node has voted for other initial members.

@@ -10,11 +10,35 @@ struct NodeNames {
 
     /// The ring's members with the addresses that they have now: the ring keeps those that they had when it was decided.
     var ringMembers: [RingMember] {
-        ring.members.map { member in
+        ring.layout.configuredMembers.map { member in
             var member = member
             if let known = identity(of: member.id), !known.address.isEmpty { member.address = known.address }
             return member
         }
+    }
+
+    /// The members that a name stands for: one node, or all nodes of a host.
+    func leavingNodes(_ name: String) throws(RingRefusal) -> [RingMember] {
+        if let nodes = NodeName.nodes(onHost: name, among: ringMembers, name: \.name) { return nodes }
+        return [try leaving(name)]
+    }
+
+    /// The members that a replacement takes out. Of a host with lost nodes, only those go: it may have lost single disks.
+    func replacedNodes(_ name: String) throws(RingRefusal) -> [RingMember] {
+        let nodes = try leavingNodes(name)
+        let lost = nodes.filter { node in !members.contains { $0.identity.id == node.id && $0.state == .alive } }
+        return lost.isEmpty ? nodes : lost
+    }
+
+    /// The nodes outside the ring that a name stands for: one node, or all living ones of a host.
+    func joiningNodes(_ name: String, virtualNodes: UInt16) throws(RingRefusal) -> [RingMember] {
+        let waiting = members.filter {
+            $0.identity.role == .node && $0.state == .alive && ring.member($0.identity.id) == nil
+        }.map(\.identity)
+        guard let nodes = NodeName.nodes(onHost: name, among: waiting, name: \.name) else {
+            return [try joining(name, virtualNodes: virtualNodes)]
+        }
+        return nodes.map { Self.member($0, virtualNodes: virtualNodes) }
     }
 
     /// The member of the ring that is to go.
@@ -37,7 +61,8 @@ struct NodeNames {
         let found = members.filter { member in
             let identity = member.identity
             return identity.role == .node
-                && (identity.name == name || identity.address == name || identity.id.description == name)
+                && (NodeName(identity.name).matches(name) || identity.address == name
+                    || identity.id.description == name)
         }
         let outside = found.filter { ring.member($0.identity.id) == nil }
         guard !found.isEmpty else {
@@ -54,8 +79,11 @@ struct NodeNames {
         guard let node = outside.first(where: { $0.state == .alive })?.identity else {
             throw RingRefusal(.ringRefused, "'\(name)' is \(first.state): only a living node can take keys")
         }
-        return RingMember(
-            id: node.id, name: node.name, address: node.address, zone: node.zone, virtualNodes: virtualNodes)
+        return Self.member(node, virtualNodes: virtualNodes)
+    }
+
+    private static func member(_ node: PeerIdentity, virtualNodes: UInt16) -> RingMember {
+        RingMember(id: node.id, name: node.name, address: node.address, zone: node.zone, virtualNodes: virtualNodes)
     }
 
     /// What the operator of a node that is not in the ring should do.

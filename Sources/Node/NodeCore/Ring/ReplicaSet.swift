@@ -13,6 +13,8 @@ struct ReplicaSet {
     let new: UInt64
     /// How many of those are a majority.
     let newQuorum: Int
+    /// For all members of a ring with several members per zone: the rule of each layout, which replaces the counts above.
+    private var zoneQuorums: [ZoneQuorum]?
 
     /// One set, of which `quorum` nodes are enough.
     init(_ nodes: [NodeID], quorum: Int) {
@@ -50,6 +52,7 @@ struct ReplicaSet {
 
     /// Whether these are enough.
     func isQuorum(_ bits: UInt64) -> Bool {
+        if let zoneQuorums { return zoneQuorums.allSatisfy { $0.isMet(by: bits) } }
         if !Mutation.noOldQuorumWhileJoint.isOn || new == 0 {
             guard (bits & old).nonzeroBitCount >= oldQuorum else { return false }
         }
@@ -90,5 +93,9 @@ extension ReplicaSet {
         } else {
             self.init(members, quorum: quorum)
         }
+        let quorums = [ring.layout, ring.next].compactMap { [nodes] layout in
+            layout.map { ZoneQuorum($0, nodes: nodes) }
+        }
+        if quorums.contains(where: \.hasGroups) { zoneQuorums = quorums }
     }
 }

@@ -31,9 +31,10 @@ extension RingManager {
                 )
             }
             if let copier = plan.shares.first(where: { $0.copies > 0 && !context.peers.isAvailable($0.node) }) {
+                let hint = ring.layout.usesHosts ? "; a host's name stands for all its lost nodes at once" : ""
                 throw RingRefusal(
                     .ringRefused,
-                    "\(copier.name) would have to copy keys and does not answer: bring it back, or remove or replace it first"
+                    "\(copier.name) would have to copy keys and does not answer: bring it back, or remove or replace it first\(hint)"
                 )
             }
             let isAbort = if case .abort = request.change { true } else { false }
@@ -65,37 +66,47 @@ extension RingManager {
                 "epoch \(ring.epoch) is a change under way: wait for its end, or take it back with 'stormo ring abort'")
         }
         let names = NodeNames(ring: ring, members: context.peers.members)
-        var members = names.ringMembers
+        var leaving: [RingMember] = []
+        var joining: [RingMember] = []
         var factor = ring.replicationFactor
         switch change {
-        case .add(let name): members.append(try names.joining(name, virtualNodes: context.limits.virtualNodes))
+        case .add(let name): joining = try names.joiningNodes(name, virtualNodes: context.limits.virtualNodes)
         case .remove(let name):
-            let leaving = try names.leaving(name)
-            guard members.count > 1 else {
-                throw RingRefusal(
-                    .ringRefused, "\(leaving.name) is the last node of the ring: there is nobody to hand its keys to")
+            leaving = try names.leavingNodes(name)
+            guard ring.members.count > leaving.count else {
+                let what = leaving.count == 1 ? "\(leaving[0].name) is the last node" : "\(name) is the last host"
+                throw RingRefusal(.ringRefused, "\(what) of the ring: there is nobody to hand its keys to")
             }
-            members.removeAll { $0.id == leaving.id }
         case .replace(let name, let with):
-            let leaving = try names.leaving(name)
-            let replacement = try names.joining(with, virtualNodes: context.limits.virtualNodes)
-            members.removeAll { $0.id == leaving.id }
-            members.append(replacement)
+            leaving = try names.replacedNodes(name)
+            joining = try names.joiningNodes(with, virtualNodes: context.limits.virtualNodes)
         case .replicationFactor(let wanted):
             guard (1...WireLimits.ringMembersMax).contains(wanted) else {
                 throw RingRefusal(
                     .ringRefused, "a replication factor is 1 to \(WireLimits.ringMembersMax), found \(wanted)")
             }
-            guard wanted != factor else {
+            guard wanted != factor || ring.ignoresHosts else {
                 throw RingRefusal(.ringRefused, "the replication factor is \(wanted) already")
             }
             factor = wanted
         case .abort: break
         }
-        guard members.count <= WireLimits.ringMembersMax else {
-            throw RingRefusal(.ringRefused, "a ring has at most \(WireLimits.ringMembersMax) members")
+        let members = names.ringMembers.filter { !leaving.contains($0) } + joining
+        // A scan asks the members of both layouts, and keeps one bit for each.
+        let largest = leaving.count > 1 || joining.count > 1 ? ring.members.count + joining.count : members.count
+        guard largest <= WireLimits.ringMembersMax else {
+            throw RingRefusal(
+                .ringRefused, "a ring has at most \(WireLimits.ringMembersMax) members, also while a host is replaced")
         }
-        return RingLayout(replicationFactor: factor, members: members)
+        let target = RingLayout(spreading: members, replicationFactor: factor)
+        // A ring that grows towards enough hosts passes through layouts with too few.
+        if target.hasTooFewHosts, !ring.layout.hasTooFewHosts, target.hosts.count <= ring.layout.hosts.count {
+            throw RingRefusal(
+                .ringRefused,
+                "\(target.replicas) replicas need as many hosts, and the ring would have \(target.hosts.count): add or replace a host, or keep fewer replicas with 'stormo ring set-replicas'"
+            )
+        }
+        return target
     }
 
     /// What a change moves, and where it would leave too few living replicas.

@@ -124,8 +124,8 @@ extension TopicAdmin {
     /// The nodes that may have replicas: those that are in the ring and stay in it.
     private func places(_ context: NodeContext) -> [PartitionPlacement.Place] {
         guard let ring = context.ring else { return [] }
-        return ring.members.filter { ring.next?.member($0.id) != nil || ring.next == nil }.map {
-            PartitionPlacement.Place(node: $0.id, zone: $0.zone)
+        return PartitionPlacement.places(of: ring.layout).filter {
+            ring.next?.member($0.node) != nil || ring.next == nil
         }
     }
 }

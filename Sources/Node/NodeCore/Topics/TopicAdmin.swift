@@ -313,21 +313,20 @@ struct TopicAdmin {
 
     // MARK: Making partitions
 
-    /// Places the partitions: replicas follow the partition's token on the ring, and the first one, the nominated
-    /// primary, goes round among them.
+    /// Places the partitions: the first replica, the nominated primary, goes round among the nodes.
     private mutating func createPartitions(
         _ id: ProcedureID, _ topic: TopicRegister, _ missing: [UInt32], _ context: inout NodeContext
     ) {
         guard let ring = context.ring else { return }
         procedures[id]?.stage = .createPartitions(left: missing.count)
         procedures[id]?.hasCreatedPartitions = true
+        let places = PartitionPlacement.places(of: ring.layout)
         for index in missing {
             let partition = PartitionID(topic: topic.id, index: index)
-            var order = ring.members.map(\.id)
-            let wanted = min(Int(topic.configuration.replicationFactor), order.count)
-            let turn = Int((topic.id.rawValue &+ UInt64(index)) % UInt64(order.count))
-            order = Array(order[turn...] + order[..<turn])
-            let replicas = Array(order.prefix(wanted))
+            let replicas = PartitionPlacement.initialReplicas(
+                turn: topic.id.rawValue &+ UInt64(index), factor: Int(topic.configuration.replicationFactor),
+                over: places)
+            let wanted = replicas.count
             let minInSync =
                 topic.configuration.minInSync > 0 ? min(Int(topic.configuration.minInSync), wanted) : wanted / 2 + 1
             let configuration = PartitionConfiguration(

@@ -12,10 +12,12 @@ public struct ProtocolFeatures: OptionSet, Hashable, Sendable {
     public static let observation = ProtocolFeatures(rawValue: 1 << 1)
     /// The messages `marks`, `logQuery` and `logState` are known.
     public static let rollback = ProtocolFeatures(rawValue: 1 << 2)
+    /// A node keeps replicas on different hosts when it lays out a ring or places partitions.
+    public static let hosts = ProtocolFeatures(rawValue: 1 << 4)
     /// A node takes `forward`.
     public static let forwarding = ProtocolFeatures(rawValue: 1 << 7)
     // end of generated
 
     /// What this program knows.
-    public static let known: ProtocolFeatures = [.traceContext, .observation, .rollback, .forwarding]
+    public static let known: ProtocolFeatures = [.traceContext, .observation, .rollback, .hosts, .forwarding]
 }

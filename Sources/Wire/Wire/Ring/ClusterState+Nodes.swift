@@ -1,10 +1,12 @@
 extension ClusterState {
     /// The members of the ring, in the layout in force and the next one, each with the address that it has now. The ring
     /// itself keeps the addresses of the time when it was decided: a node that was restarted with another one stays in it.
+    /// Zones are the configured ones, also where the ring has split them by host.
     public var ringMembers: [RingMember] {
         let addresses = Dictionary(members.map { ($0.identity.id, $0.identity.address) }) { first, _ in first }
+        let configured = (ring?.layout.configuredMembers ?? []) + (ring?.next?.configuredMembers ?? [])
         return (ring?.allMembers ?? []).map { member in
-            var member = member
+            var member = configured.first { $0.id == member.id } ?? member
             if let address = addresses[member.id], !address.isEmpty { member.address = address }
             return member
         }
