@@ -32,8 +32,10 @@ package struct ClusterDiagnosis {
                     fix: "start the nodes that the log of each one names: stormo node …")
             ]
         }
+        let hosts = HostHealth(answers)
+        let nodes = hosts.problems + members.filter { !hosts.reports($0) }.compactMap { node($0, ring) }
         let groups: [[Problem]] = [
-            keys(ring), restore, lostDirectories, members.compactMap { node($0, ring) }, clocks.problems,
+            keys(ring), restore, lostDirectories, nodes, clocks.problems,
             ConnectionMatrix(answers, labels).problems, PartitionHealth(cluster).problems(answers, labels),
             Delays(answers).problems, EarlySigns(answers, labels).problems, QueueHealth(answers).problems,
         ]

@@ -2,7 +2,7 @@ import Settings
 import StormoClient
 package import Wire
 
-/// Whether a node can be stopped without anybody noticing: what would be missing without it.
+/// Whether a node, or all nodes of a host, can be stopped without anybody noticing: what would be missing without them.
 package struct DrainCheck {
     /// What would be missing without the node.
     package struct Obstacle: Sendable, Hashable {
@@ -18,12 +18,15 @@ package struct DrainCheck {
     }
 
     private let answers: ClusterAnswers
-    private let node: RingMember
+    private let stopping: Set<NodeID>
     private let labels: NodeLabels
 
     /// A node that is to be stopped.
-    package init(_ node: RingMember, _ answers: ClusterAnswers) {
-        self.node = node
+    package init(_ node: RingMember, _ answers: ClusterAnswers) { self.init([node], answers) }
+
+    /// Nodes that are to be stopped together.
+    package init(_ nodes: [RingMember], _ answers: ClusterAnswers) {
+        stopping = Set(nodes.map(\.id))
         self.answers = answers
         labels = NodeLabels(answers.cluster.ringMembers)
     }
@@ -32,7 +35,7 @@ package struct DrainCheck {
     package var obstacles: [Obstacle] {
         guard let ring = answers.cluster.ring else { return [Obstacle("there is no ring yet")] }
         // Who does not run takes nothing along.
-        guard answers.cluster.state(of: node.id) == .alive else { return [] }
+        guard stopping.contains(where: { answers.cluster.state(of: $0) == .alive }) else { return [] }
         guard ring.next == nil else {
             return [Obstacle("the ring is being changed: keys are copied to their new owners")]
         }
@@ -51,10 +54,11 @@ package struct DrainCheck {
     }
 
     private func lostKeys(_ ring: Ring) -> [Obstacle] {
-        let lost = KeysWithoutQuorum(ring, among: working.subtracting([node.id]))
+        let lost = KeysWithoutQuorum(ring, among: working.subtracting(stopping))
         guard lost.share > 0 else { return [] }
-        let others = lost.missing.subtracting([node.id]).map { labels[$0] }.sorted()
-        let reason = others.isEmpty ? "there are too few nodes" : "\(others.joined(separator: ", ")) must work first"
+        let others = lost.missing.subtracting(stopping).map { labels[$0] }.sorted()
+        let units = stopping.count > 1 ? "hosts" : "nodes"
+        let reason = others.isEmpty ? "there are too few \(units)" : "\(others.joined(separator: ", ")) must work first"
         return [
             Obstacle(
                 "\(lost.percent) of all keys would have no quorum: \(reason)",
@@ -70,16 +74,19 @@ package struct DrainCheck {
         let health = PartitionHealth(answers.cluster)
         return topics.sorted { $0.name < $1.name }.compactMap { topic in
             let affected = topic.partitions.filter { partition in
-                guard partition.replicas.contains(node.id) else { return false }
-                let left = partition.inSync.filter { $0 != node.id && answers.cluster.state(of: $0) == .alive }
+                guard partition.replicas.contains(where: stopping.contains) else { return false }
+                let left = partition.inSync.filter { !stopping.contains($0) && answers.cluster.state(of: $0) == .alive }
                 return left.count < health.needed(partition, topic)
             }
             guard let first = affected.first else { return nil }
             let what =
                 "\(affected.count) \(affected.count == 1 ? "partition" : "partitions") of topic '\(topic.name)' would take no records: "
             let needed = health.needed(first, topic)
-            guard first.replicas.count <= needed else {
+            guard first.replicas.count(where: { !stopping.contains($0) }) < needed else {
                 return Obstacle(what + "too few other replicas are in sync")
+            }
+            guard first.replicas.count <= needed else {
+                return Obstacle(what + "several of its replicas are on this host", isTemporary: false)
             }
             let all = first.replicas.count == 1 ? "its only replica" : "all \(needed) replicas"
             return Obstacle(
@@ -89,7 +96,7 @@ package struct DrainCheck {
     }
 
     private var unusableCredentials: [Obstacle] {
-        guard answers.statistic("credentials_unusable", of: node.id) > 0 else { return [] }
+        guard stopping.contains(where: { answers.statistic("credentials_unusable", of: $0) > 0 }) else { return [] }
         return [Obstacle("it would not start again: its log names the secret or certificate that it cannot use")]
     }
 

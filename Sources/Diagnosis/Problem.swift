@@ -9,6 +9,7 @@ package struct Problem: Encodable, Sendable, Hashable {
         case cutOff = "cut_off"
         case nodeDown = "node_down"
         case nodeReinstalled = "node_reinstalled"
+        case sharedHost = "shared_host"
         case noAnswer = "no_answer"
         case readOnly = "read_only"
         case recovering = "recovering"
@@ -72,7 +73,12 @@ extension Problem {
     static func start(_ member: RingMember) -> String {
         member.address.hasPrefix("127.")
             ? "'stormo up' starts it again once its process has ended: kill one that hangs"
-            : "start it again (systemctl restart stormo-node)"
+            : "start it again (systemctl restart \(unit(of: member)))"
+    }
+
+    /// The systemd unit that runs a node.
+    static func unit(of member: RingMember) -> String {
+        NodeName(member.name).number.map { "stormo-node@\($0)" } ?? "stormo-node"
     }
 
     /// What to do about the certificate of a node that ends or has ended.

@@ -46,6 +46,23 @@ import WireTransport
             logger: Logger(label: "test"))
     }
 
+    @Test func `an instance number yields a name, ports and a directory of its own`() throws {
+        let host = ["node.listen": "127.0.0.1:7400", "node.advertise": "[::1]:7500", "node.data": "/srv/stormo/"]
+        func instance(_ number: Int, _ flags: [String: String] = [:]) throws -> NodeConfiguration {
+            try node(host.merging(flags) { $1 }.merging(["node.instance": "\(number)"]) { $1 })
+        }
+        let (first, third) = (try instance(1), try instance(3))
+        #expect([first.name, first.listen, first.advertise] == ["n1", "127.0.0.1:7400", "[::1]:7500"])
+        #expect(first.storage.directory == (try node(host)).storage.directory)
+        #expect([third.name, third.listen, third.advertise] == ["n1@3", "127.0.0.1:7402", "[::1]:7502"])
+        #expect(third.storage.directory == "/srv/stormo-3")
+        #expect(problem { try instance(2, ["node.name": "n1@2"]) }.contains("has a number already"))
+        #expect(problem { try instance(2, ["node.listen": "127.0.0.1:65535"]) }.contains("port 65536"))
+        let long = String(repeating: "n", count: 254)
+        #expect(problem { try instance(2, ["node.name": long]) }.contains("longer than 255 bytes"))
+        #expect(problem { try instance(65) }.contains("from 1 to 64"))
+    }
+
     @Test func `a node's defaults are those of its layers`() throws {
         let node = try node()
         let core = CoreLimits()

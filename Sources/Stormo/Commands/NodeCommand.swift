@@ -37,7 +37,7 @@ struct NodeCommand: AsyncParsableCommand {
                 context, logger, reachedAt: address.isWildcard ? nil : address.host)
             let configuration = try NodeConfiguration(context.settings, credentials: credentials)
             let node = StormoNode(configuration: configuration, logger: logger)
-            let metrics = try ServiceRunner.metrics(context, credentials, logger) {
+            let metrics = try ServiceRunner.metrics(context, credentials, logger, of: NodeInstance(context.settings)) {
                 let items = await node.statistics()?.items ?? []
                 var text = PrometheusText()
                 NodeMetrics.metrics.write([([("node", configuration.name)], items)], to: &text)

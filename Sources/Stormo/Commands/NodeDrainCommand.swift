@@ -8,12 +8,14 @@ import Wire
 /// `stormo node drain`.
 struct NodeDrainCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "drain", abstract: "Wait until a node can be stopped without anybody noticing.",
+        commandName: "drain", abstract: "Wait until a node or a host can be stopped without anybody noticing.",
         discussion: """
             For upgrades and other work, one node after the other: returns when the others have everything that they need \
             without it, so also when the node before has caught up.
 
               stormo node drain node1 && ssh node1 sudo systemctl restart stormo-node
+
+            The name of a host with several nodes stands for all of them; node1@1 and node1@2 name single ones.
 
             Where there are too few replicas for any node to stop, waiting does not help: it says so at once, and --accept-pause \
             lets it go on without them.
@@ -24,7 +26,7 @@ struct NodeDrainCommand: AsyncParsableCommand {
     /// How often the cluster is looked at.
     private static let pause: Duration = .milliseconds(500)
 
-    @Argument(help: "The node: its name, id or address.") var node: String
+    @Argument(help: "A node's name, id or address, or a host's name.") var node: String
     @Flag(help: "Only show what would be missing without it, and exit with 1 when that is anything.") var dryRun = false
     @Option(help: "How long to wait, as in 10m.") var wait = "10m"
     @Flag(
@@ -44,7 +46,7 @@ struct NodeDrainCommand: AsyncParsableCommand {
             defer { line.clear() }
             while true {
                 let answers = try await ClusterAnswers(from: client)
-                let obstacles = DrainCheck(try member(answers.cluster), answers).obstacles
+                let obstacles = DrainCheck(try members(answers.cluster), answers).obstacles
                 let isHopeless = !acceptPause && obstacles.contains { !$0.isTemporary }
                 guard let first = obstacles.first(where: \.isTemporary), !isHopeless, !dryRun,
                     ContinuousClock.now < deadline
@@ -77,15 +79,13 @@ struct NodeDrainCommand: AsyncParsableCommand {
         return notes + lines
     }
 
-    private func member(_ cluster: ClusterState) throws -> RingMember {
-        let found = cluster.ringMembers.first {
-            $0.name == node || "\($0.id)" == node || cluster.address(of: $0.id) == node
-        }
-        guard let found else {
+    private func members(_ cluster: ClusterState) throws -> [RingMember] {
+        if let nodes = NodeName.nodes(onHost: node, among: cluster.ringMembers, name: \.name) { return nodes }
+        guard let found = cluster.ringMembers(called: node).first else {
             let names = cluster.ringMembers.map(\.name).sorted().joined(separator: ", ")
             throw ConfigurationError.refused("no node of the ring is called '\(node)': there are \(names)")
         }
-        return found
+        return [found]
     }
 
     private struct Report: Encodable, Sendable {
@@ -94,12 +94,5 @@ struct NodeDrainCommand: AsyncParsableCommand {
         let obstacles: [String]
         /// What is accepted to pause meanwhile.
         let pauses: [String]
-    }
-}
-
-extension ClusterState {
-    /// Where a member listens; nil for one that is not known.
-    fileprivate func address(of node: NodeID) -> String? {
-        members.first { $0.identity.id == node }?.identity.address
     }
 }

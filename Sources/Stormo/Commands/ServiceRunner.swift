@@ -58,10 +58,11 @@ enum ServiceRunner {
 
     /// The endpoint for metrics, when the settings ask for one.
     static func metrics(
-        _ context: CommandContext, _ credentials: Credentials, _ logger: Logger,
+        _ context: CommandContext, _ credentials: Credentials, _ logger: Logger, of node: NodeInstance? = nil,
         _ text: @escaping @Sendable () async -> String
     ) throws -> [any Service] {
-        guard let address = try context.settings.optional(CommonSettings.metrics) else { return [] }
+        guard let configured = try context.settings.optional(CommonSettings.metrics) else { return [] }
+        let address = try node?.address(configured) ?? configured
         let https = try ListeningRule(context.settings, credentials).check(address)
         return [MetricsEndpoint(host: address.host, port: address.port, https: https, logger: logger, text: text)]
     }

@@ -10,8 +10,9 @@ import WireTransport
 extension NodeConfiguration {
     /// A node as the settings say.
     init(_ settings: ResolvedSettings, credentials: Credentials) throws(ConfigurationError) {
-        let listen = try settings.value(NodeSettings.listen)
-        let advertise = try settings.optional(NodeSettings.advertise)
+        let instance = try NodeInstance(settings)
+        let listen = try instance.address(settings.value(NodeSettings.listen))
+        let advertise = try settings.optional(NodeSettings.advertise).map(instance.address)
         try ListeningRule(settings, credentials).check(listen, needsSecret: true)
         if advertise == nil, listen.isWildcard || listen.port == 0 {
             throw .refused(
@@ -29,9 +30,10 @@ extension NodeConfiguration {
                     + "\(seeds.count / 2 + 1) to \(seeds.count)")
         }
         self.init(
-            name: try settings.value(NodeSettings.name), clusterName: try settings.value(CommonSettings.cluster),
+            name: try instance.name(onHost: settings.value(NodeSettings.name)),
+            clusterName: try settings.value(CommonSettings.cluster),
             credentials: credentials, listen: listen.description, seeds: seeds.map(\.description),
-            dataDirectory: try settings.value(NodeSettings.data))
+            dataDirectory: instance.directory(try settings.value(NodeSettings.data)))
         self.advertise = advertise?.description
         zone = try settings.value(NodeSettings.zone)
         if try settings.value(NodeSettings.restored) { origin = .restored }

@@ -50,6 +50,8 @@ struct DoctorReport: Encodable, Sendable {
         let members = cluster.ringMembers
         let heard = members.count { answers.peers[$0.id] != nil }
         let extent = heard < members.count ? ", as far as \(heard) of \(members.count) nodes report" : ""
+        let hosts = cluster.ring.flatMap { $0.layout.usesHosts ? $0.layout.hosts.count : nil }
+        let onHosts = hosts.map { ", on \($0) \($0 == 1 ? "host" : "hosts")" } ?? ""
         let withoutRing = Finding.unknown(" before there is a ring")
         /// What is said of nodes together is not known of one alone.
         func together(_ text: String) -> Finding {
@@ -86,7 +88,7 @@ struct DoctorReport: Encodable, Sendable {
                 "keys", [.noRing, .noQuorum, .cutOff, .unfinishedRestore], .well("every key can be read and written")),
             check(
                 "nodes", [.nodeDown, .nodeReinstalled, .noAnswer, .recovering, .logConflict],
-                cluster.ring == nil ? withoutRing : .well("\(members.count) of \(members.count) work")),
+                cluster.ring == nil ? withoutRing : .well("\(members.count) of \(members.count) work\(onHosts)")),
             check(
                 "connections", [.notConnected],
                 silent.isEmpty
@@ -106,7 +108,7 @@ struct DoctorReport: Encodable, Sendable {
                 "queues", [.queueWithoutTopic, .queueLosesRecords],
                 cluster.ring == nil ? withoutRing : Self.queues(answers)),
             check("latency", [.nodePaused, .inSyncFlapping, .slowRequests, .writesSlowed], Self.latency(answers)),
-            check("redundancy", [], Self.redundancy(answers) ?? withoutRing),
+            check("redundancy", [.sharedHost], Self.redundancy(answers) ?? withoutRing),
             check("certificates", [.certificateExpires, .certificateExpired, .credentialsUnusable], certificates),
             check(
                 "versions", [.differentVersions],
@@ -136,9 +138,11 @@ struct DoctorReport: Encodable, Sendable {
     /// Nil without a ring.
     private static func redundancy(_ answers: ClusterAnswers) -> Finding? {
         let redundancy = Redundancy(answers)
-        guard redundancy.notes.isEmpty else { return .noted(redundancy.notes) }
+        let notes = redundancy.notes + HostHealth(answers).notes
+        guard notes.isEmpty else { return .noted(notes) }
+        let unit = answers.cluster.ring?.layout.usesHosts == true ? "host" : "node"
         return redundancy.failuresTolerated.map {
-            .well("keys are replicated to tolerate \($0) failed \($0 == 1 ? "node" : "nodes")")
+            .well("keys are replicated to tolerate \($0) failed \(unit)\($0 == 1 ? "" : "s")")
         }
     }
 

@@ -4,7 +4,12 @@ import Settings
 enum NodeSettings {
     static let name = Setting.text(
         .node, "name", bytesMax: 255,
-        "Name of the node, shown to operators. Unique in the cluster.")
+        "Name of the node, shown to operators. Unique in the cluster. A node called HOST@NUMBER shares its host with the "
+            + "node HOST and the other numbers, and never holds a replica of the same data as they do.")
+    static let instance = Setting.integer(
+        .node, "instance", default: 1, in: 1...64,
+        "Number of the node on a host whose nodes share one configuration. From 2 on, node N is called NAME@N, adds N - 1 "
+            + "to its ports, and keeps its data in DATA-N.")
     static let listen = Setting.address(
         .node, "listen", default: "127.0.0.1:7400",
         "Address and port where the node listens for nodes, gateways and clients.")
@@ -224,8 +229,8 @@ enum NodeSettings {
 
     /// In the order of the reference.
     static let all: [SettingDefinition] = [
-        name.definition, listen.definition, advertise.definition, data.definition, restored.definition,
-        acceptRollback.definition, bootstrapExpect.definition,
+        name.definition, instance.definition, listen.definition, advertise.definition, data.definition,
+        restored.definition, acceptRollback.definition, bootstrapExpect.definition,
         zone.definition, replicationFactor.definition, virtualNodes.definition, connectionsMax.definition,
         cacheBytes.definition, cacheItems.definition,
         journalSegmentBytes.definition, memtableBytes.definition, backlogBytes.definition, operationsMax.definition,
