@@ -1,5 +1,6 @@
 # Settings of the services stormo-node, stormo-gateway and stormo-agent@NAME. Change the three marked lines, then:
 #     systemctl enable --now stormo-node
+# Further nodes on this host share this file (stormo-node@2, stormo-node@3): see docs/operations/big-hosts.md.
 # Every other setting has a default: man stormo-node.
 
 # 1. The initial nodes of the cluster, the same list on every host.

@@ -6,8 +6,8 @@
 # Certificates and secrets are made once and kept in INVENTORY.d, beside the inventory: keep that folder safe, and back it up.
 # Running it again changes only what differs, and restarts only what it has changed. --check changes nothing, says what would
 # change, and exits with 1 when that is anything. A new node joins the ring, or replaces a dead one that has its name or has left
-# the inventory. The hosts need sshd and Debian's tools; this one needs `stormo`, openssl and ssh, whose options can be given as
-# SSH_OPTIONS.
+# the inventory. All nodes of a host (nodes=N) join, restart and are replaced together. The hosts need sshd and Debian's tools;
+# this one needs `stormo`, openssl and ssh, whose options can be given as SSH_OPTIONS.
 #
 # shellcheck disable=SC2016  # Scripts for the hosts are in single quotes, so that nothing is expanded here.
 set -euo pipefail
@@ -34,104 +34,8 @@ stormo=${STORMO:-$(command -v stormo || true)}
 package=$(realpath -- "$package")
 dpkg-deb --field "$package" Package > /dev/null 2>&1 || fail "$package is no Debian package"
 
-# The inventory ---------------------------------------------------------------------------------------------------------
-
-isIPv6() { # TEXT
-  local rest=${1/%:+([0-9]).+([0-9]).+([0-9]).+([0-9])/:0:0} groups='[0-9A-Fa-f]{1,4}(:[0-9A-Fa-f]{1,4})*'
-  local colons=${rest//[^:]/}
-  [[ $rest =~ ^$groups$ && ${#colons} = 7 ]] || [[ $rest =~ ^($groups)?::($groups)?$ && ${#colons} -le 7 ]]
-}
-
-isHost() { # TEXT: a name or an IP address
-  if [[ $1 == *:* ]]; then isIPv6 "$1"
-  elif [[ $1 =~ ^[0-9.]+$ ]]; then [[ $1. =~ ^((25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])\.){4}$ ]]
-  else [[ $1 =~ ^[A-Za-z0-9_][A-Za-z0-9._-]*$ ]]; fi
-}
-
-unbracketed() { if [[ $1 =~ ^\[(.*:.*)\]$ ]]; then printf %s "${BASH_REMATCH[1]}"; else printf %s "$1"; fi; }
-
-setLogin() { # NAME [USER@]HOST[:PORT], where an IPv6 address needs brackets before a port
-  local user='' host=$2 port=22
-  if [[ $host =~ ^([A-Za-z0-9_][A-Za-z0-9._@-]*@)(.*)$ ]]; then user=${BASH_REMATCH[1]} host=${BASH_REMATCH[2]}; fi
-  if [[ $host =~ ^(\[.*\]|[^:]*):([0-9]{1,5})$ ]]; then host=${BASH_REMATCH[1]} port=${BASH_REMATCH[2]}; fi
-  host=$(unbracketed "$host")
-  isHost "$host" || fail "$here: expected ssh=[USER@]HOST[:PORT], found '$2'"
-  login[$1]=$user$host sshPort[$1]=$port
-}
-
-cluster='' names=() settings=()
-declare -A address endpoint runs zone login sshPort
-agents=" $("$stormo" agent --help | sed -n '/^SUBCOMMANDS/,/^$/s/^  \([a-z][a-z-]*\) .*/\1/p' | tr '\n' ' ')"
-number=0
-while read -r -a words || [ ${#words[@]} -gt 0 ]; do
-  number=$((number + 1))
-  words=("${words[@]%$'\r'}")
-  [ ${#words[@]} != 1 ] || [ -n "${words[0]}" ] || continue
-  [ ${#words[@]} -gt 0 ] || continue
-  here="$inventory:$number"
-  case ${words[0]} in
-    '#'*) ;;
-    cluster)
-      [ ${#words[@]} = 2 ] || fail "$here: expected: cluster NAME"
-      [ -z "$cluster" ] || fail "$here: the cluster is called $cluster already: an inventory is of one cluster"
-      cluster=${words[1]} ;;
-    set)
-      [[ ${words[*]:1} =~ ^STORMO_[A-Z_]+=.+ ]] || fail "$here: expected: set STORMO_NAME=value"
-      case ${words[1]%%=*} in
-        STORMO_CLUSTER) fail "$here: the cluster's name is given by a line of its own: cluster ${words[1]#*=}" ;;
-        STORMO_SEEDS|STORMO_SECRET_FILE|STORMO_ACCEPTED_SECRET_FILE|STORMO_TLS|STORMO_GATEWAY_NAME|STORMO_NODE_NAME|\
-        STORMO_NODE_LISTEN|STORMO_NODE_ADVERTISE|STORMO_NODE_ZONE|STORMO_NODE_DATA|STORMO_NODE_BOOTSTRAP_EXPECT)
-          fail "$here: ${words[1]%%=*} is set by this script, for each host as it needs it: take the line out" ;;
-      esac
-      setting=${words[*]:1}
-      # Quotes around the whole value are not part of it.
-      if [[ $setting =~ ^([A-Z_]+=)(\"(.*)\"|\'(.*)\')$ ]]; then setting=${BASH_REMATCH[1]}${BASH_REMATCH[3]}${BASH_REMATCH[4]}; fi
-      settings+=("$setting") ;;
-    host)
-      [ ${#words[@]} -ge 4 ] || fail "$here: expected: host NAME ADDRESS WHAT-RUNS-THERE…"
-      name=${words[1]}
-      [[ $name =~ ^[A-Za-z0-9][A-Za-z0-9.-]*$ ]] || fail "$here: '$name' is no name for a host"
-      [ "$name" != admin ] || fail "$here: no host can be called admin: that is whose certificate commands use"
-      [ -z "${address[$name]:-}" ] || fail "$here: $name is there twice"
-      host=$(unbracketed "${words[2]}")
-      isHost "$host" || fail "$here: '${words[2]}' is no IP address and no host name"
-      for other in "${names[@]}"; do
-        [ "${address[$other],,}" != "${host,,}" ] || fail "$here: $name has the address of $other"
-      done
-      names+=("$name") address[$name]=$host zone[$name]=default runs[$name]=''
-      if [[ $host == *:* ]]; then endpoint[$name]="[$host]:7400"; else endpoint[$name]=$host:7400; fi
-      setLogin "$name" "$host"
-      for word in "${words[@]:3}"; do
-        case $word in
-          zone=?*) zone[$name]=${word#*=} ;;
-          ssh=?*) setLogin "$name" "${word#*=}" ;;
-          node|gateway) runs[$name]+="$word " ;;
-          '#'*) break ;;
-          *)
-            [[ $agents == *" $word "* ]] || fail "$here: '$word' does not run anywhere: expected node, gateway,${agents}zone=… or ssh=…"
-            runs[$name]+="$word " ;;
-        esac
-      done
-      [ -n "${runs[$name]}" ] || fail "$here: nothing runs on $name: expected node, gateway or agents" ;;
-    *) fail "$here: '${words[0]}' is unknown: expected cluster, set or host" ;;
-  esac
-done < "$inventory"
-cluster=${cluster:-stormo} nodes=()
-for name in "${names[@]}"; do [[ " ${runs[$name]}" != *" node "* ]] || nodes+=("$name"); done
-[ ${#nodes[@]} -gt 0 ] || fail "$inventory has no host with a node"
-gatewayHost=127.0.0.1 gatewayPort=8080
-for setting in "${settings[@]}"; do
-  case $setting in
-    STORMO_GATEWAY_LISTEN=@(0.0.0.0|\[::\]):*) gatewayPort=${setting##*:} ;;
-    STORMO_GATEWAY_LISTEN=*) host=${setting#*=} gatewayPort=${setting##*:} gatewayHost=${host%:*} ;;
-    STORMO_METRICS=*:0) ;;
-    STORMO_METRICS=*)
-      for name in "${names[@]}"; do
-        read -r -a words <<< "${runs[$name]}"
-        [ ${#words[@]} = 1 ] || fail "$inventory: STORMO_METRICS is one address, and $name runs ${#words[@]} processes (${runs[$name]% }): take it out; gateways report the metrics of all nodes"
-      done ;;
-  esac
-done
+# shellcheck source=inventory.sh
+source "$(dirname -- "$(realpath -- "$0")")/inventory.sh"
 [ -z "$only" ] || [[ $only != *' '* && " ${names[*]} " == *" $only "* ]] || fail "$inventory has no host called $only"
 
 # What only this cluster knows ------------------------------------------------------------------------------------------
@@ -139,6 +43,10 @@ done
 # A wrong setting would stop one host after the other.
 if [ ${#settings[@]} -gt 0 ]; then
   wrong=$(env "${settings[@]}" "$stormo" config show 2>&1 > /dev/null) || fail "$inventory: ${wrong#stormo: }"
+fi
+if [ ${#nodes[@]} -gt ${#nodeHosts[@]} ] && [ ${#nodeHosts[@]} -lt "$replicas" ]; then
+  fail "$inventory: $replicas replicas need as many hosts with nodes, and it has ${#nodeHosts[@]}: add hosts, or add the line" \
+    "'set STORMO_NODE_REPLICATION_FACTOR=${#nodeHosts[@]}' (and run 'stormo ring set-replicas ${#nodeHosts[@]}' if the cluster exists)"
 fi
 keep=$inventory.d
 umask 077
@@ -192,10 +100,19 @@ ringIn() { # STATUS-FILE
 isSameCluster() { awk 'NR == FNR { ids[$5]; next } $5 in ids { found = 1 } END { exit !found }' "$1" "$2"; }
 
 isNode() { [[ " ${nodes[*]} " == *" $1 "* ]]; }
+hasNodes() { [ -n "${nodeCount[$1]:-}" ]; } # HOST
 isSelected() { [ -z "$only" ] || [ "$only" = "$1" ]; }
 livingMember() { awk -v name="$1" '$1 "" == name && $2 == "alive"' "$ring"; }
 isAlive() { [ -n "$(livingMember "$1")" ]; }
 isInPlace() { [ "$(livingMember "$1" | cut -d' ' -f3)" = "${endpoint[$1]}" ]; }
+
+everyNode() { # HOST PREDICATE
+  local node
+  for node in $(nodesOf "$1"); do "$2" "$node" || return 1; done
+}
+
+# Whether a host has a living member of the ring.
+isUp() { awk -v host="$1" '{ sub(/@.*/, "", $1) } $1 "" == host && $2 == "alive" { found = 1 } END { exit !found }' "$ring"; }
 
 # Asks every node by itself, because a request to all seeds shows only the cluster of the quickest. Fails on two clusters.
 survey() {
@@ -216,7 +133,7 @@ survey() {
     isSameCluster "$ring" "$view" ||
       fail "$witness and $name are in two different clusters, with the rings ($(cut -d' ' -f1 "$ring" | paste -sd' ')) and" \
         "($(cut -d' ' -f1 "$view" | paste -sd' ')). On the hosts of the unwanted one, save what you need ('stormo backup save')," \
-        "run \"systemctl stop 'stormo-*'\" and move /var/lib/stormo aside; then run this again"
+        "run \"systemctl stop 'stormo-*'\" and move /var/lib/stormo and /var/lib/stormo-N aside; then run this again"
   done
   # A single refusal may be that of a certificate which this run renews.
   if [ -z "$witness" ] && [ -n "$refusing" ]; then
@@ -243,20 +160,22 @@ isWaitingToJoin() { # NAME
       END { exit !outside || inside }'
 }
 
-# The dead member whose place a new node takes, as NAME ID: the one of its name, or else one that has left the inventory.
-predecessor() { # NAME
-  awk -v name="$1" -v nodes=" ${nodes[*]} " '$2 == "alive" { next }
-    $1 "" == name { same = $1 " " $5 } !index(nodes, " " $1 " ") && !gone { gone = $1 " " $5 }
-    END { print same ? same : gone }' "$ring"
+# The host whose dead members a host's new nodes replace: itself, or else one that has left the inventory. Prints HOST ID, with
+# the host's name as the ID where it stands for several nodes.
+predecessor() { # HOST
+  awk -v name="$1" -v hosts=" ${nodeHosts[*]} " '{ if (sub(/@.*/, "", $1)) several[$1] } $2 == "alive" { next }
+    { id[$1] = $5 } $1 "" == name { same = 1 } !index(hosts, " " $1 " ") && gone == "" { gone = $1 "" }
+    END { host = same ? name : gone; if (host != "") print host, (host in several ? host : id[host]) }' "$ring"
 }
 
-joinRing() { # NAME: gives a node that is not in the ring its share
-  ! isInPlace "$1" || return 0
+joinRing() { # HOST: gives those of its nodes that are not in the ring their share
+  ! everyNode "$1" isInPlace || return 0
   local previous id
   read -r previous id <<< "$(predecessor "$1")"
   differs=1
   if [ -n "$id" ]; then
-    echo "$1: replaces the lost node $previous ($id)"
+    if [ "$id" = "$previous" ]; then echo "$1: replaces the lost nodes of $previous"
+    else echo "$1: replaces the lost node $previous ($id)"; fi
     "$stormo" ring replace "$id" "$1" "${ask[@]}" --wait || fail "$1 runs, and could not take the place of the lost $previous"
   else
     echo "$1: joins the ring"
@@ -268,7 +187,7 @@ joinRing() { # NAME: gives a node that is not in the ring its share
 # The ring fixes a member's zone when it joins: a changed configuration alone would move no replica.
 refuseChangedZones() {
   local name present
-  for name in "${nodes[@]}"; do
+  for name in "${nodeHosts[@]}"; do
     present=$(livingMember "$name" | cut -d' ' -f4)
     [ -z "$present" ] || [ "$present" = "${zone[$name]}" ] ||
       fail "$name is in the ring with zone=$present, and the inventory says zone=${zone[$name]}. Write zone=$present again, or" \
@@ -298,6 +217,7 @@ yamlText() { printf "'%s'" "${1//\'/\'\'}"; }
 configuration() { # NAME
   local any=0.0.0.0 host=${address[$1]}
   if [[ $host == *:* ]] || { ! getent ahostsv4 "$host" && getent ahostsv6 "$host"; } > /dev/null; then any='[::]'; fi
+  [[ $host != *:* ]] || host="[$host]"
   # A bootstrap needs the vote of every node, and a node that has a ring never votes: while one has its data, the others only join.
   cat << END
 # Written by install.sh, which replaces what is changed here: edit its inventory instead.
@@ -309,7 +229,7 @@ tls: /etc/stormo/tls
 node:
   name: '$1'
   listen: '$any:7400'
-  advertise: '${endpoint[$1]}'
+  advertise: '$host:7400'
   zone: $(yamlText "${zone[$1]}")
   data: /var/lib/stormo
   bootstrap-expect: ${#nodes[@]}
@@ -331,8 +251,6 @@ environment() {
 
 # What is restarted only when this run gets so far is noted on the host, for the next run.
 pending=/etc/stormo/restart-pending
-# Exists once a node has run there.
-identity=/var/lib/stormo/IDENTITY
 version=$(dpkg-deb --field "$package" Version)
 build=$(sha256sum < "$package" | cut -d' ' -f1)
 
@@ -342,10 +260,11 @@ has() { [[ $'\n'${facts[$1]:-}$'\n' == *$'\n'"$2"$'\n'* ]]; }
 
 inspect() { # NAME
   facts[$1]=$(on "$1" 'cd /; exec 2> /dev/null
-    cat /etc/stormo/build; ls "$1" "$2"
+    cat /etc/stormo/build; ls "$1"
+    ls /var/lib/stormo{,-[0-9]*}/IDENTITY | grep -q . && echo "a node has run"
     sha256sum /etc/stormo/{stormo.yaml,secret,secret.accepted} /etc/stormo/tls/* /etc/default/stormo
-    grep -Ev "$3" /etc/stormo/stormo.yaml | sha256sum
-    dpkg-query -W -f "package \${db:Status-Status} \${Version}\n" stormo; true' "$pending" "$identity" "$startupLines") ||
+    grep -Ev "$2" /etc/stormo/stormo.yaml | sha256sum
+    dpkg-query -W -f "package \${db:Status-Status} \${Version}\n" stormo; true' "$pending" "$startupLines") ||
     fail "$1 (${login[$1]}) cannot be reached by ssh, or gives no rights of root; nothing was changed." \
       "If it is lost, write the host that replaces it into the inventory instead"
 }
@@ -392,7 +311,7 @@ updateFiles() { # NAME
   fi
   configuration "$1" > "$temporary/stormo.yaml"
   environment > "$temporary/environment"
-  if { isAlive "$1" || ! isNode "$1"; } && has "$1" "$(grep -Ev "$startupLines" "$temporary/stormo.yaml" | sha256sum)"; then
+  if { isUp "$1" || ! hasNodes "$1"; } && has "$1" "$(grep -Ev "$startupLines" "$temporary/stormo.yaml" | sha256sum)"; then
     needsRestart=''
   fi
   put "$1" "$temporary/stormo.yaml" /etc/stormo/stormo.yaml "$needsRestart"
@@ -408,11 +327,15 @@ updateFiles() { # NAME
   echo "$1: $(printf '%s, ' "${changes[@]}" | sed 's/, $//')"
 }
 
-units() { # NAME: those of a host, or in a new cluster only its node: the others need a cluster, and gateways need users
-  local word
+units() { # NAME: those of a host, or in a new cluster only its nodes: the others need a cluster, and gateways need users
+  local word node
   for word in ${runs[$1]}; do
     [ -z "$isNew" ] || [ "$word" = node ] || continue
-    case $word in node|gateway) echo "stormo-$word" ;; *) echo "stormo-agent@$word" ;; esac
+    case $word in
+      node) for node in $(nodesOf "$1"); do unitOf "$node"; done ;;
+      gateway) echo stormo-gateway ;;
+      *) echo "stormo-agent@$word" ;;
+    esac
   done
 }
 
@@ -424,12 +347,13 @@ startServices() { # NAME: restarts them when $restart is set
     on "$1" 'systemctl enable --now --no-block "$@" > /dev/null 2>&1' "${started[@]}"
     return
   fi
-  if isNode "$1" && isAlive "$1" && ! "$stormo" node drain "$1" "${ask[@]}" --wait 2m --accept-pause; then
+  if hasNodes "$1" && isUp "$1" && ! "$stormo" node drain "$1" "${ask[@]}" --wait 2m --accept-pause; then
     fail "$1 cannot be restarted without harm; its files are new, what runs there is not: see above, and run this again then"
   fi
-  # The node is stopped first, so that the previous process is not mistaken for the new one.
+  # The nodes are stopped first, so that a previous process is not mistaken for the new one.
   on "$1" 'pending=$1; shift; systemctl daemon-reload; systemctl enable "$@" > /dev/null 2>&1
-    [[ " $* " != *" stormo-node "* ]] || systemctl stop stormo-node
+    nodes=(); for unit; do [[ $unit != stormo-node* ]] || nodes+=("$unit"); done
+    [ ${#nodes[@]} = 0 ] || systemctl stop "${nodes[@]}"
     systemctl restart --no-block "$@" && rm -f "$pending"' "$pending" "${started[@]}"
   echo "$1: restarted ${started[*]}"
 }
@@ -438,7 +362,7 @@ awaitNode() { # NAME: waits until it runs in the cluster, in the ring or outside
   local deadline=$((SECONDS + 90))
   until refresh && { isInPlace "$1" || isWaitingToJoin "$1"; }; do
     if [ $SECONDS -ge $deadline ]; then
-      showLog "$1" stormo-node
+      showLog "${1%@*}" "$(unitOf "$1")"
       survey
       fail "$1 does not come back, or finds no cluster; the hosts after it are as they were"
     fi
@@ -465,13 +389,15 @@ survey
 refuseChangedZones
 if [ -s "$ring" ]; then wasRunning=1; elif [ ! -f "$founded" ]; then isNew=1; fi
 
-# Nodes that are down or new go first: the others can be restarted only with them.
+# Nodes that are down or new go first: the others can be restarted only with them. A host that has lost only some of its
+# nodes has both turns: those are started in the first, and it is restarted in the second.
 first=() last=() hasData=''
 for name in "${names[@]}"; do
   isSelected "$name" || continue
   inspect "$name"
-  if isNode "$name" && has "$name" "$identity"; then hasData=1; fi
-  if isNode "$name" && ! isAlive "$name"; then first+=("$name"); else last+=("$name"); fi
+  if hasNodes "$name" && has "$name" 'a node has run'; then hasData=1; fi
+  if hasNodes "$name" && { ! isUp "$name" || [[ $(predecessor "$name") == "$name "* ]]; }; then first+=("$name"); fi
+  if ! hasNodes "$name" || isUp "$name"; then last+=("$name"); fi
 done
 [ -n "$wasRunning$isNew$hasData" ] ||
   fail "the cluster $cluster exists, but no node answers and ${only:-every host} is without data; nothing was changed. Bring a node" \
@@ -479,27 +405,43 @@ done
 
 for name in "${first[@]}"; do
   differs=1
-  [ -n "$isNew" ] || echo "$name: is not a running member of the ring"
-  updateFiles "$name"
-  [ -z "$check" ] || continue
+  if isUp "$name"; then
+    echo "$name: not all its nodes are running members of the ring"
+    [ -z "$check" ] || continue
+    updateFiles "$name"
+    inspect "$name"
+    restart=''
+  else
+    [ -n "$isNew" ] || echo "$name: is not a running member of the ring"
+    updateFiles "$name"
+    [ -z "$check" ] || continue
+  fi
   startServices "$name"
   # A version that does not start stays on one host. Where no node ran, none is of use before the others are there.
-  [ -z "$wasRunning" ] || awaitNode "$name"
+  [ -z "$wasRunning" ] || everyNode "$name" awaitNode
 done
 if [ -z "$check" ]; then
-  [ -n "$wasRunning" ] || for name in "${first[@]}"; do awaitNode "$name"; done
+  [ -n "$wasRunning" ] || for name in "${first[@]}"; do everyNode "$name" awaitNode; done
   # A ring with a dead member cannot grow, so namesakes replace theirs first.
   for name in "${first[@]}"; do [[ $(predecessor "$name") != "$name "* ]] || joinRing "$name"; done
-  for name in "${first[@]}"; do joinRing "$name"; done
+  for name in "${first[@]}"; do
+    if [ "${nodeCount[$name]}" = 1 ] || [ -n "$(predecessor "$name")" ]; then joinRing "$name"; fi
+  done
 fi
 for name in "${last[@]}"; do
   updateFiles "$name"
+  if hasNodes "$name" && ! everyNode "$name" isAlive; then
+    differs=1
+    [ -z "$check" ] || echo "$name: not all of its ${nodeCount[$name]} nodes are in the ring"
+  fi
   [ -z "$check" ] || continue
   startServices "$name"
-  isNode "$name" || continue
-  awaitNode "$name"
-  joinRing "$name"
+  ! hasNodes "$name" || everyNode "$name" awaitNode
 done
+# A host's further nodes join last: the ring takes them only when all nodes run a version that knows hosts.
+if [ -z "$check" ]; then
+  for name in "${first[@]}" "${last[@]}"; do ! hasNodes "$name" || joinRing "$name"; done
+fi
 
 # Taken out of the inventory, a host goes on running.
 while read -r name _; do
@@ -546,7 +488,7 @@ done
 if [ ${#absent[@]} = 0 ]; then
   cat "$temporary/status"
   [ -n "$differs" ] || echo "nothing had to be changed"
-elif [ -n "$only" ] && [[ " ${absent[*]} " != *" $only "* ]]; then
+elif [ -n "$only" ] && [[ " ${absent[*]%@*} " != *" $only "* ]]; then
   echo "$only is installed; not seen in the ring: ${absent[*]}"
 else
   fail "not every node answers as a member of the ring: ${absent[*]}"
