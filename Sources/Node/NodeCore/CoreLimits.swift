@@ -59,6 +59,8 @@ package struct CoreLimits: Sendable {
     package var repair = Repair()
     /// Bounds of watches of prefixes.
     package var watches = Watches()
+    /// Bounds of waiting for reads from the disk.
+    package var loads = Loads()
 
     /// How old a client's write may be when it comes, in milliseconds: its caller waits for as long as an operation may take, by a clock that
     /// may be a little behind.

@@ -33,6 +33,9 @@ struct DurabilityGate {
         return sequence
     }
 
+    /// The last entry that a register of a page needs; nil when all are durable.
+    func needed(for page: RegisterPage) -> JournalSequence? { page.items.compactMap { needed(for: $0.key) }.max() }
+
     /// No answer as a replica leaves before this entry is durable: all of them depend on it, as on the ring in force.
     mutating func holdAnswers(until sequence: JournalSequence) { answersNeed = sequence }
 

@@ -68,6 +68,10 @@ package enum Mutation: String, CaseIterable, Sendable {
     case failedReadIsEmpty
     /// A replica with a full disk refuses deletions too.
     case fullDiskRefusesDeletions
+    /// A request that waited for the disk is served although the ring epoch has changed meanwhile.
+    case parkedRequestIgnoresEpoch
+    /// A request that waited for the disk is served although it has become too old meanwhile.
+    case parkedRequestIgnoresAge
     /// A node ignores a peer's mark that its disk has not reached.
     case rollbackUnnoticed
     /// A node votes before it has checked its peers' marks.

@@ -98,6 +98,11 @@ package struct Node {
             context.ceiling.durable(upTo: sequence)
             rollback.durable(upTo: sequence, &context)
             coordinator.resumeHeld(&context)
+        case .loaded(let id):
+            for step in context.parked.release(id) {
+                resume(step)
+                settle()
+            }
         case .leaving: partitions.isLeaving = true
         case .tick: tick()
         }
@@ -210,7 +215,11 @@ package struct Node {
         switch message {
         case .start(let goal, let key, let requester): coordinator.start(goal, key: key, for: requester, &context)
         case .result(let result, let requester, let stampMs): deliver(result, to: requester, stampMs: stampMs)
-        case .ask(let request, let message): replica.answerOwn(message, request, &context)
+        case .ask(let request, let message):
+            let header = FrameHeader(
+                type: message.type, requestID: request, time: HybridTime(milliseconds: context.wallMs),
+                epoch: context.epoch)
+            replica.answerOwn(message, header, &context)
         case .answer(let request, let answer): takeOwn(answer, to: request)
         case .serve(let key): coordinator.serve(key, &context)
         case .message(let message): receiveFromNode(message, context.identity.id)
@@ -258,6 +267,41 @@ package struct Node {
         }
     }
 
+    // MARK: Steps that waited for the disk
+
+    /// Runs a parked step again from its beginning. A request passes every check that it passed on arrival once more.
+    private mutating func resume(_ step: ParkedStep) {
+        switch step {
+        case .request(let channel, let peer, let header, let message):
+            receive(message, rechecked(header), from: peer, on: channel)
+        case .ownRequest(let header, let message):
+            let header = rechecked(header)
+            if let refusal = ageRefusal(of: header, maxMs: context.limits.operationAgeMaxMs) ?? epochRefusal(header) {
+                return takeOwn(.error(refusal), to: header.requestID)
+            }
+            replica.answerOwn(message, header, &context)
+        case .message(let message, let node): receiveFromNode(message, node)
+        case .fetch(let waiting): partitions.resume(waiting, &context)
+        case .offset(let ask, let channel, let request): partitions.findOffset(ask, for: channel, request, &context)
+        case .result(let result, let requester): deliver(result, to: requester, stampMs: 0)
+        case .job(.shipping(let id, let node)): partitions.resumeShipping(id, to: node, &context)
+        case .job(.retention(let id)): partitions.applyRetention(id, &context)
+        case .job(.compaction): partitions.tickCompaction(&context)
+        case .job(.clearing): replica.clear(&context)
+        case .job(.hints): repair.tickHints(&context)
+        case .job(.requestedTrees): repair.resumeRequestedTrees(&context)
+        case .job(.ownTree): repair.resumeOwnTree(&context)
+        }
+    }
+
+    /// The header by which a parked request is checked: its own, unless a mutation replaces a field.
+    private func rechecked(_ header: FrameHeader) -> FrameHeader {
+        var header = header
+        if Mutation.parkedRequestIgnoresEpoch.isOn { header.epoch = context.epoch }
+        if Mutation.parkedRequestIgnoresAge.isOn { header.time = HybridTime(milliseconds: context.wallMs) }
+        return header
+    }
+
     // MARK: Messages of others
 
     private mutating func receive(_ message: Message, _ header: FrameHeader, from peer: NodeID, on channel: ChannelID) {
@@ -284,7 +328,7 @@ package struct Node {
         case .scanRequest(let scan):
             coordinator.start(.scan(scan), key: Key(scan.prefix), for: .client(channel, request), &context)
         case .prepare, .accept, .replicaRead, .replicaScan, .rangeRequest, .subscribe, .collect:
-            replica.answer(message, of: peer, to: channel, request, &context)
+            replica.answer(message, header, of: peer, to: channel, &context)
         case .watchRequest(let watch): watches.watch(watch, for: channel, request, &context)
         case .treeRequest(let tree): repair.makeTree(tree, for: channel, request, &context)
         case .repairRequest(let order): repair.repair(order, for: channel, request, &context)
@@ -351,12 +395,7 @@ package struct Node {
         // A write that its caller has given up must not replace what was written since: a node that hung finds such ones when it wakes.
         let isOfClient = if case .writeRequest = message { peer == .none } else { false }
         let maxMs = isOfClient ? context.limits.clientWriteAgeMaxMs : context.limits.operationAgeMaxMs
-        guard header.time.milliseconds + maxMs >= context.wallMs || Mutation.noRefusalByAge.isOn else {
-            context.counters.tooOldRefused += 1
-            return ErrorMessage(
-                code: .tooOld,
-                detail: "the request was sent more than \(maxMs) ms ago by \(context.identity.name)'s clock")
-        }
+        if let refusal = ageRefusal(of: header, maxMs: maxMs) { return refusal }
         guard peer != .none || !message.type.isBetweenNodes else {
             return ErrorMessage(
                 code: .invalid,
@@ -366,6 +405,13 @@ package struct Node {
             return ErrorMessage(code: .invalid, detail: "keys that begin with two bytes of 0 are each node's own")
         }
         return nil
+    }
+
+    private mutating func ageRefusal(of header: FrameHeader, maxMs: UInt64) -> ErrorMessage? {
+        guard header.time.milliseconds + maxMs < context.wallMs, !Mutation.noRefusalByAge.isOn else { return nil }
+        context.counters.tooOldRefused += 1
+        return ErrorMessage(
+            code: .tooOld, detail: "the request was sent more than \(maxMs) ms ago by \(context.identity.name)'s clock")
     }
 
     /// Why a message that belongs to a ring epoch is not taken: an accept never runs in another epoch than its prepare.
@@ -461,6 +507,7 @@ extension Node {
     private var ringGauges: [NodeStatistics.Item] {
         [
             .init(name: "replies_waiting_for_disk", value: UInt64(context.gate.count)),
+            .init(name: "steps_waiting_for_reads", value: UInt64(context.parked.count)),
             .init(name: "ring_epoch", value: UInt64(context.epoch.rawValue)),
             .init(name: "ring_joint", value: context.ring?.next != nil ? 1 : 0),
             .init(name: "databases_lost", value: context.era),

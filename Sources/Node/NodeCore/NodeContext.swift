@@ -32,6 +32,8 @@ struct NodeContext {
     var ceiling: BallotCeiling
     /// Holds back what must not leave before the disk has it.
     var gate = DurabilityGate()
+    /// Steps that wait for reads from the disk.
+    var parked: ParkedSteps
     var counters = CoreCounters()
     /// Register operations that the coordinator has in flight.
     var operationsInFlight = 0
@@ -56,6 +58,7 @@ struct NodeContext {
         clock = HybridClock(driftMaxMs: limits.clockDriftMaxMs)
         random = SplitMix64(seed: randomSeed)
         peers = Peers(own: identity.id)
+        parked = ParkedSteps(limits: limits.loads)
         ceiling = BallotCeiling(recovered: store.fact(.ballotCeiling))
         ring = store.fact(.ring).flatMap { Ring(encoded: $0) }
         epoch = ring?.epoch ?? .none

@@ -43,6 +43,8 @@ package enum NodeInput: Sendable {
     case channelClosed(ChannelID)
     /// Everything up to an entry of the journal is durable.
     case durable(JournalSequence)
+    /// The store serves the reads of a `NodeOutput.load` from memory, for as long as this input is handled.
+    case loaded(LoadID)
     /// The node is about to stop: it gives its leaderships to others.
     case leaving
     /// Time has passed. Due every 10 ms.
@@ -55,6 +57,8 @@ package enum NodeOutput: Sendable {
     case send(NodeID, RequestID, Message)
     /// Answer a request on the connection it came from.
     case reply(ChannelID, RequestID, Message)
+    /// Bring the data of these reads into memory, then hand in `NodeInput.loaded`, even if reading failed.
+    case load(LoadID, [StoreRead])
     /// A ring is in force.
     case ring(Ring)
     /// Something an operator should read.

@@ -20,33 +20,25 @@ package enum StoreError: Error, Hashable, Sendable, CustomStringConvertible {
     }
 }
 
-/// What a node's core keeps its state in. Calls are synchronous and cheap: reads look in memory, then in an indexed file.
+/// What a node's core keeps its state in. Calls are synchronous. A read whose data is not in memory would block on the disk, so
+/// the core asks `isInMemory` first, and parks its step until the shell has loaded the data (`ParkedStep`).
 ///
 /// A class, so that the core is compiled for any store as it is for one: a call costs an indirect jump.
 ///
 /// `apply` takes effect at once for every later read, and becomes durable later, in order: the shell calls
 /// `Node.durable(upTo:)` then. The core lets nothing leave before the state it was computed from is durable.
 package protocol NodeStore: AnyObject {
+    /// Whether a read, made now, would return without touching the disk.
+    func isInMemory(_ read: StoreRead) -> Bool
+
     /// The acceptor's state of a key; `.empty` for one never heard of.
     func register(_ key: Key) throws(StoreError) -> RegisterState
 
-    /// Keys that begin with `prefix` and come after `after`, with their accepted cells, in key order, until `limit`
-    /// keys or about `bytesMax` bytes. Keys without an accepted cell are skipped. A prefix that does not begin with
-    /// byte 0 leaves system keys out, and one that does not begin with two the node's own (`Key.isLocal`).
-    func scan(
-        prefix: [UInt8], after: [UInt8], limit: Int, bytesMax: Int, isDescending: Bool
-    ) throws(StoreError) -> ReplicaPage
+    /// A page of registers as they are now. It may end before its bounds, but it is empty only when no register follows.
+    func registers(_ query: RegisterQuery) throws(StoreError) -> RegisterPage
 
-    /// Registers whose key's token lies in `range`, in the order of their tokens from the beginning of the range on, then
-    /// of their keys: those behind `after`, until `limit` of them or about `bytesMax` bytes. Keys with a promise alone are
-    /// among them; keys that are this node's own (`Key.isLocal`) are not. With `readMsMax` the page also ends once reading it has
-    /// taken that many milliseconds; it has at least one register.
-    func registers(
-        in range: TokenRange, after: Key?, limit: Int, bytesMax: Int, readMsMax: UInt64?
-    ) throws(StoreError) -> RegisterPage
-
-    /// Batches of a partition from the one that holds `from` on, in order: at least one when there is any, then as many
-    /// as stay within `bytesMax` and begin below `limit`.
+    /// Batches of a partition from the one that holds `from` on, in order: at least one when there is any, then at most
+    /// those that stay within `bytesMax` and begin below `limit`.
     func batches(_ partition: PartitionID, from: Offset, limit: Offset, bytesMax: Int) throws(StoreError)
         -> [RecordBatch]
 
@@ -162,10 +154,23 @@ package struct RegisterPage: Hashable, Sendable {
 }
 
 extension NodeStore {
-    /// A page of registers, however long it takes to read.
-    package func registers(in range: TokenRange, after: Key?, limit: Int, bytesMax: Int) throws(StoreError)
-        -> RegisterPage
-    {
-        try registers(in: range, after: after, limit: limit, bytesMax: bytesMax, readMsMax: nil)
+    /// A page of `RegisterQuery.Walk.tokens`.
+    package func registers(
+        in range: TokenRange, after: Key?, limit: Int, bytesMax: Int, readMsMax: UInt64? = nil
+    ) throws(StoreError) -> RegisterPage {
+        try registers(
+            RegisterQuery(.tokens(range, after: after), limit: limit, bytesMax: bytesMax, readMsMax: readMsMax))
+    }
+
+    /// A page of `RegisterQuery.Walk.keys`, without the promises.
+    package func scan(
+        prefix: [UInt8], after: [UInt8], limit: Int, bytesMax: Int, isDescending: Bool = false
+    ) throws(StoreError) -> ReplicaPage {
+        let walk = RegisterQuery.Walk.keys(prefix: prefix, after: after, isDescending: isDescending)
+        let page = try registers(RegisterQuery(walk, limit: limit, bytesMax: bytesMax))
+        let items = page.items.compactMap { item in
+            item.state.accepted.map { ReplicaPage.Item(key: item.key, accepted: $0) }
+        }
+        return ReplicaPage(items: items, hasMore: page.hasMore)
     }
 }

@@ -167,9 +167,14 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         for link in controlLinks.values { link.stop() }
     }
 
-    /// The journal has everything up to `sequence`.
+    /// The journal has everything up to `sequence`, and the reader threads may have finished loads.
     func durable(_ sequence: JournalSequence) {
+        guard !isStopped else { return }
         observer.durable(sequence)
+        storage.deliverLoads { id in
+            core.handle(.loaded(id), at: now)
+            perform()
+        }
         handle(.durable(sequence))
     }
 
@@ -229,6 +234,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
                     guard let connection = channels[channel] else { continue }
                     connection.send(message, requestID: request, answer: true)
                     flushLater(connection)
+                case .load(let id, let reads): storage.load(id, reads)
                 case .ring(let ring): join(ring)
                 case .note(let level, let text): note(level, text)
                 }
@@ -249,6 +255,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     /// The end of a turn of the loop: one journal job and one write for each connection, whatever has accumulated.
     private func finishTurn() {
         storage.commit()
+        storage.submitLoads()
         for connection in unflushed { connection.flush() }
         unflushed.removeAll(keepingCapacity: true)
     }

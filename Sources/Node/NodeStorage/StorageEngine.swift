@@ -24,6 +24,7 @@ package final class StorageEngine: NodeStore {
     var active: Memtable
     var frozen: [Memtable] = []
     var reader: StorageReader
+    let loader: DiskLoader
     var cache: LRUCache
     var logs: LogTable
     let storedKeys: StoredKeys
@@ -32,8 +33,6 @@ package final class StorageEngine: NodeStore {
     private var highestFrozenBallot = Ballot.zero
     private var facts: [NodeFact: [UInt8]]
     private let recovered: [RecoveredLog]
-    // The last register read that the active memtable does not have: who changes one has mostly just read it.
-    var lastReadBelow: (key: Key, hasValue: Bool)?
     // The last memtable that `reader` sees.
     private(set) var writtenGeneration: UInt64 = 0
 
@@ -84,6 +83,7 @@ package final class StorageEngine: NodeStore {
         self.background = background
         self.journal = journal
         reader = parts.reader
+        loader = try DiskLoader(parts.configuration, damage: parts.damage, notice: notice)
         cache = LRUCache(itemsMax: parts.configuration.cacheItemsMax, bytesMax: parts.configuration.cacheBytesMax)
         logs = parts.logs
         facts = parts.facts
@@ -241,7 +241,7 @@ package final class StorageEngine: NodeStore {
     /// the journal.
     package func collect() {
         if let use = replayedUse.take(), let replayed = frozen.first { background.flush(replayed, use: use) }
-        for event in background.takeEvents() {
+        for event in loader.admit(background.takeEvents()) {
             switch event {
             case .flushed(let generation, let indexedBytes):
                 written(generation, indexedBytes)
@@ -300,6 +300,7 @@ package final class StorageEngine: NodeStore {
     /// reported durable is so all the same. The storage must not be used afterwards.
     package func close() throws(StoreError) {
         guard !isClosed else { return }
+        loader.close()
         // The last entries may need the segments of a memtable that was not handed on yet.
         collect()
         isClosed = true
@@ -358,7 +359,6 @@ package final class StorageEngine: NodeStore {
         expectsSeal = false
         nextMeasuredBytes = 0
         active = Memtable(generation: active.generation + 1)
-        lastReadBelow = nil
         journalledBytes = 0
         share = .random(in: configuration.memtableShares)
     }

@@ -5,17 +5,11 @@ extension StorageEngine {
     /// See `NodeStore`.
     package func register(_ key: Key) throws(StoreError) -> RegisterState {
         if let state = active.state(key) { return state }
-        let state = try registerBelow(key)
-        lastReadBelow = (key, state.hasValue)
+        if let state = frozenState(key) { return state }
+        if let state = cache.state(key) { return state }
+        guard mayBeInDatabase(key), case .register(let state?) = try data(.register(key)) else { return .empty }
+        cache.insert(key, state)
         return state
-    }
-
-    /// Whether a key had a value before the active memtable. One that cannot be read counts as one that had: most have.
-    func hasValueBelow(_ key: Key) -> Bool {
-        if let lastReadBelow, lastReadBelow.key == key { return lastReadBelow.hasValue }
-        // Only counting: neither the cache nor its counters take notice.
-        if let state = frozenState(key) ?? cache.peek(key) { return state.hasValue }
-        do throws(StoreError) { return try reader.registers.state(key)?.hasValue ?? false } catch { return true }
     }
 
     /// Keys of users with a value here, expired ones until they are dropped; nil while that is being counted after a start.
@@ -35,79 +29,59 @@ extension StorageEngine {
         return nil
     }
 
-    private func registerBelow(_ key: Key) throws(StoreError) -> RegisterState {
-        if let state = frozenState(key) { return state }
-        if let state = cache.state(key) { return state }
-        guard let state = try reader.registers.state(key) else { return .empty }
-        cache.insert(key, state)
-        return state
+    /// A key's state in the newest memtable that has it.
+    func memtableState(_ key: Key) -> RegisterState? { active.state(key) ?? frozenState(key) }
+
+    /// Whether a key's state is known without the database.
+    func isInMemory(_ key: Key) -> Bool { memtableState(key) != nil || cache.peek(key) != nil || !mayBeInDatabase(key) }
+
+    /// The result of a read of the disk: that of the present load, or else a read that blocks this thread.
+    private func data(_ read: DiskRead) throws(StoreError) -> DiskData {
+        if let result = loaded(read) { return try result.get() }
+        loader.blockingReads += 1
+        return try reader.read(read)
     }
 
     /// See `NodeStore`.
-    package func registers(
-        in range: TokenRange, after: Key?, limit: Int, bytesMax: Int, readMsMax: UInt64?
-    ) throws(StoreError) -> RegisterPage {
-        let deadlineNs = readMsMax.map { StorageCounters.now() + $0 * 1_000_000 }
-        var page = RegisterPage(items: [], hasMore: false)
-        if let after, !range.contains(after.token) { return page }
-        active.fileTokens()
-        for index in frozen.indices { frozen[index].fileTokens() }
-        var bytes = 0
-        for tokenRange in TokenOrder.tokenRanges(from: after?.token ?? range.after &+ 1, through: range.through) {
-            var walk = MergedRegisters(
-                memtables: allMemtables { TokenCursor($0, tokenRange) },
-                table: try reader.registers.cursor(of: tokenRange))
-            defer { walk.end() }
-            while let entry = try walk.next() {
-                // Keys of one token are in the order of their bytes.
-                if let after, after.token == entry.key.token, !(after < entry.key) { continue }
-                guard entry.state != .empty else { continue }
-                let size = Self.size(entry)
-                let isFull = bytes + size > bytesMax || deadlineNs.map { StorageCounters.now() >= $0 } ?? false
-                guard page.items.count < limit, page.items.isEmpty || !isFull else {
-                    page.hasMore = true
-                    return page
-                }
-                page.items.append(RegisterPage.Item(key: entry.key, state: entry.state))
-                bytes += size
+    package func registers(_ query: RegisterQuery) throws(StoreError) -> RegisterPage {
+        var builder = PageBuilder(query)
+        var rest = query
+        let mayEndEarly = query.readMsMax != nil || loaded(.rows(query, skip: nil)) != nil
+        while case .rows(let found) = try data(.rows(rest, skip: nil)) {
+            try merge(found, of: rest.walk, into: &builder)
+            guard found.hasMore, !builder.page.hasMore, let last = found.rows.last else { break }
+            if mayEndEarly, !builder.page.items.isEmpty {
+                builder.page.hasMore = true
+                break
             }
+            rest.walk = query.walk.resumed(after: last.key)
         }
-        return page
+        return builder.page
     }
 
-    /// See `NodeStore`.
-    package func scan(
-        prefix: [UInt8], after: [UInt8], limit: Int, bytesMax: Int, isDescending: Bool = false
-    ) throws(StoreError) -> ReplicaPage {
-        active.sort()
-        var page = ReplicaPage(items: [], hasMore: false)
-        var bytes = 0
-        for (lower, upper) in KeyOrder.ranges(prefix: prefix, after: after, isDescending: isDescending) {
-            var walk = MergedRegisters(
-                memtables: allMemtables { $0.cursor(from: lower, below: upper, isDescending: isDescending) },
-                table: try reader.registers.cursor(from: lower, below: upper, isDescending: isDescending))
-            defer { walk.end() }
-            while let entry = try walk.next() {
-                guard let accepted = entry.state.accepted else { continue }
-                let size = Self.size(entry)
-                guard page.items.count < limit, page.items.isEmpty || bytes + size <= bytesMax else {
-                    page.hasMore = true
-                    return page
-                }
-                page.items.append(ReplicaPage.Item(key: entry.key, accepted: accepted))
-                bytes += size
+    /// Adds the registers from the start of a walk to the last of its rows, or to its end when the table has no more.
+    private func merge(_ found: Rows, of walk: RegisterQuery.Walk, into builder: inout PageBuilder) throws(StoreError) {
+        var rest = found.rows[...]
+        for span in walk.spans where !builder.page.hasMore {
+            let rows = rest.prefix { span.contains($0.key) }
+            rest = rest.dropFirst(rows.count)
+            let isLast = found.hasMore && rest.isEmpty
+            switch span {
+            case .keys(let lower, let upper, let isDescending):
+                active.sort()
+                let cursors = allMemtables { $0.cursor(from: lower, below: upper, isDescending: isDescending) }
+                try builder.add(MergedRegisters(memtables: cursors, rows: rows, endsWithRows: isLast), of: walk)
+            case .tokens(let places):
+                active.fileTokens()
+                for index in frozen.indices { frozen[index].fileTokens() }
+                let cursors = allMemtables { TokenCursor($0, places) }
+                try builder.add(MergedRegisters(memtables: cursors, rows: rows, endsWithRows: isLast), of: walk)
             }
         }
-        return page
     }
 
     // What is made of each memtable, from the newest on.
     private func allMemtables<T>(_ make: (Memtable) -> T) -> [T] { [make(active)] + frozen.reversed().map(make) }
-
-    // What an item of a page takes.
-    private static func size(_ entry: Memtable.Entry) -> Int {
-        RegisterState.rowBytes + entry.key.bytes.count + entry.state.contentBytes
-    }
 
     /// See `NodeStore`.
     package func batches(
@@ -118,18 +92,17 @@ extension StorageEngine {
         guard from < min(limit, log.endOffset) else { return [] }
         var batches: [RecordBatch] = []
         var left = bytesMax
-        if from < log.recentStart && hasFiles(log) {
-            let (found, isAll): ([RecordBatch], Bool)
-            do throws(StoreError) {
-                (found, isAll) = try reader.batches(
-                    partition, from: from, limit: min(limit, log.recentStart), end: log.recentStart, bytesMax: bytesMax)
-            } catch {
-                if case .corrupt = error { logs.markDamaged(partition) }
-                throw error
+        do throws(StoreError) {
+            if let query = filedBatches(partition, from: from, limit: limit, bytesMax: bytesMax),
+                case .batches(let found, let isAll) = try data(.batches(query))
+            {
+                batches = log.compacted.isEmpty ? found : found.map(log.present)
+                guard isAll else { return batches }
+                for batch in batches { left -= batch.encodedCount }
             }
-            batches = log.compacted.isEmpty ? found : found.map(log.present)
-            guard isAll else { return batches }
-            for batch in batches { left -= batch.encodedCount }
+        } catch {
+            if case .corrupt = error { logs.markDamaged(partition) }
+            throw error
         }
         log.recentBatches(from: from, limit: limit, bytes: left, first: batches.isEmpty, into: &batches)
         return batches
@@ -138,49 +111,69 @@ extension StorageEngine {
     /// See `NodeStore`.
     package func find(_ search: LogSearch, in partition: PartitionID, limit: Offset) throws(StoreError) -> BatchMark? {
         guard let log = logs.logs[partition] else { return nil }
-        let first = log.facts.firstOffset
-        let recent = log.recentMarks(below: limit)
-        if case .lastOf(let producer) = search {
-            if let found = recent.last(where: { $0.producerID == producer }) { return found }
-            return try filed(search, log, partition, limit)
+        if let read = filedSearch(search, in: partition, limit: limit), case .find(let found?) = try data(read) {
+            return found
         }
-        if let found = try filed(search, log, partition, limit) { return found }
+        let recent = log.recentMarks(below: limit)
         switch search {
-        case .holding(let offset): return recent.first { $0.end > max(first, offset) }
+        case .holding(let offset): return recent.first { $0.end > max(log.facts.firstOffset, offset) }
         case .appended(let ms): return recent.first { $0.appendedMs >= ms }
-        case .bytesBefore(let bytes):
-            var before = try hasFiles(log) ? reader.index.bytes(of: partition, from: first, limit: log.recentStart) : 0
+        case .bytesBefore(let wanted):
+            var before = try bytes(filedBytes(before: search, in: partition))
             for (mark, entry) in zip(recent, log.recent) {
-                if before >= bytes { return mark }
+                if before >= wanted { return mark }
                 before += UInt64(entry.batch.encodedCount)
             }
             return nil
-        case .lastOf: return nil
+        case .lastOf(let producer): return recent.last { $0.producerID == producer }
         }
     }
 
     /// See `NodeStore`.
     package func bytes(of partition: PartitionID, from: Offset, limit: Offset) throws(StoreError) -> UInt64 {
-        guard let log = logs.logs[partition] else { return 0 }
-        var bytes = log.recentBytes(from: from, limit: limit)
-        if from < log.recentStart, hasFiles(log) {
-            bytes += try reader.index.bytes(of: partition, from: from, limit: min(limit, log.recentStart))
-            do throws(SQLiteError) {
-                let difference = try log.compactedDifference(reader.index, partition, from: from, limit: limit)
-                bytes = UInt64(clamping: Int64(clamping: bytes) + difference)
-            } catch { throw error.storeError }
-        }
-        return bytes
+        let recent = logs.logs[partition]?.recentBytes(from: from, limit: limit) ?? 0
+        return try recent + bytes(filedBytes(of: partition, from: from, limit: limit))
     }
 
-    private func filed(_ search: LogSearch, _ log: LogState, _ partition: PartitionID, _ limit: Offset)
-        throws(StoreError) -> BatchMark?
-    {
-        guard hasFiles(log), log.facts.firstOffset < log.recentStart else { return nil }
-        return try reader.index.find(
-            search, in: partition, from: log.facts.firstOffset, limit: min(limit, log.recentStart))
+    private func bytes(_ read: DiskRead?) throws(StoreError) -> UInt64 {
+        if let read, case .bytes(let bytes) = try data(read) { bytes } else { 0 }
+    }
+
+    // MARK: The part of a read that lies in the files of a log; nil when there is none
+
+    func filedBatches(_ partition: PartitionID, from: Offset, limit: Offset, bytesMax: Int) -> DiskRead.BatchQuery? {
+        guard let log = logWithFiles(partition) else { return nil }
+        let (from, limit) = (max(from, log.facts.firstOffset), min(limit, log.recentStart))
+        guard from < limit else { return nil }
+        return DiskRead.BatchQuery(
+            partition: partition, from: from, limit: limit, end: log.recentStart, bytesMax: bytesMax)
+    }
+
+    func filedSearch(_ search: LogSearch, in partition: PartitionID, limit: Offset) -> DiskRead? {
+        guard let log = logWithFiles(partition), log.facts.firstOffset < log.recentStart else { return nil }
+        switch search {
+        case .holding(let offset) where offset >= log.recentStart: return nil
+        case .lastOf(let producer) where log.recentMarks(below: limit).contains { $0.producerID == producer }:
+            return nil
+        default: return .find(search, partition, from: log.facts.firstOffset, limit: min(limit, log.recentStart))
+        }
+    }
+
+    /// The size of the files, from which a search by bytes goes on in memory.
+    func filedBytes(before search: LogSearch, in partition: PartitionID) -> DiskRead? {
+        guard case .bytesBefore = search, let log = logWithFiles(partition) else { return nil }
+        return .bytes(partition, from: log.facts.firstOffset, limit: log.recentStart, compacted: [])
+    }
+
+    func filedBytes(of partition: PartitionID, from: Offset, limit: Offset) -> DiskRead? {
+        guard let log = logWithFiles(partition), from < log.recentStart else { return nil }
+        return .bytes(
+            partition, from: from, limit: min(limit, log.recentStart),
+            compacted: log.compactedInFiles(from: from, limit: limit))
     }
 
     // Until the memtable that made the log is written, the files hold nothing of it.
-    private func hasFiles(_ log: LogState) -> Bool { log.generation <= writtenGeneration }
+    private func logWithFiles(_ partition: PartitionID) -> LogState? {
+        logs.logs[partition].flatMap { $0.generation <= writtenGeneration ? $0 : nil }
+    }
 }

@@ -48,7 +48,7 @@ extension StorageEngine {
         }
         add("damaged", damage == nil ? 0 : 1)
         add("read_only", readOnlyReason == nil ? 0 : 1)
-        return NodeStatistics(items: items)
+        return NodeStatistics(items: items + loader.statistics)
     }
 
     /// Bytes of a register in the mean, as a copy of it for another node takes them. Those in memory are all counted, those in the

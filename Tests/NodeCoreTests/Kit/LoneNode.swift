@@ -12,6 +12,8 @@ struct LoneNode {
     var sent: [(to: NodeID, request: RequestID, message: Message)] = []
     /// How many progress marks it has sent; they are not among `sent`.
     private(set) var marksSent = 0
+    /// The loads that it has started.
+    var loads: [LoadID] = []
     /// What its clients have heard.
     var answers: [(request: RequestID, message: Message)] = []
 
@@ -59,14 +61,15 @@ struct LoneNode {
             case .send(_, _, .marks): marksSent += 1
             case .send(let to, let request, let message): sent.append((to, request, message))
             case .reply(_, let request, let message): answers.append((request, message))
+            case .load(let id, _): loads.append(id)
             default: break
             }
         }
     }
 
-    /// A client's request.
-    mutating func request(_ client: UInt32, _ message: Message) {
-        input(.request(ChannelID(9), peer: .none, header(message, RequestID(client), answer: false), message))
+    /// A request of a client, or of a peer.
+    mutating func request(_ client: UInt32, _ message: Message, from peer: NodeID = .none) {
+        input(.request(ChannelID(9), peer: peer, header(message, RequestID(client), answer: false), message))
     }
 
     /// A peer's answer.

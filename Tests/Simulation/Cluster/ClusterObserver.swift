@@ -11,6 +11,8 @@ enum ClusterEvent {
     case lost(Int, [Key])
     /// A node's core has changed its store.
     case applied(Int, JournalEntry)
+    /// A node's core has made a read that would have waited for the disk.
+    case blocked(Int, StoreRead)
     /// A node's disk has synced something.
     case synced(Int)
     /// A node has given a message for another one to the network.

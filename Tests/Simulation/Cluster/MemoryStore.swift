@@ -87,6 +87,8 @@ package final class MemoryStore: NodeStore {
     }
     /// Which reads fail with an I/O error; nil for none.
     var readFailures: ReadFailures?
+    /// Which reads miss memory; nil for none.
+    package var coldReads: ColdReads?
     /// Batches that fail their checksum, when a test makes it so.
     var damagedBatches: Set<StoredBatch> = []
     /// Whether something was lost and not learned again, so that a crash would not bring the loss back.
@@ -179,8 +181,12 @@ package final class MemoryStore: NodeStore {
     /// See `NodeStore`.
     package func exceedsStoredBallots(_ ballot: Ballot, of key: Key) -> Bool { ballot > appliedBallots[key] ?? .zero }
 
+    /// See `NodeStore`.
+    package func isInMemory(_ read: StoreRead) -> Bool { coldReads?.isInMemory(read) ?? true }
+
     /// The acceptor's state of a key.
     package func register(_ key: Key) throws(StoreError) -> RegisterState {
+        coldReads?.record(.register(key))
         try expectComplete([key])
         return live.registers[key] ?? .empty
     }
@@ -194,39 +200,16 @@ package final class MemoryStore: NodeStore {
     /// All registers, for assertions.
     var registers: [Key: RegisterState] { live.registers }
 
-    /// Keys under a prefix, in order.
-    package func scan(
-        prefix: [UInt8], after: [UInt8], limit: Int, bytesMax: Int, isDescending: Bool = false
-    ) throws(StoreError) -> ReplicaPage {
-        let keys = isDescending ? live.order.reversed() : live.order
-        let matching = keys.filter { key in
-            key.bytes.starts(with: prefix)
-                && (after.isEmpty || !isDescending
-                    ? after.lexicographicallyPrecedes(key.bytes) : key.bytes.lexicographicallyPrecedes(after))
-                && (prefix.first == 0 || !key.isSystem) && (prefix.starts(with: [0, 0]) || !key.isLocal)
-                && live.registers[key]?.accepted != nil
-        }
-        try expectComplete(matching.prefix(limit))
-        let items = matching.prefix(limit).compactMap { key in
-            live.registers[key]?.accepted.map { ReplicaPage.Item(key: key, accepted: $0) }
-        }
-        return ReplicaPage(items: items, hasMore: matching.count > limit)
-    }
-
     /// How long reading one register of a range takes, in microseconds, for pages that are bounded in time.
     package var registerReadUs = 1
 
-    /// Registers of a range of the ring, in order of their tokens.
-    package func registers(
-        in range: TokenRange, after: Key?, limit: Int, bytesMax: Int, readMsMax: UInt64?
-    ) throws(StoreError) -> RegisterPage {
-        let limit = min(limit, readMsMax.map { max(1, Int($0) * 1_000 / registerReadUs) } ?? .max)
-        func precedes(_ a: Key, _ b: Key) -> Bool {
-            a.token == b.token ? a < b : range.distance(to: a.token) < range.distance(to: b.token)
-        }
-        let matching = live.order.filter { key in
-            !key.isLocal && range.contains(key.token) && after.map { precedes($0, key) } ?? true
-        }.sorted(by: precedes)
+    /// See `NodeStore`.
+    package func registers(_ query: RegisterQuery) throws(StoreError) -> RegisterPage {
+        coldReads?.record(.registers(query))
+        let limit = min(
+            coldReads?.limit(of: query) ?? query.limit,
+            query.readMsMax.map { max(1, Int($0) * 1_000 / registerReadUs) } ?? .max)
+        let matching = keys(of: query.walk)
         try expectComplete(matching.prefix(limit))
         let items = matching.prefix(limit).compactMap { key in
             live.registers[key].map { RegisterPage.Item(key: key, state: $0) }
@@ -234,10 +217,31 @@ package final class MemoryStore: NodeStore {
         return RegisterPage(items: items, hasMore: matching.count > limit)
     }
 
+    private func keys(of walk: RegisterQuery.Walk) -> [Key] {
+        switch walk {
+        case .keys(let prefix, let after, let isDescending):
+            return (isDescending ? live.order.reversed() : live.order).filter { key in
+                key.bytes.starts(with: prefix)
+                    && (after.isEmpty || !isDescending
+                        ? after.lexicographicallyPrecedes(key.bytes) : key.bytes.lexicographicallyPrecedes(after))
+                    && (prefix.first == 0 || !key.isSystem) && (prefix.starts(with: [0, 0]) || !key.isLocal)
+                    && live.registers[key]?.accepted != nil
+            }
+        case .tokens(let range, let after):
+            func precedes(_ a: Key, _ b: Key) -> Bool {
+                a.token == b.token ? a < b : range.distance(to: a.token) < range.distance(to: b.token)
+            }
+            return live.order.filter { key in
+                !key.isLocal && range.contains(key.token) && after.map { precedes($0, key) } ?? true
+            }.sorted(by: precedes)
+        }
+    }
+
     /// Batches of a partition.
     package func batches(_ partition: PartitionID, from: Offset, limit: Offset, bytesMax: Int) throws(StoreError)
         -> [RecordBatch]
     {
+        coldReads?.record(.batches(partition, from: from, limit: limit, bytesMax: bytesMax))
         var bytes = 0
         var found: [RecordBatch] = []
         for batch in live.logs[partition]?.batches ?? [] where batch.endOffset > from && batch.baseOffset < limit {
@@ -251,6 +255,7 @@ package final class MemoryStore: NodeStore {
 
     /// The first batch that answers a search.
     package func find(_ search: LogSearch, in partition: PartitionID, limit: Offset) throws(StoreError) -> BatchMark? {
+        coldReads?.record(.find(search, partition, limit: limit))
         try readFailures?.read()
         let batches = (live.logs[partition]?.batches ?? []).filter { $0.baseOffset < limit }
         var bytes: UInt64 = 0
@@ -270,6 +275,7 @@ package final class MemoryStore: NodeStore {
 
     /// Bytes of batches.
     package func bytes(of partition: PartitionID, from: Offset, limit: Offset) throws(StoreError) -> UInt64 {
+        coldReads?.record(.bytes(partition, from: from, limit: limit))
         try readFailures?.read()
         return (live.logs[partition]?.batches ?? []).reduce(0) {
             $0 + ($1.baseOffset >= from && $1.baseOffset < limit ? UInt64($1.encodedCount) : 0)

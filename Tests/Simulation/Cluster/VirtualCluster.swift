@@ -21,6 +21,8 @@ package final class VirtualCluster {
         case frame(to: Int, toRun: Int, from: Int, fromRun: Int, NodeInput)
         /// An end of a connection notices something about the other one.
         case notice(at: Int, run: Int, NodeInput)
+        /// A node's reader threads have finished a load.
+        case loaded(at: Int, run: Int, LoadID)
         case answer(Answer)
         case plan(Int)
     }
@@ -276,6 +278,7 @@ package final class VirtualCluster {
             let virtual = virtualNodes[at]
             guard virtual.isUp, virtual.run == run else { return }
             arrive(at, arrival)
+        case .loaded(let at, let run, let id): if virtualNodes[at].run == run { arrive(at, .loaded(id)) }
         case .answer(let answer): hear(answer)
         case .plan(let plan): observer?.due(plan)
         }
@@ -306,6 +309,7 @@ package final class VirtualCluster {
     private func boot(_ index: Int, origin: DirectoryOrigin = .unstated) {
         let virtual = virtualNodes[index]
         virtual.run += 1
+        virtual.loads = [:]
         virtual.tickedMs = nowMs
         virtual.node = Node(
             identity: virtual.identity, clusterName: "test", limits: limits, store: virtual.store, time: time(index),
@@ -346,7 +350,10 @@ package final class VirtualCluster {
         let virtual = virtualNodes[index]
         guard virtual.isUp else { return }
         let before = virtual.store.applied
-        virtual.node?.handle(arrival, at: time(index))
+        if let read = virtual.handle(arrival, at: time(index)) {
+            note("n\(index + 1) blocks on \(read)")
+            observer?.happened(.blocked(index, read))
+        }
         perform(index, after: before)
     }
 
@@ -404,6 +411,12 @@ package final class VirtualCluster {
                     from: index, to: to, toRun: Int(channel.rawValue >> 32), mayRepeat: true,
                     .answer(from: virtualNodes[index].identity.id, header, message))
             }
+        case .load(let id, let reads):
+            let virtual = virtualNodes[index]
+            virtual.loads[id] = reads
+            let delayMs = virtual.store.coldReads?.nextLoadMs() ?? 0
+            if tracesDetails { note("n\(index + 1) loads \(reads.count) reads in \(delayMs) ms") }
+            queue.push(.loaded(at: index, run: virtual.run, id), atMs: nowMs + delayMs)
         case .ring: break
         case .note(_, let text):
             notes.append(text)

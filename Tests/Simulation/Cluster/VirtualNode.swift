@@ -16,6 +16,8 @@ final class VirtualNode {
     var syncMs: ClosedRange<UInt64>?
     /// A sync under way: up to which entry, since when, until when.
     var sync: (through: JournalSequence, sinceMs: UInt64, untilMs: UInt64)?
+    /// The reads of the loads under way.
+    var loads: [LoadID: [StoreRead]] = [:]
     /// The process stands still until then.
     var pausedUntilMs: UInt64 = 0
     /// What has arrived meanwhile, in order.
@@ -38,6 +40,14 @@ final class VirtualNode {
         PeerIdentity(
             role: .node, id: id, name: name, incarnation: UInt64(max(run, 1)),
             address: "n\(id.rawValue):1")
+    }
+
+    /// Hands an input to the core. Returns a read of it that would have blocked on a real disk.
+    func handle(_ input: NodeInput, at time: NodeTime) -> StoreRead? {
+        let loaded = if case .loaded(let id) = input { loads.removeValue(forKey: id) ?? [] } else { [StoreRead]() }
+        store.coldReads?.beginInput(loaded: loaded)
+        node?.handle(input, at: time)
+        return store.coldReads?.endInput()
     }
 
     static let tickMs: UInt64 = 10

@@ -8,6 +8,12 @@ struct DiskPlan {
     let endsFull: Bool
     /// Whether all nodes restart on those full disks.
     let restartsFull: Bool
+    /// The chance that a read misses memory.
+    let missChance: Double
+    /// The longest that a usual load takes while the faults last, in milliseconds.
+    let loadMsMax: UInt64
+    /// The chance that a load takes so long that its request may be too old afterwards.
+    let stallChance: Double
 
     /// What the dice of disks are for.
     static let dice: UInt64 = 31
@@ -18,5 +24,8 @@ struct DiskPlan {
         hasReserve = dice.chance(0.5)
         endsFull = dice.chance(0.2)
         restartsFull = dice.chance(0.5)
+        missChance = dice.chance(0.35) ? dice.pick(0.02...1.0) : 0
+        loadMsMax = dice.pick([(1, weight: 1), (5, weight: 2), (30, weight: 1)]) ?? 1
+        stallChance = dice.chance(0.5) ? dice.pick(0.002...0.03) : 0
     }
 }

@@ -1,7 +1,7 @@
 import NodeCore
 import Wire
 
-/// Failed reads, and full disks from which deletions get out.
+/// Cold and failed reads, and full disks from which deletions get out.
 extension Simulator {
     private var disks: DiskPlan { DiskPlan(seed: scenario.seed) }
 
@@ -10,6 +10,15 @@ extension Simulator {
         let (disks, virtual) = (disks, cluster.virtualNodes[index])
         virtual.store.hasReserve = disks.hasReserve
         virtual.store.readFailures = nil
+        virtual.store.coldReads = nil
+        if disks.missChance > 0 {
+            if isStormy { statistics.add(.faults, "disks with cold reads") }
+            virtual.store.coldReads = ColdReads(
+                chance: disks.missChance, loadMs: 0...(isStormy ? disks.loadMsMax : 1),
+                stallChance: isStormy ? disks.stallChance : 0,
+                stallMs: 1...min(2 * scenario.limits.operationAgeMaxMs, 6_000),
+                dice: Dice(seed: scenario.seed, DiskPlan.dice, UInt64(1 << 32 | virtual.run << 8 | index)))
+        }
         guard isStormy, disks.readFailureChance > 0 else { return }
         statistics.add(.faults, "disks with failing reads")
         virtual.store.readFailures = ReadFailures(

@@ -14,6 +14,15 @@ extension PartitionReplicas {
             partition, primary, &context)
     }
 
+    /// Serves a fetch whose batches were loaded, if this node still leads the partition.
+    mutating func resume(_ waiting: WaitingFetch, _ context: inout NodeContext) {
+        guard
+            let (partition, primary) = servable(
+                waiting.fetch.partition, waiting.channel, waiting.request, .fetch(waiting.fetch), &context)
+        else { return }
+        serve(waiting, partition, primary, &context)
+    }
+
     /// Says where something is.
     mutating func findOffset(
         _ ask: OffsetRequest, for channel: ChannelID, _ request: RequestID, _ context: inout NodeContext
@@ -22,17 +31,22 @@ extension PartitionReplicas {
             let first = partition.log?.facts.firstOffset
         else { return }
         let end = max(first, primary.highWatermark)
-        do throws(StoreError) {
-            let offset: Offset
+        let search: LogSearch =
             switch ask.query {
-            case .earliest: offset = first
-            case .latest: offset = end
-            case .offset(let wanted): offset = min(max(first, wanted), end)
-            case .last(let count): offset = max(first, end - min(end, count))
-            case .time(let ms):
-                offset = try context.store.find(.appended(ms), in: partition.id, limit: end)?.base ?? end
+            case .earliest: .holding(first)
+            case .latest: .holding(end)
+            case .offset(let wanted): .holding(min(max(first, wanted), end))
+            case .last(let count): .holding(max(first, end - min(end, count)))
+            case .time(let ms): .appended(ms)
             }
-            let mark = offset < end ? try context.store.find(.holding(offset), in: partition.id, limit: end) : nil
+        do throws(StoreError) {
+            var mark: BatchMark?
+            if search != .holding(end) {
+                guard context.isLoaded(.find(search, partition.id, limit: end), orPark: .offset(ask, channel, request))
+                else { return }
+                mark = try context.store.find(search, in: partition.id, limit: end)
+            }
+            let offset = if case .holding(let offset) = search { offset } else { mark?.base ?? end }
             context.reply(
                 channel, request,
                 .offsetAnswer(
@@ -72,8 +86,11 @@ extension PartitionReplicas {
         if offset == .max || isBeforeFirst || offset < primary.highWatermark || context.nowMs >= waiting.untilMs {
             var batches: [RecordBatch] = []
             if !isBeforeFirst, offset < primary.highWatermark {
+                let bytesMax = min(Int(waiting.fetch.bytesMax), limits.fetchBytesMax)
+                let read = StoreRead.batches(
+                    partition.id, from: offset, limit: primary.highWatermark, bytesMax: bytesMax)
+                guard context.isLoaded(read, orPark: .fetch(waiting)) else { return }
                 do throws(StoreError) {
-                    let bytesMax = min(Int(waiting.fetch.bytesMax), limits.fetchBytesMax)
                     batches = try context.store.batches(
                         partition.id, from: offset, limit: primary.highWatermark, bytesMax: bytesMax)
                 } catch {

@@ -45,12 +45,16 @@ extension PartitionReplicas {
             partition.log?.facts.epoch = append.epoch
             if !Mutation.epochNotDurable.isOn || isNew { apply(.log(id, partition.log?.facts), to: partition, context) }
             if Mutation.truncatesByWatermark.isOn, let log = partition.log, log.facts.highWatermark < log.end {
-                cut(partition, at: log.facts.highWatermark, for: append, &context)
+                let offset = log.facts.highWatermark
+                if readsToCut(partition, at: offset).allSatisfy(context.store.isInMemory) {
+                    cut(partition, at: offset, for: append, &context)
+                }
             }
         }
-        trim(partition, to: append.firstOffset, for: append, &context)
+        // All that has happened so far can happen twice, as it does when the network repeats an append.
+        guard trim(partition, to: append.firstOffset, for: append, from: node, &context) else { return }
         if Mutation.followerTrims.isOn, let log = partition.log {
-            trim(partition, to: log.facts.highWatermark, for: append, &context)
+            guard trim(partition, to: log.facts.highWatermark, for: append, from: node, &context) else { return }
         }
         if let damaged = append.batches.first(where: { !$0.isIntact }) {
             counters.batchesRefused += 1
@@ -93,7 +97,10 @@ extension PartitionReplicas {
             return
         }
         if let truncateTo {
-            guard !refuseIfBelowCommitted(truncateTo, append, partition, &context) else { return }
+            guard !refuseIfBelowCommitted(truncateTo, append, partition, &context),
+                context.areLoaded(
+                    readsToCut(partition, at: truncateTo), orPark: .message(.append(append), from: node))
+            else { return }
             cut(partition, at: truncateTo, for: append, &context)
         }
         let fresh = append.batches[from...]
@@ -139,19 +146,28 @@ extension PartitionReplicas {
         return true
     }
 
-    /// Takes over what retention has left: what the primary has not any more was acknowledged long ago.
+    /// Takes over what retention has left: what the primary has not any more was acknowledged long ago. Returns false when the
+    /// append waits for the disk.
     private mutating func trim(
-        _ partition: Partition, to first: Offset, for append: Append, _ context: inout NodeContext
-    ) {
-        guard let log = partition.log, first > log.facts.firstOffset else { return }
+        _ partition: Partition, to first: Offset, for append: Append, from node: NodeID, _ context: inout NodeContext
+    ) -> Bool {
+        guard let log = partition.log, first > log.facts.firstOffset else { return true }
+        let (id, step) = (partition.id, ParkedStep.message(.append(append), from: node))
+        let search = StoreRead.find(.holding(first), id, limit: log.end)
+        func size(below limit: Offset) -> StoreRead { .bytes(id, from: log.facts.firstOffset, limit: limit) }
+        guard context.areLoaded([search, size(below: first)], orPark: step) else { return false }
         // The primary's first offset is where one of its batches begins or its log ends: a batch across it is another
         // one's and was never committed, and what stands behind it neither.
-        if first < log.end, let base = startOfBatch(across: first, partition.id, log.end, &context) {
-            cut(partition, at: base, for: append, &context)
+        let cutAt = first < log.end ? startOfBatch(across: first, id, log.end, &context) : nil
+        if let cutAt {
+            let reads = [search, size(below: first), size(below: cutAt)] + readsToCut(partition, at: cutAt)
+            guard context.areLoaded(reads, orPark: step) else { return false }
         }
-        partition.trimmed(
-            to: first, bytes: bytes(of: partition.id, from: log.facts.firstOffset, limit: first, &context))
-        apply(.log(partition.id, partition.log?.facts), to: partition, context)
+        let dropped = bytes(of: id, from: log.facts.firstOffset, limit: cutAt ?? first, &context)
+        if let cutAt { cut(partition, at: cutAt, for: append, &context) }
+        partition.trimmed(to: first, bytes: dropped)
+        apply(.log(id, partition.log?.facts), to: partition, context)
+        return true
     }
 
     /// Where the batch begins that has records before an offset and behind it; nil when there is none.
@@ -168,6 +184,13 @@ extension PartitionReplicas {
             // Nothing is cut on a doubt.
             return nil
         }
+    }
+
+    /// What `cut` reads.
+    private func readsToCut(_ partition: Partition, at offset: Offset) -> [StoreRead] {
+        guard var log = partition.log else { return [] }
+        let bytes = StoreRead.bytes(partition.id, from: offset, limit: log.end)
+        return [bytes] + log.truncate(to: offset, bytes: 0).map { .find(.lastOf($0), partition.id, limit: offset) }
     }
 
     /// Cuts what this log has and the primary's has not.

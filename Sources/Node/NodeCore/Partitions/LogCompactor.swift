@@ -47,6 +47,10 @@ extension PartitionReplicas {
             compactor.pass = nil
             return
         }
+        let limit = pass.end ?? pass.horizon
+        let read = StoreRead.batches(
+            pass.partition, from: pass.next, limit: limit, bytesMax: limits.compactionSliceBytes)
+        guard pass.next >= limit || context.isLoaded(read, orPark: .job(.compaction)) else { return }
         do throws(CompactionError) {
             if let end = pass.end {
                 try thinOut(partition, log, pass, end, &context)
@@ -189,6 +193,11 @@ extension PartitionReplicas {
     private mutating func finish(
         _ pass: CompactionPass, _ partition: Partition, _ log: ReplicaLog, _ end: Offset, _ context: inout NodeContext
     ) {
+        // When the pass resumes, no slice is left and it comes straight here.
+        pass.next = end
+        guard context.isLoaded(.bytes(partition.id, from: end, limit: log.end), orPark: .job(.compaction)) else {
+            return
+        }
         compactor.pass = nil
         counters.compactionPasses += 1
         let beyond = bytes(of: partition.id, from: end, limit: log.end, &context)

@@ -35,11 +35,14 @@ extension PartitionReplicas {
                 counters.catchUpsThrottled += 1
                 return beat(index, partition, primary, &context)
             }
+            let pace = isThrottled ? catchUpPaces[follower.node] : nil
+            let (from, bytesMax) = (primary.followers[index].next, min(pace?.chunkBytes ?? .max, limits.appendBytesMax))
+            let read = StoreRead.batches(partition.id, from: from, limit: end, bytesMax: bytesMax)
+            guard context.isLoaded(read, orPark: .job(.shipping(partition.id, to: follower.node))) else {
+                return beat(index, partition, primary, &context)
+            }
             do throws(StoreError) {
-                let pace = isThrottled ? catchUpPaces[follower.node] : nil
-                let batches = try context.store.batches(
-                    partition.id, from: primary.followers[index].next, limit: end,
-                    bytesMax: min(pace?.chunkBytes ?? .max, limits.appendBytesMax))
+                let batches = try context.store.batches(partition.id, from: from, limit: end, bytesMax: bytesMax)
                 guard let last = batches.last else { return }
                 if isThrottled {
                     catchUpBudget.spend(Double(batches.reduce(0) { $0 + $1.encodedCount }))
@@ -57,6 +60,14 @@ extension PartitionReplicas {
                 return
             }
         }
+    }
+
+    /// Ships the batches that were loaded for a node, if it still follows this one.
+    mutating func resumeShipping(_ id: PartitionID, to node: NodeID, _ context: inout NodeContext) {
+        guard let partition = partitions[id], let primary = partition.primary,
+            let index = primary.followers.firstIndex(where: { $0.node == node })
+        else { return }
+        ship(partition, primary, index, &context)
     }
 
     /// Whether a node outside of the in-sync set may be sent more of what it lacks now.
@@ -136,8 +147,10 @@ extension PartitionReplicas {
             catchUpPaces[node]?.acknowledged(
                 partition.id, end: follower.acknowledged, nowMs: context.nowMs, bytesMax: limits.appendBytesMax)
         } else {
-            follower.isProbing = true
             let wanted = min(appended.end, follower.next > 0 ? follower.next - 1 : 0, end)
+            let read = StoreRead.find(.holding(wanted), partition.id, limit: end)
+            guard context.isLoaded(read, orPark: .message(.appended(appended), from: node)) else { return }
+            follower.isProbing = true
             // A late answer may ask for what was acknowledged since: that stays.
             follower.next = max(follower.acknowledged, start(ofBatchAt: wanted, in: partition, &context))
             follower.inFlightBytes = 0

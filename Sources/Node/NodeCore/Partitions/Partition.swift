@@ -167,6 +167,10 @@ final class Primary {
     var nextChangeMs: UInt64 = 0
     /// When it looks at the topic again: whether it still exists, and how its records are kept.
     var nextReviewMs: UInt64 = 0
+    /// What the last review of the topic wants deleted, until that is done.
+    var retention: Retention?
+    /// The log's first batch, as retention last found it.
+    var oldestBatch: BatchMark?
     /// The end of what is durable of the own log.
     var durableEnd: Offset
     /// The other replicas.

@@ -13,6 +13,14 @@ struct TopicReviews {
     mutating func end(_ topic: TopicID) { inFlight.remove(topic) }
 }
 
+/// Where retention wants a log to begin. The searches are fixed at the review, so that those that are loaded are those that run.
+struct Retention {
+    /// Everything before the last of the batches that these find is deleted.
+    var searches: [LogSearch] = []
+    /// Nothing from this offset on is deleted.
+    let limit: Offset
+}
+
 extension PartitionReplicas {
     /// Reads the topic's register when that is due.
     mutating func reviewTopic(of partition: Partition, _ primary: Primary, _ context: inout NodeContext) {
@@ -76,6 +84,7 @@ extension PartitionReplicas {
             guard let partition = partitions[id] else { continue }
             partition.isCompacted = register?.configuration.cleanup == .compact
             guard let primary = partition.primary else { continue }
+            primary.retention = nil
             if let register {
                 retain(partition, register.configuration, &context)
             } else {
@@ -103,18 +112,32 @@ extension PartitionReplicas {
         guard topic.cleanup == .delete, let primary = partition.primary, let facts = partition.log?.facts,
             let bytes = partition.log?.bytes, facts.firstOffset < primary.highWatermark
         else { return }
-        let limit = Mutation.retentionAboveWatermark.isOn ? partition.log?.end ?? 0 : primary.highWatermark
+        var retention = Retention(
+            limit: Mutation.retentionAboveWatermark.isOn ? partition.log?.end ?? 0 : primary.highWatermark)
+        let oldestKeptMs = context.wallMs - min(context.wallMs, topic.retentionMs)
+        let isAllYoung = primary.oldestBatch.map { $0.base == facts.firstOffset && $0.appendedMs >= oldestKeptMs }
+        if topic.retentionMs > 0, isAllYoung != true { retention.searches.append(.appended(oldestKeptMs)) }
+        if topic.retentionBytes > 0, bytes > topic.retentionBytes {
+            retention.searches.append(.bytesBefore(bytes - topic.retentionBytes))
+        }
+        primary.retention = retention
+        applyRetention(partition.id, &context)
+    }
+
+    /// Carries out the latest review's retention, if the leadership under which it was planned still lasts.
+    mutating func applyRetention(_ id: PartitionID, _ context: inout NodeContext) {
+        guard let partition = partitions[id], let primary = partition.primary, let retention = primary.retention,
+            let facts = partition.log?.facts
+        else { return }
+        let limit = retention.limit
+        let searches = retention.searches.map { StoreRead.find($0, id, limit: limit) }
+        guard context.areLoaded(searches, orPark: .job(.retention(id))) else { return }
         var first = facts.firstOffset
         do throws(StoreError) {
-            if topic.retentionMs > 0 {
-                let mark = try context.store.find(
-                    .appended(context.wallMs - min(context.wallMs, topic.retentionMs)), in: partition.id, limit: limit)
+            for search in retention.searches {
+                let mark = try context.store.find(search, in: id, limit: limit)
                 first = max(first, mark?.base ?? limit)
-            }
-            if topic.retentionBytes > 0, bytes > topic.retentionBytes {
-                let mark = try context.store.find(
-                    .bytesBefore(bytes - topic.retentionBytes), in: partition.id, limit: limit)
-                first = max(first, mark?.base ?? limit)
+                if mark?.base == first { primary.oldestBatch = mark }
             }
         } catch {
             context.counters.storeErrors += 1
@@ -123,7 +146,11 @@ extension PartitionReplicas {
                 "\(context.identity.name) cannot look for old records of partition \(label(partition.id)): \(error)")
         }
         first = min(first, limit)
-        guard first > facts.firstOffset else { return }
+        let size = StoreRead.bytes(id, from: facts.firstOffset, limit: first)
+        guard first > facts.firstOffset, context.areLoaded(searches + [size], orPark: .job(.retention(id))) else {
+            return
+        }
+        primary.retention = nil
         let dropped = self.bytes(of: partition.id, from: facts.firstOffset, limit: first, &context)
         counters.recordsRetired += first - facts.firstOffset
         partition.trimmed(to: first, bytes: dropped)

@@ -30,16 +30,35 @@ struct RegisterReplica {
 
     /// Answers another node's register message.
     mutating func answer(
-        _ message: Message, of peer: NodeID, to channel: ChannelID, _ request: RequestID, _ context: inout NodeContext
+        _ message: Message, _ header: FrameHeader, of peer: NodeID, to channel: ChannelID, _ context: inout NodeContext
     ) {
+        guard isLoaded(message, orPark: .request(channel, peer: peer, header, message), &context) else { return }
         let (reply, sequence) = replicaAnswer(message, of: peer, &context)
-        context.answerAsReplica(reply, needing: sequence, to: channel, request)
+        context.answerAsReplica(reply, needing: sequence, to: channel, header.requestID)
     }
 
     /// Answers this node's own coordinator.
-    mutating func answerOwn(_ message: Message, _ request: RequestID, _ context: inout NodeContext) {
+    mutating func answerOwn(_ message: Message, _ header: FrameHeader, _ context: inout NodeContext) {
+        guard isLoaded(message, orPark: .ownRequest(header, message), &context) else { return }
         let (reply, sequence) = replicaAnswer(message, of: context.identity.id, &context)
-        context.answerOwnCoordinator(reply, needing: sequence, request)
+        context.answerOwnCoordinator(reply, needing: sequence, header.requestID)
+    }
+
+    /// Whether `replicaAnswer` finds all that it reads for a message in memory. Parks the step if not.
+    private func isLoaded(
+        _ message: Message, orPark step: @autoclosure () -> ParkedStep, _ context: inout NodeContext
+    ) -> Bool {
+        let key = message.registerKey
+        // A refusal reads nothing, and the coordinator should turn to another replica at once.
+        if isRecovering(key, context) { return true }
+        if case .accept(let accept) = message, acceptsUnread(accept, context) { return true }
+        if let key { return context.isLoaded(.register(key), orPark: step()) }
+        switch message {
+        case .replicaScan(let scan): return context.isLoaded(.registers(RegisterQuery(scan)), orPark: step())
+        case .rangeRequest(let request): return context.isLoaded(.registers(RegisterQuery(request)), orPark: step())
+        case .collect(let request): return context.areLoaded(request.items.map { .register($0.key) }, orPark: step())
+        default: return true
+        }
     }
 
     private mutating func replicaAnswer(_ message: Message, of peer: NodeID, _ context: inout NodeContext) -> (
@@ -75,34 +94,18 @@ struct RegisterReplica {
                 )
             case .replicaScan(let scan):
                 if let refusal = refusalIfRecovering(nil, &context) { return (refusal, nil) }
-                var page = try context.store.scan(
-                    prefix: scan.prefix, after: scan.after, limit: Int(scan.limit), bytesMax: WireLimits.scanBytesMax,
-                    isDescending: scan.isDescending)
-                if scan.keysOnly {
-                    for index in page.items.indices where page.items[index].accepted.cell.content != .tombstone {
-                        page.items[index].accepted.cell.content = .value([])
-                    }
+                let page = try context.store.registers(RegisterQuery(scan))
+                let items = page.items.compactMap { item -> ReplicaPage.Item? in
+                    guard var accepted = item.state.accepted else { return nil }
+                    if scan.keysOnly, accepted.cell.content != .tombstone { accepted.cell.content = .value([]) }
+                    return ReplicaPage.Item(key: item.key, accepted: accepted)
                 }
-                var needed: JournalSequence?
-                for item in page.items {
-                    if let sequence = context.gate.needed(for: item.key), sequence > needed ?? .start {
-                        needed = sequence
-                    }
-                }
-                return (.replicaPage(page), needed)
+                return (.replicaPage(ReplicaPage(items: items, hasMore: page.hasMore)), context.gate.needed(for: page))
             case .rangeRequest(let request):
                 if let refusal = refusalIfRecovering(nil, &context) { return (refusal, nil) }
-                let page = try context.store.registers(
-                    in: request.range, after: request.after, limit: Int(request.limit),
-                    bytesMax: WireLimits.scanBytesMax)
-                var needed: JournalSequence?
-                for item in page.items {
-                    if let sequence = context.gate.needed(for: item.key), sequence > needed ?? .start {
-                        needed = sequence
-                    }
-                }
+                let page = try context.store.registers(RegisterQuery(request))
                 let items = page.items.map { RangePage.Item(key: $0.key, state: promiseFloor.applied(to: $0.state)) }
-                return (.rangePage(RangePage(items: items, hasMore: page.hasMore)), needed)
+                return (.rangePage(RangePage(items: items, hasMore: page.hasMore)), context.gate.needed(for: page))
             default:
                 return (.error(ErrorMessage(code: .invalid, detail: "a \(message.type) is not for a replica")), nil)
             }
@@ -119,12 +122,13 @@ struct RegisterReplica {
 
     /// Why this node does not answer for a key (nil: for a range): its own copy is lost, damaged, or being cleared.
     private mutating func refusalIfRecovering(_ key: Key?, _ context: inout NodeContext) -> Message? {
-        if stateLoss != nil || context.isAwaitingMarks { return recovering(&context) }
-        if let key {
-            if damaged.holds(key) { return recovering(&context) }
-            if key.isLocal || !unservedRanges.contains(where: { $0.contains(key.token) }) { return nil }
-        }
-        return unservedRanges.isEmpty ? nil : recovering(&context)
+        isRecovering(key, context) ? recovering(&context) : nil
+    }
+
+    private func isRecovering(_ key: Key?, _ context: NodeContext) -> Bool {
+        if stateLoss != nil || context.isAwaitingMarks { return true }
+        guard let key else { return !unservedRanges.isEmpty }
+        return damaged.holds(key) || !key.isLocal && unservedRanges.contains { $0.contains(key.token) }
     }
 
     private mutating func recovering(_ context: inout NodeContext) -> Message {
@@ -159,6 +163,17 @@ struct RegisterReplica {
             subscriptions.changed(key, keysMax: context.limits.watchStatesMax)
         }
         return (decision.reply, sequence)
+    }
+}
+
+extension RegisterQuery {
+    fileprivate init(_ scan: ScanRequest) {
+        self.init(
+            .keys(prefix: scan.prefix, after: scan.after, isDescending: scan.isDescending), limit: Int(scan.limit))
+    }
+
+    fileprivate init(_ request: RangeRequest) {
+        self.init(.tokens(request.range, after: request.after), limit: Int(request.limit))
     }
 }
 

@@ -50,10 +50,9 @@ extension AntiEntropy {
     /// Reads a target's next hints; says whether there were any.
     private mutating func readAhead(_ index: Int, _ context: inout NodeContext) -> Bool {
         let target = hints.targets[index]
-        guard
-            let page = hintPage(
-                Hint.prefix(of: target.node), after: target.after, limit: limits.hintPageItems, &context)
-        else {
+        let prefix = Hint.prefix(of: target.node)
+        guard isHintPageLoaded(prefix, after: target.after, limit: limits.hintPageItems, &context) else { return false }
+        guard let page = hintPage(prefix, after: target.after, limit: limits.hintPageItems, &context) else {
             hints.targets[index].resumeMs = context.nowMs + limits.hintRetryPauseMs
             return false
         }

@@ -71,12 +71,20 @@ extension AntiEntropy {
     /// Each damaged hint costs another scan of its page, which must not hold up the node.
     private static let damagedHintsPerReadMax = 32
 
-    /// Hints in the order of their places; nil when they cannot be read.
+    /// Whether `hintPage` finds a page in memory. If not, `tickHints` runs again when the page is loaded.
+    func isHintPageLoaded(_ prefix: [UInt8], after: [UInt8], limit: Int, _ context: inout NodeContext) -> Bool {
+        let query = RegisterQuery(
+            .keys(prefix: prefix, after: after, isDescending: false), limit: limit, bytesMax: limits.hintPageBytes)
+        return context.isLoaded(.registers(query), orPark: .job(.hints))
+    }
+
+    /// Hints in the order of their places; nil when they cannot be read, or have to be loaded first.
     mutating func hintPage(_ prefix: [UInt8], after: [UInt8], limit: Int, _ context: inout NodeContext)
         -> (hints: [Hint], last: [UInt8], hasMore: Bool)?
     {
         guard context.nowMs >= hints.readableMs else { return nil }
         for _ in 0..<Self.damagedHintsPerReadMax {
+            guard isHintPageLoaded(prefix, after: after, limit: limit, &context) else { return nil }
             do throws(StoreError) {
                 let page = try context.store.scan(
                     prefix: prefix, after: after, limit: limit, bytesMax: limits.hintPageBytes, isDescending: false)
@@ -102,13 +110,16 @@ extension AntiEntropy {
     /// Looks at a target's oldest hints, and drops those that are too old.
     mutating func dropOldHints(_ index: Int, _ context: inout NodeContext) {
         guard context.nowMs >= hints.targets[index].nextLookMs else { return }
-        hints.targets[index].nextLookMs = context.nowMs + limits.hintLookMs
         let prefix = Hint.prefix(of: hints.targets[index].node)
-        guard let oldest = hintPage(prefix, after: [], limit: 1, &context)?.hints.first else { return }
+        let isDue = hints.targets[index].oldestMs.map { isTooOld(ballotMs: $0, context) } ?? true
+        let limit = isDue ? limits.hintPageItems : 1
+        guard isHintPageLoaded(prefix, after: [], limit: limit, &context) else { return }
+        hints.targets[index].nextLookMs = context.nowMs + limits.hintLookMs
+        guard let page = hintPage(prefix, after: [], limit: limit, &context), let oldest = page.hints.first else {
+            return
+        }
         hints.targets[index].oldestMs = oldest.accepted.ballot.time.milliseconds
-        guard isTooOld(oldest, context),
-            let page = hintPage(prefix, after: [], limit: limits.hintPageItems, &context)
-        else { return }
+        guard isTooOld(oldest, context) else { return }
         let kept = page.hints.drop { hint in
             guard isTooOld(hint, context) else { return false }
             // One that is being delivered ends by itself.
@@ -123,7 +134,10 @@ extension AntiEntropy {
     }
 
     func isTooOld(_ hint: Hint, _ context: NodeContext) -> Bool {
-        hint.accepted.ballot.time.milliseconds + hintAgeMaxMs(context) < context.wallMs
+        isTooOld(ballotMs: hint.accepted.ballot.time.milliseconds, context)
     }
 
+    private func isTooOld(ballotMs: UInt64, _ context: NodeContext) -> Bool {
+        ballotMs + hintAgeMaxMs(context) < context.wallMs
+    }
 }

@@ -44,6 +44,8 @@ struct RangeComparison {
     var section: Section?
     /// Its own tree.
     var own: MerkleTree?
+    /// Registers that its present slice may have.
+    var sliceKeys = 0
     /// When that was begun.
     var ownStartedMs: UInt64 = 0
     /// Its own cells that could be collected, with their leaves.
@@ -280,8 +282,8 @@ struct AntiEntropy {
         }
         if comparison.isReading {
             guard trees.keysLeft > 0 else { return false }
-            grow(section, &context)
-            return true
+            comparison.sliceKeys = trees.keysLeft
+            return grow(section, &context)
         }
         guard comparison.awaited.isEmpty else { return false }
         if !comparison.troubled.isEmpty {
@@ -299,9 +301,22 @@ struct AntiEntropy {
         return true
     }
 
-    private mutating func grow(_ section: RangeComparison.Section, _ context: inout NodeContext) {
-        guard var own = comparison.own else { return }
-        guard let page = readSlice(of: own, keysMax: trees.keysLeft, &context) else { return leaveRange() }
+    /// Adds the slice that was loaded for the own tree. The budget of the tick in which it was requested has allowed it.
+    mutating func resumeOwnTree(_ context: inout NodeContext) {
+        guard let section = comparison.section, comparison.isReading, context.isReplicaReady, grow(section, &context)
+        else { return }
+        advanceComparison(&context)
+    }
+
+    /// Adds a slice to the own tree. Returns false when the slice has to be loaded first.
+    private mutating func grow(_ section: RangeComparison.Section, _ context: inout NodeContext) -> Bool {
+        guard var own = comparison.own else { return true }
+        let query = sliceQuery(of: own, keysMax: comparison.sliceKeys)
+        guard context.isLoaded(.registers(query), orPark: .job(.ownTree)) else { return false }
+        guard let page = readSlice(query, &context) else {
+            leaveRange()
+            return true
+        }
         if section.isFirstLook {
             for item in page.items where context.isDroppable(item.state) {
                 guard let ballot = item.state.accepted?.ballot else { continue }
@@ -312,6 +327,7 @@ struct AntiEntropy {
         comparison.own = nil
         own.add(page, keysMax: treeKeysMax(startedMs: comparison.ownStartedMs, context))
         comparison.own = own
+        return true
     }
 
     /// The own registers cannot be read: the range is left to the next comparison.
@@ -427,8 +443,13 @@ struct AntiEntropy {
 
     /// The other replicas' registers of a range are here, or cannot be had.
     mutating func repairPageComplete(_ question: UInt64, _ result: OperationResult, _ context: inout NodeContext) {
+        guard question == comparison.question, comparison.isWaiting, let fetch = comparison.fetches.last else {
+            comparison.inFlight -= 1
+            return
+        }
+        let step = ParkedStep.result(result, .repairPage(question))
+        guard context.isLoaded(.registers(ownPageQuery(of: fetch, context)), orPark: step) else { return }
         comparison.inFlight -= 1
-        guard question == comparison.question, comparison.isWaiting, let fetch = comparison.fetches.last else { return }
         comparison.isWaiting = false
         if case .answers(let answers) = result {
             comparison.attempts = 0
@@ -448,13 +469,15 @@ struct AntiEntropy {
         advanceComparison(&context)
     }
 
+    private func ownPageQuery(of fetch: RangeComparison.Fetch, _ context: NodeContext) -> RegisterQuery {
+        RegisterQuery(.tokens(fetch.range, after: fetch.after), limit: Int(context.limits.copyPageKeys))
+    }
+
     /// Finds the registers that differ.
     private mutating func settle(_ fetch: RangeComparison.Fetch, _ pages: [RangePage], _ context: inout NodeContext) {
         let own: RangePage
         do throws(StoreError) {
-            let page = try context.store.registers(
-                in: fetch.range, after: fetch.after, limit: Int(context.limits.copyPageKeys),
-                bytesMax: WireLimits.scanBytesMax)
+            let page = try context.store.registers(ownPageQuery(of: fetch, context))
             own = RangePage(
                 items: page.items.map { RangePage.Item(key: $0.key, state: $0.state) }, hasMore: page.hasMore)
         } catch {

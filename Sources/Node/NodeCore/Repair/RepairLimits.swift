@@ -29,7 +29,7 @@ extension CoreLimits {
         /// Requests of clients in a second from which on a node counts as busy, and trees give way.
         package var repairBusyRequests = 100
         /// How long a busy node reads registers for trees at a time, in milliseconds. From a disk a tick's registers take 30 ms or more,
-        /// in which it would answer nobody.
+        /// in which they compete with the reads of clients.
         package var repairSliceMs: UInt64 = 1
         /// The same of a node that is not busy.
         package var repairIdleSliceMs: UInt64 = 10

@@ -1,6 +1,6 @@
 /// When a node may read registers for trees, and for how long.
 ///
-/// Reading blocks the node, and it takes processor time from everything on the host. While clients keep the node busy it gets a short
+/// Reading takes disk time and CPU time from everything on the host. While clients keep the node busy it gets a short
 /// slice now and then; otherwise, and for an operator who waits, one in every tick.
 package struct RepairPace {
     private let limits: CoreLimits.Repair

@@ -16,6 +16,8 @@ struct TreeServer {
     var jobs: Deque<TreeJob> = []
     /// Registers that trees may still read in this tick, the own and those of others together.
     var keysLeft = 0
+    /// Registers that the present slice of the first job may have.
+    var sliceKeys = 0
 }
 
 /// The making of trees, a slice at a time: a range may have any number of registers, and whoever waits for a register
@@ -70,27 +72,40 @@ extension AntiEntropy {
             return
         }
         let floor = trees.keysLeft - keysMax
-        while trees.keysLeft > floor, var job = trees.jobs.popFirst() {
-            let share = max(1, (trees.keysLeft - floor) / (trees.jobs.count + 1))
-            guard let page = readSlice(of: job.tree, keysMax: share, keysSpared: floor, &context) else {
-                context.refuse(
-                    job.channel, job.request, .internalError, "\(context.identity.name) cannot read its registers")
-                continue
-            }
-            for item in page.items {
-                if let sequence = context.gate.needed(for: item.key), sequence > job.needed ?? .start {
-                    job.needed = sequence
-                }
-            }
-            job.tree.add(page, keysMax: treeKeysMax(startedMs: job.startedMs, context))
-            if job.tree.isDone {
-                counters.treesMade += 1
-                context.answerAsReplica(
-                    .tree(Tree(leaves: job.tree.leaves)), needing: job.needed, to: job.channel, job.request)
-            } else {
-                trees.jobs.append(job)
-            }
+        while trees.keysLeft > floor, !trees.jobs.isEmpty {
+            trees.sliceKeys = max(1, (trees.keysLeft - floor) / trees.jobs.count)
+            guard growFirstTree(keysSpared: floor, &context) else { return }
         }
+    }
+
+    /// Adds the slice that was loaded for the first job. The budget of the tick in which it was requested has allowed it.
+    mutating func resumeRequestedTrees(_ context: inout NodeContext) {
+        guard context.isReplicaReady, growFirstTree(keysSpared: 0, &context) else { return }
+        serveTrees(keysMax: trees.keysLeft, &context)
+    }
+
+    /// Adds a slice to the first job, which then is answered or queues again. Returns false when there is no job, or the slice has
+    /// to be loaded first.
+    private mutating func growFirstTree(keysSpared: Int, _ context: inout NodeContext) -> Bool {
+        guard let query = trees.jobs.first.map({ sliceQuery(of: $0.tree, keysMax: trees.sliceKeys) }),
+            context.isLoaded(.registers(query), orPark: .job(.requestedTrees))
+        else { return false }
+        var job = trees.jobs.removeFirst()
+        guard let page = readSlice(query, keysSpared: keysSpared, &context) else {
+            context.refuse(
+                job.channel, job.request, .internalError, "\(context.identity.name) cannot read its registers")
+            return true
+        }
+        if let sequence = context.gate.needed(for: page), sequence > job.needed ?? .start { job.needed = sequence }
+        job.tree.add(page, keysMax: treeKeysMax(startedMs: job.startedMs, context))
+        if job.tree.isDone {
+            counters.treesMade += 1
+            context.answerAsReplica(
+                .tree(Tree(leaves: job.tree.leaves)), needing: job.needed, to: job.channel, job.request)
+        } else {
+            trees.jobs.append(job)
+        }
+        return true
     }
 
     /// How many registers a tree may take in. On a slow disk it ends early, while it is still waited for.
@@ -98,18 +113,21 @@ extension AntiEntropy {
         context.nowMs < startedMs + context.limits.treeTimeoutMs / 2 ? limits.treeKeysMax : 0
     }
 
-    /// The registers that follow in a tree; nil when they cannot be read. A slice that runs out of time or bytes uses up all of this
-    /// tick's registers but `keysSpared`.
-    mutating func readSlice(
-        of tree: MerkleTree, keysMax: Int, keysSpared: Int = 0, _ context: inout NodeContext
-    ) -> RegisterPage? {
+    /// The query for the registers that follow in a tree.
+    func sliceQuery(of tree: MerkleTree, keysMax: Int) -> RegisterQuery {
+        RegisterQuery(
+            .tokens(tree.range, after: tree.after), limit: min(max(keysMax, 1), WireLimits.scanItemsMax),
+            bytesMax: limits.repairSliceBytes, readMsMax: pace.sliceMs)
+    }
+
+    /// Reads a slice; nil when that fails. A slice that runs out of time or bytes uses up all of this tick's registers but
+    /// `keysSpared`.
+    mutating func readSlice(_ query: RegisterQuery, keysSpared: Int = 0, _ context: inout NodeContext) -> RegisterPage?
+    {
         do throws(StoreError) {
-            let limit = min(max(keysMax, 1), WireLimits.scanItemsMax)
-            let page = try context.store.registers(
-                in: tree.range, after: tree.after, limit: limit, bytesMax: limits.repairSliceBytes,
-                readMsMax: pace.sliceMs)
+            let page = try context.store.registers(query)
             trees.keysLeft -= page.items.count + 1
-            if page.hasMore, page.items.count < limit { trees.keysLeft = min(trees.keysLeft, keysSpared) }
+            if page.hasMore, page.items.count < query.limit { trees.keysLeft = min(trees.keysLeft, keysSpared) }
             return page
         } catch {
             trees.keysLeft -= 1

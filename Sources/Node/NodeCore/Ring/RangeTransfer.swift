@@ -136,14 +136,15 @@ extension RegisterReplica {
     }
 
     /// Drops registers that belong to others, or are of a previous time, a few at a time.
-    private mutating func clear(_ context: inout NodeContext) {
+    mutating func clear(_ context: inout NodeContext) {
         guard !transfer.toClear.isEmpty else { return }
         var left = context.ring?.next == nil ? limits.clearKeysPerTick : limits.clearFirstKeysPerTick
         do throws(StoreError) {
             while let range = transfer.toClear.first, left > 0 {
-                let page = try context.store.registers(
-                    in: range, after: transfer.clearedTo, limit: min(left, WireLimits.scanItemsMax),
-                    bytesMax: WireLimits.scanBytesMax)
+                let query = RegisterQuery(
+                    .tokens(range, after: transfer.clearedTo), limit: min(left, WireLimits.scanItemsMax))
+                guard context.isLoaded(.registers(query), orPark: .job(.clearing)) else { return }
+                let page = try context.store.registers(query)
                 for item in page.items {
                     let sequence = context.store.apply(.forget(item.key))
                     context.gate.wrote(item.key, sequence)
@@ -219,8 +220,8 @@ extension RegisterReplica {
         _ purpose: TransferPurpose, _ page: UInt64, _ result: OperationResult, _ context: inout NodeContext
     ) {
         guard page == self[purpose].page, self[purpose].isWaiting else { return }
-        self[purpose].isWaiting = false
         guard case .answers(let answers) = result else {
+            self[purpose].isWaiting = false
             self[purpose].mustAskAll = true
             self[purpose].nextMs = context.nowMs + context.limits.ringStepPauseMs
             return
@@ -230,10 +231,17 @@ extension RegisterReplica {
             if case .rangePage(let page)? = answer { page } else { nil }
         }
         let range = self[purpose].segments[self[purpose].done].range
-        guard let merged = merge(pages, of: range, for: purpose, &context) else {
+        let step = ParkedStep.result(result, .transferPage(purpose, page))
+        let ownPage = ownPageQuery(of: range, for: purpose, context)
+        let keys = pages.flatMap { $0.items.map(\.key) }
+        guard context.areLoaded(reads(ownPage, keys), orPark: step) else { return }
+        guard let merged = merge(pages, of: range, visiting: ownPage, &context) else {
+            self[purpose].isWaiting = false
             self[purpose].nextMs = context.nowMs + context.limits.ringStepPauseMs
             return
         }
+        guard context.areLoaded(reads(ownPage, keys + merged.states.map(\.key)), orPark: step) else { return }
+        self[purpose].isWaiting = false
         self[purpose].pageEnd = (merged.last, merged.hasMore)
         var bytes = 0
         for (key, states) in merged.states {
@@ -262,18 +270,27 @@ extension RegisterReplica {
         endPageIfSettled(purpose, &context)
     }
 
-    /// Merges the pages of the other replicas. After a rollback this node may hold keys that they have deleted and
-    /// collected since, so a recovery visits its own keys too. Returns nil when those cannot be read.
+    /// After a rollback this node may hold keys that the others have deleted and collected since, so a recovery visits its own
+    /// keys too. Returns nil for other transfers.
+    private func ownPageQuery(of range: TokenRange, for purpose: TransferPurpose, _ context: NodeContext)
+        -> RegisterQuery?
+    {
+        guard purpose == .stateLoss, !Mutation.rollbackKeepsCollected.isOn else { return nil }
+        return RegisterQuery(.tokens(range, after: rebuild.after), limit: Int(context.limits.copyPageKeys))
+    }
+
+    /// The reads of a page and of single registers, each register once.
+    private func reads(_ page: RegisterQuery?, _ keys: [Key]) -> [StoreRead] {
+        (page.map { [.registers($0)] } ?? []) + Set(keys).sorted().map(StoreRead.register)
+    }
+
+    /// Merges the pages of the other replicas. Returns nil when this node's own page cannot be read.
     private mutating func merge(
-        _ pages: [RangePage], of range: TokenRange, for purpose: TransferPurpose, _ context: inout NodeContext
+        _ pages: [RangePage], of range: TokenRange, visiting ownPage: RegisterQuery?, _ context: inout NodeContext
     ) -> RangeMerge? {
-        guard purpose == .stateLoss, !Mutation.rollbackKeepsCollected.isOn else {
-            return RangeMerge(pages, range: range)
-        }
+        guard let ownPage else { return RangeMerge(pages, range: range) }
         do throws(StoreError) {
-            let own = try context.store.registers(
-                in: range, after: rebuild.after, limit: Int(context.limits.copyPageKeys),
-                bytesMax: WireLimits.scanBytesMax)
+            let own = try context.store.registers(ownPage)
             let items = own.items.map { RangePage.Item(key: $0.key, state: $0.state) }
             return RangeMerge(pages, range: range, visiting: RangePage(items: items, hasMore: own.hasMore))
         } catch {
@@ -289,9 +306,10 @@ extension RegisterReplica {
     mutating func transferKeySettled(
         _ purpose: TransferPurpose, _ page: UInt64, _ key: Key, _ result: OperationResult, _ context: inout NodeContext
     ) {
-        guard page == self[purpose].page, let promised = self[purpose].unsettled.removeValue(forKey: key) else {
-            return
-        }
+        guard page == self[purpose].page, let promised = self[purpose].unsettled[key],
+            context.isLoaded(.register(key), orPark: .result(result, .transferKey(purpose, page, key)))
+        else { return }
+        self[purpose].unsettled[key] = nil
         if case .read(let accepted) = result {
             keepCopy(purpose, key, RegisterState(promised: promised, accepted: accepted), &context)
         } else {

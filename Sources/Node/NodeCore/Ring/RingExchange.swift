@@ -127,8 +127,9 @@ struct RingManager {
         let oldest = max(previous.rawValue, epoch.rawValue > 64 ? epoch.rawValue - 64 : 0)
         for number in oldest...epoch.rawValue where number <= epoch.rawValue {
             let key = RingRegister.key(Epoch(number))
-            // What is damaged need not be read to be dropped.
-            if (try? context.store.register(key)) != .empty { _ = context.store.apply(.forget(key)) }
+            // A register that is damaged, or only on disk, need not be read to be dropped.
+            if context.store.isInMemory(.register(key)), (try? context.store.register(key)) == .empty { continue }
+            _ = context.store.apply(.forget(key))
         }
     }
 }

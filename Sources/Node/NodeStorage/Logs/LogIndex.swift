@@ -166,6 +166,15 @@ struct LogIndexReader {
         } catch { throw error.storeError }
     }
 
+    /// By how many bytes a log's files grow when these batches replace those at their places.
+    func growth(by batches: [RecordBatch], of partition: PartitionID) throws(SQLiteError) -> Int64 {
+        var growth: Int64 = 0
+        for batch in batches {
+            if let length = try length(of: batch, partition) { growth += Int64(batch.encodedCount - length) }
+        }
+        return growth
+    }
+
     /// Bytes in a file of the batch that has the ends and epoch of another; nil for none.
     func length(of batch: RecordBatch, _ partition: PartitionID) throws(SQLiteError) -> Int? {
         guard let place = try first(in: partition, from: batch.baseOffset, limit: batch.baseOffset + 1),

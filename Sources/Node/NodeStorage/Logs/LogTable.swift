@@ -73,13 +73,15 @@ struct LogState {
     func compactedDifference(
         _ index: LogIndexReader, _ partition: PartitionID, from: Offset, limit: Offset
     ) throws(SQLiteError) -> Int64 {
-        var difference: Int64 = 0
-        for (base, entry) in compacted where base >= from && base < min(limit, recentStart) {
-            guard base >= facts.firstOffset || entry.batch.endOffset > facts.firstOffset else { continue }
-            guard let length = try index.length(of: entry.batch, partition) else { continue }
-            difference += Int64(entry.batch.encodedCount - length)
-        }
-        return difference
+        try index.growth(by: compactedInFiles(from: from, limit: limit), of: partition)
+    }
+
+    /// What compaction has left of batches that are still whole in the files, that begin at `from` or after it and below `limit`, in
+    /// order.
+    func compactedInFiles(from: Offset, limit: Offset) -> [RecordBatch] {
+        compacted.values.map(\.batch).filter {
+            $0.baseOffset >= from && $0.baseOffset < min(limit, recentStart) && $0.endOffset > facts.firstOffset
+        }.sorted { $0.baseOffset < $1.baseOffset }
     }
 
     /// Batches in memory from the one that holds `from` on, that begin below `limit`, as far as `bytes` goes; the first

@@ -1,21 +1,24 @@
 import NodeCore
 import Wire
 
-/// A walk over the registers of all ages, each once and as it is now, in the order of the memtables' walks. One at a
-/// time over SQLite; `end` it.
+/// A walk over the registers of all ages, each once and as it is now, in the order of the memtables' walks.
 struct MergedRegisters<Walk: MemtableWalk> {
     // From the newest on: of equal keys the first one counts.
     private var memtables: [Walk]
-    private var table: RegisterCursor
+    private var rows: ArraySlice<Rows.Row>
+    private let endsWithRows: Bool
 
-    /// Merges walks that stand where it should begin, the newest memtable's first.
-    init(memtables: [Walk], table: RegisterCursor) {
+    /// Merges walks that stand where it should begin, the newest memtable's first, with rows of the table. `endsWithRows` says
+    /// that the table has further rows, so that nothing is known of the keys after the last one.
+    init(memtables: [Walk], rows: ArraySlice<Rows.Row>, endsWithRows: Bool) {
         self.memtables = memtables
-        self.table = table
+        self.rows = rows
+        self.endsWithRows = endsWithRows
     }
 
     /// The next register; nil at the end. Throws when the table's row is damaged.
     mutating func next() throws(StoreError) -> Memtable.Entry? {
+        if endsWithRows, rows.isEmpty { return nil }
         var source: Int?
         var least: Key?
         for index in memtables.indices {
@@ -24,20 +27,16 @@ struct MergedRegisters<Walk: MemtableWalk> {
             source = index
             least = key
         }
-        if let key = table.current, least.map({ precedes(key, $0) }) ?? true {
-            let entry = Memtable.Entry(key: key, state: try table.state())
-            try table.advance()
-            return entry
+        if let row = rows.first, least.map({ precedes(row.key, $0) }) ?? true {
+            rows.removeFirst()
+            return Memtable.Entry(key: row.key, state: try row.state.get())
         }
         guard let source, let least, let entry = memtables[source].current else { return nil }
-        if table.current == least { try table.advance() }
+        if rows.first?.key == least { rows.removeFirst() }
         for index in memtables.indices where memtables[index].key == least { memtables[index].advance() }
         return entry
     }
 
     // There is always a memtable, the active one.
     private func precedes(_ a: Key, _ b: Key) -> Bool { memtables[0].precedes(a, b) }
-
-    /// Leaves what is left.
-    func end() { table.end() }
 }
