@@ -59,4 +59,44 @@ import Wire
         let later = isThere(ask(cluster, 4, of: 0, .readRequest(ReadRequest(key: key, consistency: .quorum))))
         #expect(later == isSeen)
     }
+
+    /// Stores values that expired ten seconds ago on all replicas, and a live one after them.
+    private func storeExpired(_ count: Int, in cluster: VirtualCluster, isPromised: Bool = false) {
+        let ballot = Ballot(time: HybridTime(milliseconds: cluster.wallMs - 20_000), node: NodeID(1))
+        let promised = isPromised ? Ballot(time: ballot.time, node: NodeID(2)) : ballot
+        for store in cluster.stores {
+            for number in 0...count {
+                let expiryMs = number < count ? cluster.wallMs - 10_000 : nil
+                let cell = Cell(version: ballot, base: nil, content: .value([1]), expiryMs: expiryMs)
+                let state = RegisterState(promised: promised, accepted: AcceptedCell(ballot: ballot, cell: cell))
+                _ = store.apply(.register(Key(number < count ? "k\(1_000 + number)" : "live"), state))
+            }
+            _ = store.sync()
+        }
+    }
+
+    private func list(_ cluster: VirtualCluster, after: [UInt8] = [], as client: Int = 1) -> ScanAnswer? {
+        let scan = ScanRequest(prefix: [], after: after, limit: 10, keysOnly: true)
+        return if case .scanAnswer(let page)? = ask(cluster, client, of: 0, .scanRequest(scan)) { page } else { nil }
+    }
+
+    @Test(arguments: [false, true])
+    func `the first page has the key after expired ones, and only promised ones cost a write`(isPromised: Bool) throws {
+        let cluster = cluster()
+        storeExpired(100, in: cluster, isPromised: isPromised)
+        let page = try #require(list(cluster))
+        #expect(page.items.map(\.key) == [Key("live")] && page.resumeAfter == nil)
+        let first = try cluster.stores[0].register(Key("k1000")).accepted
+        #expect((first?.ballot != first?.cell.version) == isPromised)
+    }
+
+    @Test func `a scan that runs out of time reports how far it has come`() throws {
+        let cluster = cluster()
+        storeExpired(300, in: cluster)
+        for store in cluster.stores { store.coldReads = ColdReads(loadMs: 700) }
+        let first = try #require(list(cluster))
+        #expect(first.items.isEmpty && first.resumeAfter == Key("k1049").bytes)
+        for store in cluster.stores { store.coldReads = nil }
+        #expect(list(cluster, after: first.resumeAfter ?? [], as: 2)?.items.map(\.key) == [Key("live")])
+    }
 }

@@ -26,6 +26,7 @@ enum Invariants {
             LostReplicasAreSilent(), EpochsMatch(), OldFramesAreRefused(), ConditionsArePromised(),
             OnlyOldCellsAreDropped(),
             CopiesAreOfMajorities(), GivenUpIsGone(), OldImagesAreSilent(), ReadsNeverBlock(), PreparesAreCurrent(),
+            ListedExpiriesAreUnpromised(),
         ]
     }
 }

@@ -182,6 +182,8 @@ final class Operation {
     var failure: (ErrorCode, String)?
     /// The state of a scan.
     var scanMerge: ScanMerge?
+    /// How far a scan has found nothing but deleted and expired keys, and how many keys it asks for next.
+    var skipped: (last: [UInt8], limit: UInt32)?
     /// The answers that are collected.
     var answers: [Message?] = []
 

@@ -38,6 +38,8 @@ extension RegisterCoordinator {
         if case .awaitingLate = operation.phase {
             operation.answered |= operation.asked
             lateAnswered(operation, &context)
+        } else if let skipped = operation.skipped {
+            finish(operation, .scanned(ScanAnswer(items: [], resumeAfter: skipped.last)), &context)
         } else if operation.versions.isEmpty {
             refuseUnreachable(operation, &context)
         } else {

@@ -95,8 +95,12 @@ struct RegisterReplica {
             case .replicaScan(let scan):
                 if let refusal = refusalIfRecovering(nil, &context) { return (refusal, nil) }
                 let page = try context.store.registers(RegisterQuery(scan))
+                let judgesExpiry = !context.peers.isOlder(peer)
+                // The own coordinator takes the latest stamp for the time of this page.
+                _ = context.stamp()
                 let items = page.items.compactMap { item -> ReplicaPage.Item? in
                     guard var accepted = item.state.accepted else { return nil }
+                    if judgesExpiry { accepted.cell = listedCell(accepted, promised: item.state.promised, context) }
                     if scan.keysOnly, accepted.cell.content != .tombstone { accepted.cell.content = .value([]) }
                     return ReplicaPage.Item(key: item.key, accepted: accepted)
                 }
@@ -118,6 +122,15 @@ struct RegisterReplica {
             context.note(.error, "\(context.identity.name) cannot answer for a key: \(error)")
             return (.error(ErrorMessage(code: .internalError, detail: "\(context.identity.name): \(error)")), nil)
         }
+    }
+
+    /// A cell as a page shows it. An expired value is a tombstone if this replica has taken part in no change that found it alive,
+    /// and never will: it has promised nothing since the value, and every later promise carries a time after the expiry, even after
+    /// a restart on a clock that is behind. Only a majority of such tombstones settles the expiry.
+    private func listedCell(_ accepted: AcceptedCell, promised: Ballot, _ context: NodeContext) -> Cell {
+        let isUnpromised = max(promised, promiseFloor.ballot) <= accepted.ballot
+        guard isUnpromised || Mutation.expiryListedDespitePromise.isOn else { return accepted.cell }
+        return accepted.cell.judged(atMs: context.wallMs - min(context.wallMs, 2 * context.limits.clockDriftMaxMs))
     }
 
     /// Why this node does not answer for a key (nil: for a range): its own copy is lost, damaged, or being cleared.

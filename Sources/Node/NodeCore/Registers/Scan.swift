@@ -18,7 +18,8 @@ struct ScanMerge {
 /// as of some moment within the scan, each of its own; a scan is no snapshot.
 extension RegisterCoordinator {
     mutating func scan(_ operation: Operation, _ context: inout NodeContext) {
-        guard case .scan(let request) = operation.goal else { return }
+        guard case .scan(var request) = operation.goal else { return }
+        if let skipped = operation.skipped { (request.after, request.limit) = skipped }
         operation.scanMerge = ScanMerge(pages: Array(repeating: nil, count: operation.replicas.count))
         operation.phase = .scanning
         ask(operation, .replicaScan(request), targets: .max, &context)
@@ -75,6 +76,8 @@ extension RegisterCoordinator {
             let set = ReplicaSet(ring, token: key.token)
             var newest: AcceptedCell?
             var holders: UInt64 = 0
+            // The holders that list the cell as a tombstone. For an expired value see `RegisterReplica.listedCell`.
+            var deleters: UInt64 = 0
             for (index, page) in scanMerge.pages.enumerated() {
                 guard let page else { continue }
                 var copy: AcceptedCell?
@@ -85,15 +88,17 @@ extension RegisterCoordinator {
                 guard let copy, let place = set.nodes.firstIndex(of: operation.replicas[index]) else { continue }
                 if copy.ballot > newest?.ballot ?? .zero {
                     newest = copy
-                    holders = 0
+                    (holders, deleters) = (0, 0)
                 }
-                if copy.ballot == newest?.ballot { holders |= 1 << place }
+                guard copy.ballot == newest?.ballot else { continue }
+                holders |= 1 << place
+                if copy.cell.content == .tombstone { deleters |= 1 << place } else { newest = copy }
             }
             last = key
             guard let newest else { continue }
             bytes += key.bytes.count
             if case .value(let value) = newest.cell.content { bytes += value.count }
-            if newest.isExpiryInDoubt(atMs: operation.stampMs) {
+            if newest.isExpiryInDoubt(atMs: operation.stampMs), !set.isQuorum(deleters) {
                 toRead.append((key, scanMerge.items.count, .serial))
                 scanMerge.items.append((key, nil))
             } else if set.isQuorum(holders) {
@@ -146,6 +151,14 @@ extension RegisterCoordinator {
             return
         }
         let items = scanMerge.items.compactMap { item in item.cell.map { ScanItem(key: item.key, cell: $0) } }
-        finish(operation, .scanned(ScanAnswer(items: items, resumeAfter: scanMerge.resumeAfter)), &context)
+        // An empty page would only make the client ask again. The last quarter of the time is left for the final round.
+        guard items.isEmpty, let last = scanMerge.resumeAfter, case .scan(let request) = operation.goal,
+            context.nowMs + context.limits.operationTimeoutMs / 4 < operation.deadlineMs
+        else {
+            return finish(operation, .scanned(ScanAnswer(items: items, resumeAfter: scanMerge.resumeAfter)), &context)
+        }
+        let limit = min(4 * Int(operation.skipped?.limit ?? request.limit), WireLimits.scanItemsMax)
+        operation.skipped = (last, UInt32(limit))
+        scan(operation, &context)
     }
 }
