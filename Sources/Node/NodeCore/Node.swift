@@ -33,6 +33,8 @@ package struct Node {
     private var isOriginPending: Bool
     /// Whether the last tick found a disk that takes no writes.
     private var isReadOnly = false
+    /// Ticks before this time of the monotonic clock may be left out. Any other input may move it to the past.
+    package private(set) var nextTickMs: UInt64 = 0
 
     /// A node over what its store has found on disk. `randomSeed` spreads the pauses of colliding proposers.
     package init(
@@ -108,6 +110,25 @@ package struct Node {
         }
         settle()
         rollback.saveWithPendingEntries(&context)
+        planTick(after: input)
+    }
+
+    /// After an input the next tick is due at once, and that tick finds out whether the node is idle.
+    private mutating func planTick(after input: NodeInput) {
+        switch input {
+        case .tick:
+            let isIdle =
+                context.ring != nil && context.ring?.next == nil && coordinator.operations.count == 0
+                && !isReadOnly && replica.isIdle && repair.isIdle && rollback.isIdle(context)
+                && partitions.compactor.pass == nil
+            let dueMs = min(context.nowMs + context.limits.idleTickMs, partitions.visits.dueMs, watches.nextTickMs)
+            nextTickMs = isIdle ? dueMs : 0
+        // Idle nodes greet each other.
+        case .request(_, _, _, .ringRequest): break
+        default:
+            nextTickMs = 0
+            partitions.visits.restart()
+        }
     }
 
     /// Time has passed: every part does what is due.
@@ -136,6 +157,7 @@ package struct Node {
         let reason = context.store.readOnlyReason
         guard isReadOnly != (reason != nil) else { return }
         isReadOnly.toggle()
+        partitions.visits.restart()
         if let reason {
             context.note(
                 .error, "\(context.identity.name) is read-only: \(reason). Writes resume when the disk accepts them.")

@@ -47,7 +47,7 @@ package enum NodeInput: Sendable {
     case loaded(LoadID)
     /// The node is about to stop: it gives its leaderships to others.
     case leaving
-    /// Time has passed. Due every 10 ms.
+    /// Time has passed. Due every 10 ms, from `Node.nextTickMs` on.
     case tick
 }
 

@@ -1,3 +1,4 @@
+import Membership
 import NIOCore
 import Wire
 import WireTransport
@@ -50,5 +51,17 @@ extension TransportError {
         case .handshakeFailed(_, let reason): reason.description
         case .addressInUse, .invalidAddress: description
         }
+    }
+}
+
+extension BootstrapWait {
+    /// The wait as the membership sees it. `failure` returns why an address could not be reached.
+    init(_ own: PeerIdentity, expected: Int, _ swim: Swim, failure: (String) -> String?) {
+        let seeds = swim.seedMembers
+        self.init(
+            name: own.name, expected: expected, outsiderAt: seeds.contains(own.id) ? nil : own.address,
+            present: swim.members.filter {
+                $0.identity.role == .node && $0.state == .alive && seeds.contains($0.identity.id)
+            }.map(\.identity.name).sorted(), missing: swim.missingSeeds.map { ($0, failure($0)) })
     }
 }

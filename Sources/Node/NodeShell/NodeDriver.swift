@@ -20,7 +20,10 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     private var clock: NodeClock
     private var swim: Swim
     private var wake: Scheduled<Void>?
-    private var ticker: RepeatedTask?
+    private var ticker: Ticker?
+    private var nextMaintenanceMs: UInt64 = 0
+    /// From then on a node that everyone has refused gives up.
+    private let refusedAfterMs: UInt64
     private var traffic = Traffic()
     private var clocks = PeerClocks()
     private var memberNews = MemberNews()
@@ -51,7 +54,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     /// Where others connect to; given once it listens.
     weak var listener: Listener?
 
-    /// Called once when the node cannot go on.
+    /// Called when the node cannot go on.
     var onFailure: ((NodeError) -> Void)?
 
     init(
@@ -65,6 +68,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         self.storage = storage
         self.logger = logger
         directory = configuration.storage.directory
+        refusedAfterMs = SystemClock.monotonicMs + configuration.refusedTimeoutMs
         var random = SystemRandomNumberGenerator()
         observer = NodeObserver(of: configuration, logger: logger, seed: random.next())
         core = Node(
@@ -90,17 +94,36 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         core.handle(.member(MemberInfo(identity: transport.identity, state: .alive)), at: now)
         tick()
         gossip(.tick)
-        ticker = eventLoop.scheduleRepeatedTask(initialDelay: .milliseconds(10), delay: .milliseconds(10)) {
-            [weak self] _ in
-            self?.noteSeeds()
-            self?.tick()
-            self?.tickObserver()
-        }
+        ticker = Ticker(eventLoop: eventLoop) { [weak self] in self?.tickAll() }
+        planTick()
         eventLoop.scheduleRepeatedTask(initialDelay: BootstrapWait.silence, delay: BootstrapWait.pause) {
             [weak self] task in
             guard let self, !isStopped, core.ring == nil else { return task.cancel() }
-            observer.note(.info, bootstrapWait.text)
+            let wait = BootstrapWait(transport.identity, expected: core.limits.bootstrapExpect, swim) {
+                self.controlLinks[$0]?.lastFailure?.reason
+            }
+            observer.note(.info, wait.text)
         }
+    }
+
+    private func tickAll() {
+        let nowMs = SystemClock.monotonicMs
+        tickObserver()
+        noteSeeds()
+        tick()
+        if nowMs >= nextMaintenanceMs, !isDraining {
+            nextMaintenanceMs = nowMs + 50
+            storage.maintain(nowMs: nowMs)
+            if let damage = storage.damage { onFailure?(.storage(.corrupt(damage))) }
+            if nowMs > refusedAfterMs, let refusal { onFailure?(.refused(refusal)) }
+        }
+        planTick()
+    }
+
+    private func planTick() {
+        guard let ticker else { return }
+        ticker.plan(dueMs: observer.needsTicks ? 0 : core.nextTickMs)
+        if let plannedMs = ticker.plannedMs { observer.expectTick(atMs: plannedMs) }
     }
 
     /// Lets the core know who may found the first ring.
@@ -110,17 +133,6 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         guard found != seedMembers else { return }
         seedMembers = found
         handle(.seeds(found))
-    }
-
-    private var bootstrapWait: BootstrapWait {
-        let seeds = swim.seedMembers
-        return BootstrapWait(
-            name: transport.identity.name, expected: core.limits.bootstrapExpect,
-            outsiderAt: seeds.contains(transport.identity.id) ? nil : transport.identity.address,
-            present: swim.members.filter {
-                $0.identity.role == .node && $0.state == .alive && seeds.contains($0.identity.id)
-            }.map(\.identity.name).sorted(),
-            missing: swim.missingSeeds.map { ($0, controlLinks[$0]?.lastFailure?.reason) })
     }
 
     /// Says goodbye to the members and to the clients, who then ask it nothing new and close when all is answered.
@@ -137,9 +149,6 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
             connection.flush()
         }
     }
-
-    /// What of the database was found damaged; nil while all is well.
-    var damage: String? { storage.damage }
 
     private var goingDown: ErrorMessage {
         ErrorMessage(code: .draining, detail: "\(transport.identity.name) is shutting down: ask another node")
@@ -161,7 +170,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     func stop() {
         eventLoop.assertInEventLoop()
         isStopped = true
-        ticker?.cancel()
+        ticker.take()?.stop()
         wake?.cancel()
         for link in bulkLinks.values { link.stop() }
         for link in controlLinks.values { link.stop() }
@@ -258,6 +267,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         storage.submitLoads()
         for connection in unflushed { connection.flush() }
         unflushed.removeAll(keepingCapacity: true)
+        planTick()
     }
 
     private func note(_ level: NoteLevel, _ text: String) {
@@ -313,13 +323,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         func refused(_ code: ErrorCode, _ detail: String) -> Message {
             .error(ErrorMessage(code: code, detail: detail))
         }
-        let named = swim.members.filter {
-            let identity = $0.identity
-            return identity.name == request.node || identity.address == request.node
-                || identity.id.description == request.node
-        }
-        // One that came back under the name of one that is gone is not meant.
-        guard let member = named.first(where: { !$0.isPresent }) ?? named.first else {
+        guard let member = swim.member(named: request.node) else {
             return refused(.invalid, "no member is called '\(request.node)': 'stormo member list' shows all of them")
         }
         guard core.ring?.member(member.identity.id) == nil else {
@@ -555,7 +559,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
 
     /// Why this node is refused by everyone it has reached since its start; nil when somebody took it, or none was
     /// reached.
-    var refusal: String? {
+    private var refusal: String? {
         guard !hasJoined, let first = refusals.sorted(by: { $0.key < $1.key }).first else { return nil }
         return "\(first.key) refused this node: \(first.value.detail)"
     }
@@ -583,15 +587,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
             .init(name: "members_alive", value: UInt64(swim.members.count { $0.state == .alive })),
             .init(name: "clock_correction_ms", value: clock.correctionMs),
         ]
-        if let listener {
-            items += [
-                .init(name: "connections_max", value: UInt64(listener.connectionsMax)),
-                .init(name: "connections_accepted_total", value: listener.accepted),
-                .init(name: "connections_refused_total", value: listener.turnedAway),
-                .init(name: "handshakes_failed_total", value: listener.handshakesFailed),
-                .init(name: "handshakes_displaced_total", value: listener.displaced),
-            ]
-        }
+        items += listener?.statistics ?? []
         items += observer.statistics
         items += traffic.items
         items += swim.statistics.items

@@ -8,19 +8,17 @@ struct QuarantineSweeper {
     private let logger: Logger
     private var announced: Set<Quarantine> = []
     private var undeletable: Set<Quarantine> = []
-    private var nextMs: UInt64 = 0
 
-    private static let intervalMs: UInt64 = 2_000
+    /// The time between two sweeps.
+    static let interval = Duration.seconds(2)
 
     init(directory: String, logger: Logger) {
         self.directory = directory
         self.logger = logger
     }
 
-    /// Deletes the quarantines for which `hasRecovered` holds, when a sweep is due.
-    mutating func sweep(nowMs: UInt64, hasRecovered: (LogEnds) async -> Bool) async {
-        guard nowMs >= nextMs else { return }
-        nextMs = nowMs + Self.intervalMs
+    /// Deletes the quarantines for which `hasRecovered` holds.
+    mutating func sweep(hasRecovered: (LogEnds) async -> Bool) async {
         for quarantine in (try? Quarantine.all(in: directory)) ?? [] where !undeletable.contains(quarantine) {
             guard let ends = quarantine.ends, await hasRecovered(ends) else {
                 guard announced.insert(quarantine).inserted else { continue }

@@ -137,24 +137,19 @@ package final class StormoNode: ServiceLifecycle.Service {
 
     /// Returns when the node should stop: it was asked to, it failed, or nobody in the cluster takes it.
     private func watch(_ setup: Setup, on eventLoop: any EventLoop, _ failure: FailureBox) async {
-        let started = SystemClock.monotonicMs
-        let driver = setup.driver
         await withGracefulShutdownHandler {
-            var sweeper = QuarantineSweeper(directory: configuration.storage.directory, logger: logger)
-            while !Task.isCancelled, !failure.isStopped {
-                try? await Task.sleep(for: .milliseconds(50))
-                let damage = try? await eventLoop.submit {
-                    setup.storage.maintain(nowMs: SystemClock.monotonicMs)
-                    return driver.damage
-                }.get()
-                if let damage { failure.fail(.storage(.corrupt(damage))) }
-                await sweeper.sweep(nowMs: SystemClock.monotonicMs) { ends in
-                    (try? await eventLoop.submit { setup.storage.hasRecovered(ends) }.get()) ?? false
+            await withDiscardingTaskGroup { group in
+                group.addTask {
+                    var sweeper = QuarantineSweeper(
+                        directory: self.configuration.storage.directory, logger: self.logger)
+                    repeat {
+                        await sweeper.sweep { ends in
+                            (try? await eventLoop.submit { setup.storage.hasRecovered(ends) }.get()) ?? false
+                        }
+                    } while (try? await Task.sleep(for: QuarantineSweeper.interval)) != nil
                 }
-                guard SystemClock.monotonicMs > started + configuration.refusedTimeoutMs else { continue }
-                if let refusal = try? await eventLoop.submit({ driver.refusal }).get() {
-                    failure.fail(.refused(refusal))
-                }
+                await failure.waitUntilStopped()
+                group.cancelAll()
             }
         } onGracefulShutdown: {
             failure.stop()
@@ -219,17 +214,18 @@ private final class DurableRelay: Sendable {
 
 /// Whether and why a node is to stop.
 private final class FailureBox: Sendable {
-    private let state = Mutex<(isStopped: Bool, error: NodeError?)>((false, nil))
+    private let first = Mutex<NodeError?>(nil)
+    private let stops = AsyncStream<Never>.makeStream()
 
-    var isStopped: Bool { state.withLock { $0.isStopped } }
-    var error: NodeError? { state.withLock { $0.error } }
+    var error: NodeError? { first.withLock { $0 } }
 
-    func stop() { state.withLock { $0.isStopped = true } }
+    /// Returns after `stop` or `fail`, or when the task is cancelled.
+    func waitUntilStopped() async { for await _ in stops.stream {} }
+
+    func stop() { stops.continuation.finish() }
 
     func fail(_ error: NodeError) {
-        state.withLock { state in
-            state.isStopped = true
-            state.error = state.error ?? error
-        }
+        first.withLock { $0 = $0 ?? error }
+        stop()
     }
 }

@@ -37,3 +37,15 @@ struct Traffic {
         framesOut &+= connection.framesOut
     }
 }
+
+extension Listener {
+    var statistics: [NodeStatistics.Item] {
+        [
+            .init(name: "connections_max", value: UInt64(connectionsMax)),
+            .init(name: "connections_accepted_total", value: accepted),
+            .init(name: "connections_refused_total", value: turnedAway),
+            .init(name: "handshakes_failed_total", value: handshakesFailed),
+            .init(name: "handshakes_displaced_total", value: displaced),
+        ]
+    }
+}

@@ -50,6 +50,8 @@ package final class VirtualCluster {
     package var syncMs: ClosedRange<UInt64> = 1...2
     /// Whether a starting node hears of nodes that are down; after a whole cluster has stopped nobody can report it.
     package var reportsTheDead = true
+    /// Whether idle nodes get only the ticks that they ask for, as in production.
+    package var skipsIdleTicks = false
     /// Whether every message is written down.
     package var isTracing = false
     /// Whether lines of the trace begin with the time and messages show their ballots.
@@ -260,7 +262,7 @@ package final class VirtualCluster {
             }
             if virtual.tickedMs != nowMs, nowMs % VirtualNode.tickMs == virtual.tickPhaseMs {
                 virtual.tickedMs = nowMs
-                input(index, .tick)
+                if !skipsIdleTicks || nowMs >= virtual.node?.nextTickMs ?? 0 { input(index, .tick) }
             }
         }
         return true

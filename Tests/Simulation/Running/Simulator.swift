@@ -66,6 +66,7 @@ package final class Simulator: ClusterObserver {
             count: scenario.allNodes, initialMembers: scenario.nodes, seed: network.number(), limits: scenario.limits)
         cluster.isTracing = isTracing
         cluster.tracesDetails = true
+        cluster.skipsIdleTicks = scenario.limits.idleTickMs > 0
     }
 
     /// Runs it and says what came of it.

@@ -62,6 +62,7 @@ package struct Scenario: Sendable {
         }
         // Reads fail for moments only.
         limits.repair.hintUnreadablePauseMs = limits.repair.hintRetryPauseMs
+        drawIdleness()
         drawFaults()
         if workload == .logs { drawLogMoves() }
         drawRollbacks()

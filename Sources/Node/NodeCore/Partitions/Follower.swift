@@ -39,6 +39,10 @@ extension PartitionReplicas {
         if partition.isDamaged { dropDamagedLog(partition, &context) }
         if context.nowMs >= follower.leaderHeardMs + context.limits.operationTimeoutMs { follower.copiedIn = nil }
         follower.hear(from: node, nowMs: context.nowMs)
+        let isIdle =
+            append.batches.isEmpty && append.previousEnd == append.highWatermark
+            && append.previousEnd == partition.log?.end
+        follower.idleSinceMs = isIdle ? follower.idleSinceMs ?? context.nowMs : nil
 
         if append.epoch > epoch || isNew {
             // Durable before anything is answered under it.

@@ -15,6 +15,29 @@ struct FollowerProgress {
     var isProbing = true
     var lastSentMs: UInt64 = 0
     var lastAnsweredMs: UInt64
+    /// What the last append said, and since when all appends have said that.
+    var announced: (highWatermark: Offset, firstOffset: Offset, sinceMs: UInt64) = (.max, 0, 0)
+    /// Whether its heartbeats are suspended (`PartitionReplicas.mayRest`).
+    var isResting = false
+
+    /// Whether it has not answered for `timeoutMs`, although it was asked.
+    func isSilent(for timeoutMs: UInt64, nowMs: UInt64) -> Bool { !isResting && nowMs >= lastAnsweredMs + timeoutMs }
+
+    /// Ends a rest. Its silence counts from now on.
+    mutating func wake(nowMs: UInt64) {
+        guard isResting else { return }
+        (isResting, lastAnsweredMs) = (false, nowMs)
+    }
+
+    mutating func recordSent(_ append: Append, nowMs: UInt64) {
+        wake(nowMs: nowMs)
+        if let last = append.batches.last { next = last.endOffset }
+        inFlightBytes += append.batches.reduce(0) { $0 + $1.encodedCount }
+        lastSentMs = nowMs
+        if announced.highWatermark != append.highWatermark || announced.firstOffset != append.firstOffset {
+            announced = (append.highWatermark, append.firstOffset, nowMs)
+        }
+    }
 
     /// The follower has what the primary has up to `end`, which is within the primary's log.
     mutating func take(acknowledged end: Offset) {

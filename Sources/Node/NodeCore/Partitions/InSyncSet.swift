@@ -12,7 +12,7 @@ extension PartitionReplicas {
         let fewest = max(configuration.minInSync, partition.isDamaged ? 2 : 1)
         for member in primary.configuration.inSync where member.node != context.identity.id {
             guard let follower = primary.followers.first(where: { $0.node == member.node }) else { continue }
-            let isSilent = now >= follower.lastAnsweredMs + limits.inSyncTimeoutMs
+            let isSilent = follower.isSilent(for: limits.inSyncTimeoutMs, nowMs: now)
             let isOther = follower.logID != member.logID && follower.logID != 0
             if isSilent || isOther, configuration.inSync.count > fewest {
                 configuration.inSync.removeAll { $0 == member }
@@ -189,7 +189,7 @@ extension PartitionReplicas {
     func readySuccessors(of primary: Primary, _ context: NodeContext) -> [NodeID] {
         successors(of: primary.configuration, context).filter { node in
             primary.followers.contains {
-                $0.node == node && context.nowMs < $0.lastAnsweredMs + limits.inSyncTimeoutMs
+                $0.node == node && !$0.isSilent(for: limits.inSyncTimeoutMs, nowMs: context.nowMs)
                     && primary.configuration.inSync.contains(LogMember(node: node, logID: $0.logID))
             }
         }

@@ -96,9 +96,7 @@ extension PartitionReplicas {
             firstOffset: first, producers: positions(log, batches, previousEnd, primary.followers[index]),
             batches: batches)
         context.send(.append(append), to: primary.followers[index].node)
-        if let last = batches.last { primary.followers[index].next = last.endOffset }
-        primary.followers[index].inFlightBytes += batches.reduce(0) { $0 + $1.encodedCount }
-        primary.followers[index].lastSentMs = context.nowMs
+        primary.followers[index].recordSent(append, nowMs: context.nowMs)
     }
 
     /// What the batches themselves do not say about producers: what retention has taken, to whom begins at the first offset.
@@ -120,6 +118,8 @@ extension PartitionReplicas {
         primary.followers[index].next = end
         primary.followers[index].inFlightBytes = 0
         primary.followers[index].isProbing = true
+        // A follower that has restarted has to see the heartbeats again before it expects silence.
+        primary.followers[index].announced.sinceMs = context.nowMs
         primary.followers[index].lastSentMs = 0
         ship(partition, primary, index, &context)
     }
@@ -156,6 +156,7 @@ extension PartitionReplicas {
             follower.inFlightBytes = 0
             follower.lastSentMs = 0
         }
+        follower.isResting = mayRest(follower, of: partition, primary, context)
         primary.followers[index] = follower
         ship(partition, primary, index, &context)
         advanceHighWatermark(partition, &context)
@@ -210,6 +211,11 @@ extension PartitionReplicas {
         _ partition: Partition, _ primary: Primary, _ index: Int, _ context: inout NodeContext
     ) {
         let now = context.nowMs
+        if primary.followers[index].isResting {
+            let dueMs = Self.nextMultiple(of: limits.restHeartbeatMs, afterMs: primary.followers[index].lastSentMs)
+            if now < dueMs, mayRest(primary.followers[index], of: partition, primary, context) { return }
+            primary.followers[index].wake(nowMs: now)
+        }
         let follower = primary.followers[index]
         if follower.acknowledged < follower.next, now >= follower.lastAnsweredMs + limits.appendResendMs,
             now >= follower.lastSentMs + limits.appendResendMs

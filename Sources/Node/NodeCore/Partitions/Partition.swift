@@ -99,7 +99,9 @@ final class Follower {
     /// one.
     var isReplica: Bool?
     /// The primary, as far as known.
-    var leader: NodeID?
+    var leader: NodeID? { didSet { if leader != oldValue { idleSinceMs = nil } } }
+    /// Since when its appends have said that this log is complete and committed; nil when the last one did not.
+    var idleSinceMs: UInt64?
     /// When something was last heard from it.
     var leaderHeardMs: UInt64 = 0
     /// Since when it is known to be dead; nil while it is not.

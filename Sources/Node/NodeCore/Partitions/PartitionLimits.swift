@@ -5,6 +5,13 @@ extension CoreLimits {
         package var inSyncTimeoutMs: UInt64 = 300
         /// How often a primary sends its high watermark to idle followers, in milliseconds.
         package var appendHeartbeatMs: UInt64 = 100
+        /// A follower that has had everything for this time, in milliseconds, rests: the membership watches over it in place of the
+        /// heartbeats.
+        package var restAfterMs: UInt64 = 1_000
+        /// How often a resting follower still gets a heartbeat, in milliseconds.
+        package var restHeartbeatMs: UInt64 = 30_000
+        /// How often partitions are visited while all of them rest, in milliseconds.
+        package var restVisitMs: UInt64 = 1_000
         /// An append unanswered for this time, in milliseconds, is sent again from the acknowledged end.
         package var appendResendMs: UInt64 = 1_000
         /// Bytes of batches that one append carries at most, beside its first batch.

@@ -10,6 +10,7 @@ struct PartitionReplicas {
     var partitionOrder: [PartitionID] = []
     /// Place in the order where the next tick goes on.
     var nextTickedPartition = 0
+    var visits = PartitionVisits()
     var topicReviews = TopicReviews()
     /// The bytes that may be sent to replicas outside of the in-sync set.
     var catchUpBudget: TokenBucket
@@ -151,6 +152,11 @@ struct PartitionReplicas {
 
     mutating func tickPartitions(_ context: inout NodeContext) {
         catchUpBudget.refill(nowMs: Int64(context.nowMs))
+        if visits.beginTick(count: partitionOrder.count, nowMs: context.nowMs) { visitPartitions(&context) }
+        tickNews(&context)
+    }
+
+    private mutating func visitPartitions(_ context: inout NodeContext) {
         // A slice at a time when there are many, so that a tick stays short; each has its turn within the time of a
         // heartbeat.
         let count = min(
@@ -170,9 +176,9 @@ struct PartitionReplicas {
                 reviewTopic(of: partition, follower, &context)
             case .follower, .candidate: break
             }
+            visits.record(restsUntilMs: restsUntilMs(partition, context))
         }
-        nextTickedPartition += count
-        tickNews(&context)
+        nextTickedPartition = (nextTickedPartition + count) % max(order.count, 1)
     }
 
     /// A replica without a living primary looks at the configuration: it may be its turn.
@@ -184,7 +190,7 @@ struct PartitionReplicas {
         else { return }
         if let leader = follower.leader, leader != context.identity.id {
             let isSilent = context.nowMs >= follower.leaderHeardMs + context.limits.operationTimeoutMs
-            guard isSilent || context.isDead(leader) else { return }
+            guard isSilent && !expectsSilence(follower, context) || context.isDead(leader) else { return }
         }
         load(partition.id, &context)
     }

@@ -28,14 +28,17 @@ extension PartitionReplicas {
         let topic = partition.id.topic
         // One read is for all partitions of the topic here; one that is under way may be too old for whom is due now.
         guard topicReviews.begin(topic) else { return }
-        for id in partitions(of: topic) { partitions[id]?.primary?.nextReviewMs = context.nowMs + limits.topicReviewMs }
+        let nextMs =
+            primary.isResting && !primary.followers.isEmpty
+            ? Self.nextMultiple(of: limits.topicReviewMs, afterMs: context.nowMs) : context.nowMs + limits.topicReviewMs
+        for id in partitions(of: topic) { partitions[id]?.primary?.nextReviewMs = nextMs }
         context.start(
             .read(.quorum), key: TopicRegister.key(primary.configuration.topic), for: .topicReview(topic))
     }
 
     /// The same for a follower, less often: all that it has to know is whether the topic is compacted.
     mutating func reviewTopic(of partition: Partition, _ follower: Follower, _ context: inout NodeContext) {
-        let nextMs = context.nowMs + limits.followerReviewMs
+        var nextMs = context.nowMs + limits.followerReviewMs
         guard let dueMs = follower.nextReviewMs else {
             // There is time: the first records are not worth a pass.
             follower.nextReviewMs = nextMs
@@ -46,6 +49,9 @@ extension PartitionReplicas {
         else { return }
         let topic = partition.id.topic
         guard topicReviews.begin(topic) else { return }
+        if expectsSilence(follower, context) {
+            nextMs = Self.nextMultiple(of: limits.followerReviewMs, afterMs: context.nowMs)
+        }
         for id in partitions(of: topic) { partitions[id]?.follower?.nextReviewMs = nextMs }
         if let name = partition.topic {
             context.start(.read(.quorum), key: TopicRegister.key(name), for: .topicReview(topic))

@@ -206,6 +206,9 @@ extension RegisterReplica {
     /// Whether it answers for all that it owns, but for single registers that are being recovered.
     var isReady: Bool { stateLoss == nil && unservedRanges.isEmpty }
 
+    /// Whether it has nothing to clear or to recover.
+    var isIdle: Bool { isReady && transfer.toClear.isEmpty && damaged.isEmpty }
+
     /// Another ring is in force: this node may own other keys.
     mutating func ringChanged(_ context: inout NodeContext) {
         beginTransfer(&context)

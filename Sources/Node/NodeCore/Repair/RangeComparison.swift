@@ -549,6 +549,11 @@ extension AntiEntropy {
         tickComparison(&context)
     }
 
+    /// Whether it has no hints and no comparison to work on.
+    var isIdle: Bool {
+        hints.countedTo == nil && hints.targets.isEmpty && trees.jobs.isEmpty && !comparison.status.isRunning
+    }
+
     /// Register operations in flight that no client waits for.
     var operationsInFlight: Int { hints.inFlight + comparison.inFlight }
 

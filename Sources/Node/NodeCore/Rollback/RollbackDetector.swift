@@ -103,6 +103,12 @@ struct RollbackDetector {
         if context.nowMs >= savedMs + 2 * context.limits.markIntervalMs { save(&context) }
     }
 
+    /// Whether every peer is checked and every mark saved, so that `tick` has nothing to do.
+    func isIdle(_ context: NodeContext) -> Bool {
+        markedEntry == context.store.latest && !hasUnsavedPeers && !context.isAwaitingMarks
+            && context.peers.connected.allSatisfy { $0 == context.identity.id || checked.contains($0) }
+    }
+
     /// Saves the marks together with entries that wait for a sync anyway, so that a busy node needs no further sync.
     mutating func saveWithPendingEntries(_ context: inout NodeContext) {
         guard context.nowMs >= savedMs + context.limits.markIntervalMs, context.store.latest > context.gate.durable

@@ -188,6 +188,9 @@ struct WatchHub {
 
     // MARK: Time, members and channels
 
+    /// When `tickWatches` has work next.
+    var nextTickMs: UInt64 { watches.isEmpty ? .max : nextWatchTickMs }
+
     mutating func tickWatches(_ context: inout NodeContext) {
         guard !watches.isEmpty, context.nowMs >= nextWatchTickMs else { return }
         nextWatchTickMs = context.nowMs + limits.watchTickMs

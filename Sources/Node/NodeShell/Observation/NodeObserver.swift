@@ -214,6 +214,12 @@ final class NodeObserver {
         pings.answered(by: node, Node.number(ofForeign: request), nowNs: SystemClock.monotonicNs)
     }
 
+    /// Whether a client waits for something that a tick delivers.
+    var needsTicks: Bool { taps.hasViewers || pings.isWaiting }
+
+    /// The event loop sleeps on purpose until its next tick.
+    func expectTick(atMs: UInt64) { delays.expectTick(atMs: atMs) }
+
     /// Time has passed. Returns the connections that were written to.
     func tick(_ statistics: () -> NodeStatistics, _ counters: () -> CoreCounters) -> [Connection] {
         let nowMs = SystemClock.monotonicMs

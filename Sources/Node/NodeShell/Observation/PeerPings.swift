@@ -46,6 +46,8 @@ struct PeerPings {
         while let index = questions.firstIndex(where: { nowMs >= $0.untilMs }) { end(at: index) }
     }
 
+    var isWaiting: Bool { !questions.isEmpty }
+
     private mutating func end(at index: Int) {
         let question = questions.remove(at: index)
         let silent = question.missing.map { Reach.Peer(node: $0, roundTripUs: nil, failure: nil) }

@@ -17,7 +17,7 @@ struct RecentDelays {
 
     private static let windowMs: UInt64 = 60_000
     private static let intervalMs: UInt64 = 1_000
-    /// The shortest gap between two ticks that counts as a pause. Ticks are 10 ms apart.
+    /// The shortest gap between two ticks that counts as a pause. The planned sleep of an idle node is no part of the gap.
     private static let pauseMsMin: UInt64 = 200
     /// A request above this bound of ``LatencyHistogram`` is slow, in microseconds.
     private static let slowUs: UInt64 = 1_000_000
@@ -30,6 +30,9 @@ struct RecentDelays {
     private var lastInSyncChanges: UInt64 = 0
     private var lastNoQuorum: UInt64 = 0
     private var lastLatencies = [LatencyHistogram](repeating: LatencyHistogram(), count: RequestKind.allCases.count)
+
+    /// Records when the next tick is planned.
+    mutating func expectTick(atMs: UInt64) { lastTickMs = atMs - min(atMs, Ticker.intervalMs) }
 
     /// Records that the event loop runs. Returns whether a sample is due.
     mutating func tick(nowMs: UInt64) -> Bool {

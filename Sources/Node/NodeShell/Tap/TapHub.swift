@@ -156,6 +156,8 @@ final class TapHub: FrameObserver {
         return written
     }
 
+    var hasViewers: Bool { !viewers.isEmpty }
+
     /// A connection has ended.
     func forget(_ connection: Connection) {
         numbers[ObjectIdentifier(connection)] = nil
