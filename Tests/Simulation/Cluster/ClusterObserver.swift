@@ -27,6 +27,8 @@ enum ClusterEvent {
 struct AskedRequest {
     let header: FrameHeader
     let message: Message
+    /// When its first copy arrived, by the true time.
+    let arrivedMs: UInt64
     /// For each copy of it, the ring epoch of the node that it arrived at, and its wall clock then.
     var arrivals: [(epoch: Epoch, wallMs: UInt64)]
 }

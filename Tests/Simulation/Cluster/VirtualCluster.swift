@@ -299,7 +299,7 @@ package final class VirtualCluster {
             if requests[place]?.header == header {
                 requests[place]?.arrivals.append(arrival)
             } else {
-                requests[place] = AskedRequest(header: header, message: message, arrivals: [arrival])
+                requests[place] = AskedRequest(header: header, message: message, arrivedMs: nowMs, arrivals: [arrival])
             }
         }
         digest(index, arrival)

@@ -6,7 +6,7 @@ struct ListedExpiriesAreUnpromised: Invariant {
     let name = "listed expiry"
 
     /// The values with an expiry that have a later promise, and when the first such promise was given.
-    private var promises: [NodeKey: (accepted: Ballot, wallMs: UInt64)] = [:]
+    private var promises: [NodeKey: (accepted: Ballot, atMs: UInt64)] = [:]
 
     mutating func check(_ event: ClusterEvent, in cluster: VirtualCluster) -> String? {
         switch event {
@@ -19,15 +19,13 @@ struct ListedExpiriesAreUnpromised: Invariant {
                 return nil
             }
             if promises[place]?.accepted != accepted.ballot {
-                promises[place] = (accepted.ballot, cluster.wallMs(of: node))
+                promises[place] = (accepted.ballot, cluster.nowMs)
             }
         case .started(let node), .lost(let node, _): promises = promises.filter { $0.key.node != node }
         case .replied(let node, let request, .replicaPage(let page)):
-            // The node's clock may have been set back between the arrival and the promise.
-            let arrivedMs = (request.arrivals.map(\.wallMs).min() ?? 0) - 2 * cluster.limits.clockDriftMaxMs
             for item in page.items where item.accepted.cell.content == .tombstone {
                 guard let promise = promises[NodeKey(node: node, key: item.key)],
-                    promise.accepted == item.accepted.ballot, promise.wallMs < arrivedMs
+                    promise.accepted == item.accepted.ballot, promise.atMs < request.arrivedMs
                 else { continue }
                 return "n\(node + 1) lists \(item.key) as expired, although it has promised a change of it"
             }

@@ -8,7 +8,16 @@ extension Scenario {
         case .node(.fastPathWithoutPromise): aim == .promisedPaths
         case .node(.rollbackKeepsCollected): aim == .collection && kinds.contains(.rolledBackDisks)
         case .node(.leadsWithAnotherLog): isDense && logs?.faults.contains { $0.kind == .damage } == true
+        case .node(.parkedRequestIgnoresEpoch): hasStalledReads && kinds.contains(where: \.changesRing)
+        case .node(.parkedRequestIgnoresAge): hasStalledReads && limits.operationAgeMaxMs <= 3_000
+        case .node(.expiryListedDespitePromise):
+            [OperationKind.putExpiring, .list].allSatisfy { kind in clients.joined().contains { $0.kind == kind } }
         default: true
         }
+    }
+
+    private var hasStalledReads: Bool {
+        let disks = DiskPlan(seed: seed)
+        return disks.missChance > 0 && disks.stallChance > 0
     }
 }
