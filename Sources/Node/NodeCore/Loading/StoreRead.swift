@@ -55,6 +55,7 @@ package struct RegisterQuery: Hashable, Sendable {
 
 /// Identifies one `NodeOutput.load` within a run of a node.
 package struct LoadID: Hashable, Sendable {
+    /// Counts the loads of the run.
     package let rawValue: UInt64
 
     package init(_ rawValue: UInt64) { self.rawValue = rawValue }
