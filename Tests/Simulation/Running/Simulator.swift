@@ -140,6 +140,11 @@ package final class Simulator: ClusterObserver {
         }
         cluster.heal()
         for index in cluster.virtualNodes.indices { cluster.announce(index, .alive) }
+        // A load that has stalled is a fault too, and may last for seconds.
+        let pending = cluster.virtualNodes.map { Set($0.loads.keys) }
+        cluster.run(forMs: 60_000) {
+            zip(cluster.virtualNodes, pending).allSatisfy { $1.isDisjoint(with: $0.loads.keys) }
+        }
         // A clock that was ahead has left its mark on others' hybrid clocks: it wears off as time passes.
         let limits = scenario.limits
         cluster.run(

@@ -14,6 +14,9 @@ struct ConfigurationsInForce {
     /// The newest known to be decided.
     private(set) var decided: [PartitionID: Found] = [:]
 
+    /// The ballot at which a partition's deletion was decided. No configuration up to it is in force.
+    private var deleted: [PartitionID: Ballot] = [:]
+
     /// Under which epoch of the ring a node has accepted a ballot.
     private var epochs: [NodeID: [Ballot: Epoch]] = [:]
 
@@ -41,10 +44,11 @@ struct ConfigurationsInForce {
             // what was accepted by those who did not know of the change.
             let isOfBoth = zip(sets, holders).allSatisfy { $1.count > $0.count / 2 }
             let unaware = holders[0].filter { epochs[$0]?[cell.ballot] ?? ring.epoch < ring.epoch }
-            guard isOfBoth || unaware.count > sets[0].count / 2, let found = found(cell) else { continue }
-            decided[partition] = found
+            guard isOfBoth || unaware.count > sets[0].count / 2 else { continue }
+            if cell.cell.content == .tombstone { deleted[partition] = max(cell.ballot, deleted[partition] ?? .zero) }
+            if let found = found(cell) { decided[partition] = found }
         }
-        guard let newest = decided[partition] else { return [] }
+        guard let newest = decided[partition], newest.ballot > deleted[partition] ?? .zero else { return [] }
         var all = [newest]
         for (_, cell) in accepted.joined()
         where cell.ballot > newest.ballot && !all.contains(where: { $0.ballot == cell.ballot }) {
