@@ -7,9 +7,9 @@ import WireTransport
 @Suite struct HandshakeMachineTests {
     typealias Terms = HandshakeMachine.Terms
 
-    // Both bodies carry `ProtocolFeatures.known`, here 0x87: a new feature changes the codes.
-    static let connectorMAC = "95e0a74b9290a5d345b47deb73c0a3aa911d276943858a62217de510be67817f"
-    static let listenerMAC = "76ed076e25df1097b034dcab013d8925af87adf3187fe01eb16647dffd66ab2a"
+    // Both bodies carry `ProtocolFeatures.known`, here 0x97: a new feature changes the codes.
+    static let connectorMAC = "a4af8238214fcf700f829b3fccfdaac5b606b3516edaf841d8e022a71f44f6bb"
+    static let listenerMAC = "4576d419228c06e2d3059d5715ddd6614ee01bff91bea2bbceb1955a44fe2549"
 
     func terms(_ name: String, id: UInt64, incarnation: UInt64, nonce: UInt8) -> Terms {
         Terms(
