@@ -10,7 +10,7 @@ import Wire
 
     /// Clients that each send their next write when the last one has ended, at one of three coordinators.
     private struct Load {
-        var pacer = WritePacer<Int>(backlogBytesMax: 64 << 20)
+        var pacer = WritePacer<Int>(limits: CoreLimits())
         var pressure = WritePressure(flushBytesPerSecond: rate)
         var nowMs: UInt64 = 1_000
         var refused = 0
@@ -31,7 +31,7 @@ import Wire
                         nextID += 1
                         if admit(nextID, bytes: bytes) == .start { started.append(nextID) }
                     }
-                    for id in started { pacer.finish(id) }
+                    for id in started { pacer.finish(id, nowMs: nowMs) }
                     pressure.appliedBytes += UInt64(3 * bytes * started.count)
                     idle = started.count
                 }
@@ -77,6 +77,8 @@ import Wire
         #expect(load.admit(1, bytes: Self.mebibyte) == .start)
         #expect(load.admit(2, bytes: Self.mebibyte) == .wait)
         #expect(load.admit(3, bytes: 200) == .start)
+        load.pacer.finish(1, nowMs: load.nowMs)
+        #expect(load.next().isEmpty)
         load.pressure.flushBytesPerSecond = nil
         #expect(load.next() == [2: .start])
         #expect(load.admit(2, bytes: Self.mebibyte) == .start, "a write that has started is not charged again")
@@ -84,17 +86,33 @@ import Wire
 
     @Test func `large writes wait for answers and for the journal, in order`() {
         var load = Load(pressure: WritePressure())
-        for id in 1...7 { #expect(load.admit(id, bytes: Self.mebibyte) == (id <= 4 ? .start : .wait)) }
+        for id in 1...7 { #expect(load.admit(id, bytes: Self.mebibyte / 4) == (id <= 4 ? .start : .wait)) }
         #expect(load.admit(8, bytes: 200) == .start)
-        load.pacer.finish(1)
+        load.pacer.finish(1, nowMs: load.nowMs + 150)
         #expect(load.next() == [5: .start])
         // One that ends while it waits gives up its place.
-        load.pacer.finish(6)
-        load.pacer.finish(2)
+        load.pacer.finish(6, nowMs: load.nowMs)
+        load.pacer.finish(2, nowMs: load.nowMs)
         load.pressure.unsyncedBytes = 4 << 20
         #expect(load.next(afterMs: 10).isEmpty)
         #expect(load.next(afterMs: 790) == [7: .refuse(.journal)])
         #expect(load.pacer.gauges.first { $0.name == "writes_waiting_bytes" }?.value == 0)
+    }
+
+    /// All writes of a window go to one disk together.
+    @Test(arguments: [(2_000, 256), (10_000, 1_024), (200_000, 4_096)])
+    func `the window settles where writes take less than half of a round's timeout`(bytesPerMs: Int, kibibytes: Int) {
+        var window = WriteWindow(roundTimeoutMs: 400)
+        var writes = 0
+        for _ in 0..<20 {
+            writes = 0
+            while window.isOpen {
+                window.start(bytes: 64 << 10)
+                writes += 1
+            }
+            for _ in 0..<writes { window.finish(bytes: 64 << 10, tookMs: UInt64(writes * (64 << 10) / bytesPerMs)) }
+        }
+        #expect(writes * 64 == kibibytes)
     }
 
     @Test func `the bytes that wait are bounded`() {

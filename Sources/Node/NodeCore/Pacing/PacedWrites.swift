@@ -28,7 +28,7 @@ extension RegisterCoordinator {
     mutating func resumePaced(_ context: inout NodeContext) {
         while let (id, admission) = pacer.next(context.store.writePressure, nowMs: context.nowMs) {
             guard let operation = operations[id] else {
-                pacer.finish(id)
+                pacer.finish(id, nowMs: context.nowMs)
                 continue
             }
             if case .refuse(let cause) = admission {

@@ -13,34 +13,34 @@ struct WritePacer<ID: Hashable> {
 
     /// Writes up to this size wait only for a flush: the bound on operations limits their bytes.
     static var smallBytesMax: Int { 2 << 10 }
-    /// Bytes of started large writes without an answer, and bytes that wait for the journal, at which large writes wait.
-    /// A disk that writes 30 MB a second syncs those of three coordinators within a round's timeout.
-    static var windowBytes: Int { 4 << 20 }
+    /// Large writes wait while so many bytes wait for the node's own journal: a quorum does not wait for its slowest member.
+    static var unsyncedBytesMax: Int { 4 << 20 }
 
     private struct Write {
         let bytes: Int
-        var isStarted: Bool
+        var startedMs: UInt64?
 
-        var windowBytes: Int { bytes > WritePacer.smallBytesMax ? bytes : 0 }
+        var isLarge: Bool { bytes > WritePacer.smallBytesMax }
     }
 
     private let waitingBytesMax: Int
     private var budget: WriteBudget
+    private var window: WriteWindow
     private var alarm = PacingAlarm()
     // The writes that are large or have waited, until they finish.
     private var writes: [ID: Write] = [:]
     private var queue: Deque<(id: ID, refuseAtMs: UInt64)> = []
     private var waitingBytes = 0
-    private var startedBytes = 0
     private var lastMs: UInt64 = 0
     // Why the first write of the queue waits; nil when none does.
     private var waitingFor: PacingCause?
     private var waits: UInt64 = 0
 
-    /// `backlogBytesMax` is the backlog at which replicas refuse writes that have started; pacing stays below it.
-    init(backlogBytesMax: Int) {
-        waitingBytesMax = backlogBytesMax
-        budget = WriteBudget(excessBytesMax: backlogBytesMax / 4 * 3)
+    /// Pacing stays below the backlog at which replicas refuse writes that have started.
+    init(limits: CoreLimits) {
+        waitingBytesMax = limits.backlogBytesMax
+        budget = WriteBudget(excessBytesMax: limits.backlogBytesMax / 4 * 3)
+        window = WriteWindow(roundTimeoutMs: limits.coordinator.roundTimeoutMs)
     }
 
     /// The main cause while writes are slowed noticeably.
@@ -50,10 +50,10 @@ struct WritePacer<ID: Hashable> {
     mutating func admit(_ id: ID, bytes: Int, refuseAtMs: UInt64, _ pressure: WritePressure, nowMs: UInt64)
         -> Admission
     {
-        if !writes.isEmpty, let write = writes[id] { return write.isStarted ? .start : .wait }
+        if !writes.isEmpty, let write = writes[id] { return write.startedMs == nil ? .wait : .start }
         update(pressure, nowMs: nowMs)
-        let write = Write(bytes: bytes, isStarted: false)
-        if write.windowBytes == 0, budget.spendSmall(bytes) { return .start }
+        let write = Write(bytes: bytes)
+        if !write.isLarge, budget.spendSmall(bytes) { return .start }
         guard let cause = waitingFor ?? obstacle(to: write, pressure) else {
             start(id, write)
             return .start
@@ -77,7 +77,7 @@ struct WritePacer<ID: Hashable> {
             }
             let obstacle = obstacle(to: write, pressure)
             if nowMs >= refuseAtMs {
-                finish(id)
+                finish(id, nowMs: nowMs)
                 return (id, .refuse(obstacle ?? waitingFor ?? .flush))
             }
             if let obstacle {
@@ -94,9 +94,13 @@ struct WritePacer<ID: Hashable> {
     }
 
     /// Releases what a write holds, whether it has started or still waits.
-    mutating func finish(_ id: ID) {
+    mutating func finish(_ id: ID, nowMs: UInt64) {
         guard !writes.isEmpty, let write = writes.removeValue(forKey: id) else { return }
-        if write.isStarted { startedBytes -= write.windowBytes } else { waitingBytes -= write.bytes }
+        guard let startedMs = write.startedMs else {
+            waitingBytes -= write.bytes
+            return
+        }
+        if write.isLarge { window.finish(bytes: write.bytes, tookMs: nowMs - startedMs) }
     }
 
     /// The pacer's statistics.
@@ -115,14 +119,14 @@ struct WritePacer<ID: Hashable> {
 
     private func obstacle(to write: Write, _ pressure: WritePressure) -> PacingCause? {
         guard budget.isAvailable else { return .flush }
-        guard write.windowBytes > 0 else { return nil }
-        if pressure.unsyncedBytes >= Self.windowBytes { return .journal }
-        return startedBytes >= Self.windowBytes ? .replicas : nil
+        guard write.isLarge else { return nil }
+        if pressure.unsyncedBytes >= Self.unsyncedBytesMax { return .journal }
+        return window.isOpen ? nil : .replicas
     }
 
     private mutating func start(_ id: ID, _ write: Write) {
         budget.spend(write.bytes)
-        startedBytes += write.windowBytes
-        writes[id] = Write(bytes: write.bytes, isStarted: true)
+        if write.isLarge { window.start(bytes: write.bytes) }
+        writes[id] = Write(bytes: write.bytes, startedMs: lastMs)
     }
 }

@@ -19,7 +19,7 @@ struct RegisterCoordinator {
 
     init(limits: CoreLimits) {
         self.limits = limits.coordinator
-        pacer = WritePacer(backlogBytesMax: limits.backlogBytesMax)
+        pacer = WritePacer(limits: limits)
     }
 
     /// Begins an operation, or refuses it at once.
@@ -497,7 +497,7 @@ struct RegisterCoordinator {
 
     mutating func finish(_ operation: Operation, _ result: OperationResult, _ context: inout NodeContext) {
         let wasQueued = if case .queued = operation.phase { true } else { false }
-        pacer.finish(operation.id)
+        pacer.finish(operation.id, nowMs: context.nowMs)
         if case .written = result { finishOverwritten(by: operation, &context) }
         if !awaitLate(operation, after: result, &context) { remove(operation, &context) }
         give(result, to: operation.requester, stampMs: operation.stampMs, &context)
