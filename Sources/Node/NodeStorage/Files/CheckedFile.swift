@@ -101,8 +101,6 @@ enum CheckedFile {
         var checks: Unmanaged<PageChecks>?
         // The database's file: this one, or that of this write-ahead log, which SQLite closes later.
         var database: File?
-        // Nil for a database.
-        var buffer: UnsafeMutablePointer<WALBuffer>?
         // Bytes written since the last sync.
         var unsynced: Int32 = 0
         // Where the last writing ended.
@@ -167,63 +165,26 @@ enum CheckedFile {
             methods: UnsafePointer(methods),
             checks: isDatabase ? .passRetained(PageChecks(path: String(cString: name))) : nil,
             database: isDatabase ? file : sqlite3_database_file_object(name))
-        if !isDatabase {
-            head(file).pointee.buffer = .allocate(capacity: 1)
-            head(file).pointee.buffer?.initialize(to: WALBuffer(unbuffered(file)))
-        }
         return SQLITE_OK
-    }
-
-    private static func unbuffered(_ file: File) -> WALBuffer.File {
-        WALBuffer.File(
-            read: { readBelow(file, $0.baseAddress, Int32($0.count), $1) },
-            write: { bytes, offset in
-                guard let below = below(file), let write = below.methods.xWrite else { return SQLITE_IOERR }
-                let count = Int32(bytes.count)
-                return syncPiece(file, count, at: offset, after: write(below.file, bytes.baseAddress, count, offset))
-            },
-            size: {
-                var size: Int64 = 0
-                guard let below = below(file), below.methods.xFileSize?(below.file, &size) == SQLITE_OK else {
-                    return nil
-                }
-                return size
-            })
-    }
-
-    private static func drain(_ file: File?) -> Int32 {
-        file.flatMap { head($0).pointee.buffer?.pointee.drain() } ?? SQLITE_OK
     }
 
     private static func close(_ file: File?) -> Int32 {
         guard let file, let below = below(file) else { return SQLITE_IOERR }
-        // What is still buffered was rolled back.
-        head(file).pointee.buffer.take().map { $0.deinitialize(count: 1).deallocate() }
         let code = below.methods.xClose?(below.file) ?? SQLITE_IOERR
         head(file).pointee.checks?.release()
         head(file).pointee.checks = nil
         return code
     }
 
-    private static func readBelow(
-        _ file: File, _ buffer: UnsafeMutableRawPointer?, _ count: Int32, _ offset: Int64
-    ) -> Int32 {
-        guard let below = below(file) else { return SQLITE_IOERR }
-        let code = below.methods.xRead?(below.file, buffer, count, offset) ?? SQLITE_IOERR
-        // SQLite's own layer reports EIO as SQLITE_IOERR_CORRUPTFS, which a statement turns into SQLITE_CORRUPT. A failed
-        // read says nothing about what is stored.
-        return code == SQLITE_OK || code == shortRead ? code : failedRead
-    }
-
     private static func read(
         _ file: File?, _ buffer: UnsafeMutableRawPointer?, _ count: Int32, _ offset: Int64
     ) -> Int32 {
-        guard let file, let buffer else { return SQLITE_IOERR }
-        if let log = head(file).pointee.buffer {
-            return log.pointee.read(into: UnsafeMutableRawBufferPointer(start: buffer, count: Int(count)), at: offset)
-        }
-        let code = readBelow(file, buffer, count, offset)
-        guard code != failedRead, let checks = head(file).pointee.checks else { return code }
+        guard let file, let buffer, let below = below(file) else { return SQLITE_IOERR }
+        let code = below.methods.xRead?(below.file, buffer, count, offset) ?? SQLITE_IOERR
+        // SQLite's own layer reports EIO as SQLITE_IOERR_CORRUPTFS, which a statement turns into SQLITE_CORRUPT. A failed
+        // read says nothing about what is stored.
+        guard code == SQLITE_OK || code == shortRead else { return failedRead }
+        guard let checks = head(file).pointee.checks else { return code }
         if offset + Int64(count) <= Int64(PageChecks.headerBytes) { return code }
         let page = UnsafeRawBufferPointer(start: buffer, count: Int(count))
         let isIntact = checks._withUnsafeGuaranteedRef { $0.verify(page, at: offset, isWhole: code == SQLITE_OK) }
@@ -236,10 +197,11 @@ enum CheckedFile {
         guard let file, let buffer, let below = below(file), let write = below.methods.xWrite else {
             return SQLITE_IOERR
         }
-        if let log = head(file).pointee.buffer {
-            return WALFrames.isPage(count: Int(count), at: offset)
-                ? writeFrame(&log.pointee, page: buffer, at: offset)
-                : log.pointee.write(UnsafeRawBufferPointer(start: buffer, count: Int(count)), at: offset)
+        guard head(file).pointee.checks != nil else {
+            let code =
+                WALFrames.isPage(count: Int(count), at: offset)
+                ? writeFrame(file, page: buffer, at: offset) : write(below.file, buffer, count, offset)
+            return syncPiece(file, count, at: offset, after: code)
         }
         guard count == PageChecks.pageBytes, offset % Int64(PageChecks.pageBytes) == 0,
             // A file without room for the hashes would lose what stands there.
@@ -255,20 +217,17 @@ enum CheckedFile {
     }
 
     // Writes a page to the write-ahead log with its hash. SQLite has written the frame's header before.
-    private static func writeFrame(_ log: inout WALBuffer, page: UnsafeRawPointer, at offset: Int64) -> Int32 {
+    private static func writeFrame(_ file: File, page: UnsafeRawPointer, at offset: Int64) -> Int32 {
+        guard let below = below(file), let write = below.methods.xWrite else { return SQLITE_IOERR }
         let start = offset - Int64(WALFrames.headerBytes)
         return withUnsafeTemporaryAllocation(byteCount: WALFrames.frameBytes, alignment: 8) { frame in
             var previous: UInt64 = 0
-            var code = log.read(into: .init(rebasing: frame[..<WALFrames.headerBytes]), at: start)
-            if code == SQLITE_OK {
-                code = withUnsafeMutableBytes(of: &previous) {
-                    log.read(into: $0, at: WALFrames.checksumOffset(before: start))
-                }
-            }
-            guard code == SQLITE_OK, let base = frame.baseAddress else { return code == shortRead ? failedRead : code }
+            guard let base = frame.baseAddress, read(file, base, Int32(WALFrames.headerBytes), start) == SQLITE_OK,
+                read(file, &previous, 8, WALFrames.checksumOffset(before: start)) == SQLITE_OK
+            else { return failedRead }
             (base + WALFrames.headerBytes).copyMemory(from: page, byteCount: PageChecks.pageBytes)
             WALFrames.seal(frame, previousChecksum: UInt64(bigEndian: previous))
-            return log.write(UnsafeRawBufferPointer(frame), at: start)
+            return write(below.file, base, Int32(WALFrames.frameBytes), start)
         }
     }
 
@@ -303,19 +262,15 @@ enum CheckedFile {
         all.xWrite = { write($0, $1, $2, $3) }
         all.xTruncate = { file, size in
             guard let below = below(file) else { return SQLITE_IOERR }
-            // SQLite cuts the log only between transactions: what is still buffered was rolled back.
-            _ = drain(file)
             return below.methods.xTruncate?(below.file, size) ?? SQLITE_IOERR
         }
         all.xSync = { file, flags in
             guard let below = below(file) else { return SQLITE_IOERR }
-            let code = drain(file)
-            return code == SQLITE_OK ? below.methods.xSync?(below.file, flags) ?? SQLITE_IOERR : code
+            return below.methods.xSync?(below.file, flags) ?? SQLITE_IOERR
         }
         all.xFileSize = { file, size in
             guard let below = below(file) else { return SQLITE_IOERR }
-            let code = drain(file)
-            return code == SQLITE_OK ? below.methods.xFileSize?(below.file, size) ?? SQLITE_IOERR : code
+            return below.methods.xFileSize?(below.file, size) ?? SQLITE_IOERR
         }
         all.xLock = { file, lock in
             guard let below = below(file) else { return SQLITE_IOERR }
