@@ -63,6 +63,7 @@ package struct Node {
         context.advance(to: time)
         if isOriginPending { actOnOrigin(before: input) }
         context.isReplicaReady = replica.isReady && !context.isAwaitingMarks
+        if input.mayEndRests { partitions.visits.restart() }
         switch input {
         case .request(let channel, let peer, let header, let message):
             receive(message, header, from: peer, on: channel)
@@ -125,9 +126,7 @@ package struct Node {
             nextTickMs = isIdle ? dueMs : 0
         // Idle nodes greet each other.
         case .request(_, _, _, .ringRequest): break
-        default:
-            nextTickMs = 0
-            partitions.visits.restart()
+        default: nextTickMs = 0
         }
     }
 
@@ -234,6 +233,7 @@ package struct Node {
     }
 
     private mutating func deliver(_ message: InternalMessage) {
+        if message.mayEndRests { partitions.visits.restart() }
         switch message {
         case .start(let goal, let key, let requester): coordinator.start(goal, key: key, for: requester, &context)
         case .result(let result, let requester, let stampMs): deliver(result, to: requester, stampMs: stampMs)

@@ -11,7 +11,7 @@ extension CoreLimits {
         /// How often a resting follower still gets a heartbeat, in milliseconds.
         package var restHeartbeatMs: UInt64 = 30_000
         /// How often partitions are visited while all of them rest, in milliseconds.
-        package var restVisitMs: UInt64 = 1_000
+        package var restVisitMs: UInt64 = 10_000
         /// An append unanswered for this time, in milliseconds, is sent again from the acknowledged end.
         package var appendResendMs: UInt64 = 1_000
         /// Bytes of batches that one append carries at most, beside its first batch.

@@ -55,11 +55,14 @@ extension PartitionReplicas {
 
     /// Until when a partition needs no visit; nil unless it rests.
     func restsUntilMs(_ partition: Partition, _ context: NodeContext) -> UInt64? {
-        let nextMs = context.nowMs + limits.restVisitMs
+        var nextMs = Self.nextMultiple(of: min(limits.restVisitMs, limits.followerReviewMs), afterMs: context.nowMs)
+        if let facts = partition.log?.facts, facts.highWatermark != partition.savedHighWatermark.offset {
+            nextMs = min(nextMs, partition.savedHighWatermark.nextMs)
+        }
         switch partition.role {
         case .primary(let primary):
             guard primary.isResting, !partition.isDamaged, !isLeaving else { return nil }
-            return primary.fetches.reduce(nextMs) { min($0, $1.untilMs) }
+            return primary.fetches.reduce(min(nextMs, primary.nextReviewMs)) { min($0, $1.untilMs) }
         case .follower(let follower):
             let isReplica = follower.isReplica ?? (partition.log != nil)
             guard !follower.isLoading, follower.comparison == nil else { return nil }
@@ -71,6 +74,33 @@ extension PartitionReplicas {
     /// The next multiple of a period. Resting partitions do their periodic work at these times, so that it shares frames and wake-ups.
     static func nextMultiple(of periodMs: UInt64, afterMs: UInt64) -> UInt64 {
         afterMs - afterMs % max(periodMs, 1) + periodMs
+    }
+}
+
+extension NodeInput {
+    /// Whether all partitions have to be visited afterwards. Operations on keys must not cause that: reviews of topics make some all
+    /// the time.
+    var mayEndRests: Bool {
+        switch self {
+        case .tick, .durable, .loaded, .channelClosed: false
+        case .answer(_, _, let message): message.type == .marks
+        case .request(_, _, _, .readRequest), .request(_, _, _, .writeRequest), .request(_, _, _, .scanRequest),
+            .request(_, _, _, .ringRequest):
+            false
+        case .request(_, _, _, let message): !message.isOfEpoch
+        case .peerUp, .peerIsOlder, .peerDown, .member, .seeds, .forgotten, .leaving: true
+        }
+    }
+}
+
+extension InternalMessage {
+    /// See `NodeInput.mayEndRests`.
+    var mayEndRests: Bool {
+        switch self {
+        case .result(_, .partition(_, .learn), _): false
+        case .result(_, .partition, _), .result(_, .election, _), .message, .callForPrimary, .elect: true
+        default: false
+        }
     }
 }
 

@@ -29,7 +29,7 @@ extension PartitionReplicas {
         // One read is for all partitions of the topic here; one that is under way may be too old for whom is due now.
         guard topicReviews.begin(topic) else { return }
         let nextMs =
-            primary.isResting && !primary.followers.isEmpty
+            primary.isResting && context.nowMs - primary.beganMs >= limits.restAfterMs
             ? Self.nextMultiple(of: limits.topicReviewMs, afterMs: context.nowMs) : context.nowMs + limits.topicReviewMs
         for id in partitions(of: topic) { partitions[id]?.primary?.nextReviewMs = nextMs }
         context.start(
@@ -158,6 +158,8 @@ extension PartitionReplicas {
         }
         primary.retention = nil
         let dropped = self.bytes(of: partition.id, from: facts.firstOffset, limit: first, &context)
+        // Resting followers have to hear of the new first offset.
+        visits.restart()
         counters.recordsRetired += first - facts.firstOffset
         partition.trimmed(to: first, bytes: dropped)
         partition.log?.producers.forget(
