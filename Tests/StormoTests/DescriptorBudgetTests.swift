@@ -9,7 +9,7 @@ import Testing
         let node = try DescriptorBudget.node(limit: limit, wanted: nil)
         // Connections to other nodes need as many as are kept for those that they make.
         let used = node.connections + node.connectionsKeptForNodes + node.handshakes + node.logFiles
-        #expect(used <= limit - 48)
+        #expect(used <= limit - 64)
         // Three nodes with two connections each way, and a few clients.
         #expect(node.connectionsKeptForNodes >= 8 && node.connections - node.connectionsKeptForNodes >= 8)
         #expect(node.handshakes >= 8 && node.logFiles >= 8)

@@ -15,9 +15,9 @@ struct DescriptorBudget: Sendable, Hashable {
     /// The fewest descriptors that a process runs with: enough for a small cluster with a few clients.
     static let limitMin = 128
 
-    /// What a node needs beside all that is counted here: standard streams, event loops, timers, the database, the
-    /// journal, and files that are open for a moment.
-    private static let nodeReserve = 48
+    /// What a node needs beside all that is counted here: standard streams, event loops, timers, the database with
+    /// its eight readers, the journal, and files that are open for a moment.
+    private static let nodeReserve = 64
     /// What a gateway needs beside its connections: the same without a database, and a connection to every node.
     private static let gatewayReserve = 64
 
