@@ -55,10 +55,13 @@ extension ProcessTests {
                 try await caller.call("GET", "/topics/delivery_status").status == 200
             }
             let stream = try await EventStream(caller, "/topics/delivery_status/stream?from=earliest")
+            let body = #"{"origin":{"lat":41.891,"lon":12.511},"destination":{"lat":41.903,"lon":12.497},"weight":1}"#
+            // A dispatcher that is still starting finds orders by listing them, and so without their traces.
+            let first = try #require(try await caller.call("POST", "/deliveries", body).json["id"].text)
+            _ = try await stream.first("the dispatcher works", within: 60, [up]) { $0.data.contains(first) }
             let trace = "0af7651916cd43dd8448eb211c80319c"
             let order = try await caller.call(
-                "POST", "/deliveries",
-                #"{"origin":{"lat":41.891,"lon":12.511},"destination":{"lat":41.903,"lon":12.497},"weight":1}"#,
+                "POST", "/deliveries", body,
                 headers: ["traceparent": "00-\(trace)-b7ad6b7169203331-01"])
             #expect(order.status == 201 && "\(order.headers)".contains(trace), "\(order)")
             let id = try #require(order.json["id"].text)
