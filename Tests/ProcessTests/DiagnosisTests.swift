@@ -24,6 +24,14 @@ extension ProcessTests {
                     }
                 }
                 defer { pausing.cancel() }
+                // An idle partition rests, and does not notice a follower's pauses.
+                let publishing = Task {
+                    let records = (UInt8(0)..<32).map { Record(key: [$0], value: [], timestampMs: 1) }
+                    while (try? await Task.sleep(for: .milliseconds(50))) != nil {
+                        _ = await client.publishEach("t", records)
+                    }
+                }
+                defer { publishing.cancel() }
                 try await cluster.expectStatus(1, "problem: n3 was paused", "problem: the in-sync sets of", within: 60)
             }
         }
