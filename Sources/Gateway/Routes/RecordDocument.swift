@@ -152,6 +152,7 @@ enum RecordDocument {
     /// Writes headers by name: one value as a string, several as an array in their order. All values of a name stand in base
     /// 64 when one of them is no text.
     private static func write(_ headers: [Record.Header], to writer: inout JSONWriter) {
+        guard !headers.isEmpty else { return writer.headers("headers", []) }
         var named: [(name: String, values: [[UInt8]])] = []
         for header in headers {
             if let index = named.firstIndex(where: { $0.name.utf8.elementsEqual(header.name.utf8) }) {

@@ -14,7 +14,10 @@ public struct QueueReceipt: Hashable, Sendable, LosslessStringConvertible {
     private static let partitionDigits = 4
     private static let wordDigits = 16
     private static let checksumDigits = 12
+    private static let fieldDigits = [partitionDigits, wordDigits, wordDigits, checksumDigits]
     private static let digits = partitionDigits + 2 * wordDigits + checksumDigits
+    /// The value of each byte, or 16 if it is no digit. Branches on random digits would be mispredicted half of the time.
+    private static let digitValues = (UInt8.min ... .max).map { Hex.digit($0) ?? 16 }
 
     init(queueID: UInt64, partition: UInt32, delivery: QueueDelivery) {
         self.partition = partition
@@ -26,21 +29,24 @@ public struct QueueReceipt: Hashable, Sendable, LosslessStringConvertible {
     /// Reads the text of a receipt; nil for text of another form.
     public init?(_ text: String) {
         guard text.utf8.count == Self.digits else { return nil }
-        var characters = text.utf8.makeIterator()
-        func number(digits: Int) -> UInt64? {
-            var number: UInt64 = 0
-            for _ in 0..<digits {
-                guard let character = characters.next(), let digit = Hex.digit(character) else { return nil }
-                number = number << 4 | UInt64(digit)
+        var text = text
+        let values = Self.digitValues
+        let fields = text.withUTF8 { characters -> SIMD4<UInt64>? in
+            var (numbers, start, seen) = (SIMD4<UInt64>(repeating: 0), 0, UInt8(0))
+            for (field, digits) in Self.fieldDigits.enumerated() {
+                for character in characters[start..<start + digits] {
+                    let value = values[Int(character)]
+                    numbers[field] = numbers[field] << 4 | UInt64(value)
+                    seen |= value
+                }
+                start += digits
             }
-            return number
+            return seen < 16 ? numbers : nil
         }
-        guard let partition = number(digits: Self.partitionDigits), let offset = number(digits: Self.wordDigits),
-            let token = number(digits: Self.wordDigits), let checksum = number(digits: Self.checksumDigits)
-        else { return nil }
-        self.partition = UInt32(partition)
-        delivery = QueueDelivery(offset: offset, token: token)
-        self.checksum = checksum
+        guard let fields else { return nil }
+        partition = UInt32(fields[0])
+        delivery = QueueDelivery(offset: fields[1], token: fields[2])
+        checksum = fields[3]
     }
 
     /// The text that `init(_:)` reads.
