@@ -80,8 +80,8 @@ struct QueueClients {
     var held: [[QueueDelivery]] = []
     var log = SimulatedLog()
     var history = QueueHistory()
-    /// The state of the last confirmed write, and when that was planned.
-    var latest = (state: QueueState(next: 0), stamp: UInt64(0))
+    /// The newest state that a gateway has written or read. A write with an unknown outcome shows only in a later read.
+    var latest = (state: QueueState(next: 0), version: Ballot.zero)
     /// The message that its worker never finishes, once the faults are over.
     var slowOffset: Offset?
     var requests = 0

@@ -209,6 +209,8 @@ extension Simulator {
         do throws(WireError) {
             if let outcome { conclusion = try queues.gateways[index].register.conclude(flight.round, outcome) }
         } catch { return fail("answers", "the register of a queue cannot be read: \(error)") }
+        let register = queues.gateways[index].register
+        if let version = register.version, version > queues.latest.version { queues.latest = (register.state, version) }
         if case .unknown? = outcome { statistics.add(.outcomes, "rounds of queues in doubt") }
         switch conclusion {
         case .confirmed: confirm(flight, index, plan)
@@ -250,7 +252,6 @@ extension Simulator {
         if (try? QueueState(round.state.encoded)) != round.state {
             fail("answers", "a state changes when it is stored")
         }
-        if flight.planned.stamp > queues.latest.stamp { queues.latest = (round.state, flight.planned.stamp) }
         changeAnswered()
     }
 
