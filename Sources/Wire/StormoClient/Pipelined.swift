@@ -1,10 +1,10 @@
 /// Runs an operation for every item with a bounded number of them in flight, and gives the results in the items'
 /// order. The first failure ends the rest and is thrown.
-package func pipelined<Item: Sendable, Value: Sendable>(
-    _ items: [Item], inFlightMax: Int, _ operation: @escaping @Sendable (Item) async throws(ClientError) -> Value
-) async throws(ClientError) -> [Value] {
+package func pipelined<Item: Sendable, Value: Sendable, Failure: Error>(
+    _ items: [Item], inFlightMax: Int, _ operation: @escaping @Sendable (Item) async throws(Failure) -> Value
+) async throws(Failure) -> [Value] {
     if items.count == 1 { return [try await operation(items[0])] }
-    typealias Outcome = (index: Int, result: Result<Value, ClientError>)
+    typealias Outcome = (index: Int, result: Result<Value, Failure>)
     let outcomes = await withTaskGroup(of: Outcome.self, returning: [Outcome].self) { group in
         var next = 0
         func startNext() {
@@ -13,7 +13,7 @@ package func pipelined<Item: Sendable, Value: Sendable>(
             let item = items[index]
             next += 1
             group.addTask {
-                do throws(ClientError) {
+                do throws(Failure) {
                     let value = try await operation(item)
                     return (index, .success(value))
                 } catch {

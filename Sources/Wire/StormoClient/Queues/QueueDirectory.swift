@@ -259,19 +259,6 @@ extension Array where Element: Sendable {
     func mapConcurrently<Value: Sendable>(
         _ transform: @escaping @Sendable (Element) async throws(QueueError) -> Value
     ) async throws(QueueError) -> [Value] {
-        var values: [Value] = []
-        for start in stride(from: 0, to: count, by: QueueLimits.requestsAtOnceMax) {
-            let tasks = self[start...].prefix(QueueLimits.requestsAtOnceMax).map { element in
-                Task { () -> Result<Value, QueueError> in
-                    do throws(QueueError) { return .success(try await transform(element)) } catch {
-                        return .failure(error)
-                    }
-                }
-            }
-            var results: [Result<Value, QueueError>] = []
-            for task in tasks { results.append(await task.value) }
-            for result in results { values.append(try result.get()) }
-        }
-        return values
+        try await pipelined(self, inFlightMax: QueueLimits.requestsAtOnceMax, transform)
     }
 }
