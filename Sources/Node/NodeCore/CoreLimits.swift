@@ -43,7 +43,7 @@ package struct CoreLimits: Sendable {
     /// those of its peers, within twice this time.
     package var markIntervalMs: UInt64 = 50
     /// The longest time between two ticks of a node that has nothing to do, in milliseconds. Its periodic work may be that late.
-    package var idleTickMs: UInt64 = 250
+    package var idleTickMs: UInt64 = 500
     /// How long a starting node waits for the marks of members that are not known to be dead, in milliseconds.
     package var marksWaitMs: UInt64 = 3_000
 

@@ -63,7 +63,7 @@ package struct Node {
         context.advance(to: time)
         if isOriginPending { actOnOrigin(before: input) }
         context.isReplicaReady = replica.isReady && !context.isAwaitingMarks
-        if input.mayEndRests { partitions.visits.restart() }
+        partitions.visits.wake(input.disturbed)
         switch input {
         case .request(let channel, let peer, let header, let message):
             receive(message, header, from: peer, on: channel)
@@ -156,7 +156,7 @@ package struct Node {
         let reason = context.store.readOnlyReason
         guard isReadOnly != (reason != nil) else { return }
         isReadOnly.toggle()
-        partitions.visits.restart()
+        partitions.visits.wake(.all)
         if let reason {
             context.note(
                 .error, "\(context.identity.name) is read-only: \(reason). Writes resume when the disk accepts them.")
@@ -233,7 +233,7 @@ package struct Node {
     }
 
     private mutating func deliver(_ message: InternalMessage) {
-        if message.mayEndRests { partitions.visits.restart() }
+        partitions.visits.wake(message.disturbed)
         switch message {
         case .start(let goal, let key, let requester): coordinator.start(goal, key: key, for: requester, &context)
         case .result(let result, let requester, let stampMs): deliver(result, to: requester, stampMs: stampMs)

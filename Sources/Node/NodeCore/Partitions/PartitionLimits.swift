@@ -56,7 +56,7 @@ extension CoreLimits {
         /// How often a replica stores a high watermark that has moved, in milliseconds. After a restart it protects the
         /// records below the stored one from truncation.
         package var highWatermarkSaveMs: UInt64 = 1_000
-        /// Partitions that every tick looks after at least; a node with fewer looks after all of them.
+        /// Partitions that a tick visits at least, if so many are awake.
         package var tickPartitionsMin = 1_024
         /// Ticks within which all partitions had their turn: ten of 10 ms are the time of a heartbeat.
         package var tickTurns = 10

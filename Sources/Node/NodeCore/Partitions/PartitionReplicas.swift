@@ -8,8 +8,6 @@ struct PartitionReplicas {
     var partitions: [PartitionID: Partition] = [:]
     /// Their ids, in order.
     var partitionOrder: [PartitionID] = []
-    /// Place in the order where the next tick goes on.
-    var nextTickedPartition = 0
     var visits = PartitionVisits()
     var topicReviews = TopicReviews()
     /// The bytes that may be sent to replicas outside of the in-sync set.
@@ -52,6 +50,7 @@ struct PartitionReplicas {
         let partition = Partition(id: id)
         partitions[id] = partition
         partitionOrder.insert(id, at: place(of: id))
+        visits.wake(.one(id))
         return partition
     }
 
@@ -82,6 +81,7 @@ struct PartitionReplicas {
         else { return }
         partitions[id] = nil
         partitionOrder.remove(at: place(of: id))
+        visits.forget(id)
     }
 
     /// The identity of this node's copy of a partition, also of one that it does not have yet.
@@ -152,20 +152,16 @@ struct PartitionReplicas {
 
     mutating func tickPartitions(_ context: inout NodeContext) {
         catchUpBudget.refill(nowMs: Int64(context.nowMs))
-        if visits.beginTick(count: partitionOrder.count, nowMs: context.nowMs) { visitPartitions(&context) }
+        visitPartitions(&context)
         tickNews(&context)
     }
 
     private mutating func visitPartitions(_ context: inout NodeContext) {
         // A slice at a time when there are many, so that a tick stays short; each has its turn within the time of a
         // heartbeat.
-        let count = min(
-            partitionOrder.count,
-            max(limits.tickPartitionsMin, partitionOrder.count / limits.tickTurns + 1))
-        if nextTickedPartition >= partitionOrder.count { nextTickedPartition = 0 }
-        let order = partitionOrder
-        for step in 0..<count {
-            guard let partition = partitions[order[(nextTickedPartition + step) % order.count]] else { continue }
+        let countMax = max(limits.tickPartitionsMin, partitionOrder.count / limits.tickTurns + 1)
+        for id in visits.takeDue(of: partitionOrder, countMax: countMax, nowMs: context.nowMs) {
+            guard let partition = partitions[id] else { continue }
             saveHighWatermark(of: partition, context)
             switch partition.role {
             case .primary: tickPrimary(partition, &context)
@@ -176,9 +172,8 @@ struct PartitionReplicas {
                 reviewTopic(of: partition, follower, &context)
             case .follower, .candidate: break
             }
-            visits.record(restsUntilMs: restsUntilMs(partition, context))
+            if partitions[id] != nil { visits.record(id, restsUntilMs: restsUntilMs(partition, context)) }
         }
-        nextTickedPartition = (nextTickedPartition + count) % max(order.count, 1)
     }
 
     /// A replica without a living primary looks at the configuration: it may be its turn.

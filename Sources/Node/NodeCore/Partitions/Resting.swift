@@ -1,33 +1,5 @@
 import Wire
 
-/// Which ticks have to visit the partitions. While all partitions rest, one round of visits is made now and then.
-struct PartitionVisits {
-    /// Visits that are left of the present round; nil when a round has to begin.
-    private var left: Int?
-    private var nextRoundMs: UInt64 = .max
-
-    /// When a tick has to visit partitions next.
-    var dueMs: UInt64 { left == 0 ? nextRoundMs : 0 }
-
-    /// Something may have changed: every partition is to be visited again.
-    mutating func restart() { (left, nextRoundMs) = (nil, .max) }
-
-    /// Returns whether this tick visits partitions, of which there are `count`.
-    mutating func beginTick(count: Int, nowMs: UInt64) -> Bool {
-        guard nowMs >= dueMs else { return false }
-        if left == 0 { restart() }
-        left = min(left ?? count, count)
-        return true
-    }
-
-    /// Records a visit of a partition that needs no other one before `restsUntilMs`, which is nil unless it rests.
-    mutating func record(restsUntilMs: UInt64?) {
-        guard let restsUntilMs else { return restart() }
-        left = left.map { max(0, $0 - 1) }
-        nextRoundMs = min(nextRoundMs, restsUntilMs)
-    }
-}
-
 /// A partition without publishes rests, so that idle topics cost almost nothing. Resting only delays the detection of failures that
 /// the membership does not see, until the next publish or heartbeat. No acknowledgement depends on it.
 ///
@@ -77,29 +49,49 @@ extension PartitionReplicas {
     }
 }
 
+/// The partitions whose rest an input may end, and which therefore have to be visited.
+enum Disturbed {
+    case none
+    case one(PartitionID)
+    case all
+}
+
 extension NodeInput {
-    /// Whether all partitions have to be visited afterwards. Operations on keys must not cause that: reviews of topics make some all
-    /// the time.
-    var mayEndRests: Bool {
+    /// Operations on keys must disturb no partition: reviews of topics make some all the time.
+    var disturbed: Disturbed {
         switch self {
-        case .tick, .durable, .loaded, .channelClosed: false
-        case .answer(_, _, let message): message.type == .marks
-        case .request(_, _, _, .readRequest), .request(_, _, _, .writeRequest), .request(_, _, _, .scanRequest),
-            .request(_, _, _, .ringRequest):
-            false
-        case .request(_, _, _, let message): !message.isOfEpoch
-        case .peerUp, .peerIsOlder, .peerDown, .member, .seeds, .forgotten, .leaving: true
+        case .tick, .durable, .loaded, .channelClosed: .none
+        case .answer(_, _, let message): message.type == .marks ? .all : .none
+        case .request(_, _, _, let message): message.disturbed
+        case .peerUp, .peerIsOlder, .peerDown, .member, .seeds, .forgotten, .leaving: .all
         }
     }
 }
 
 extension InternalMessage {
-    /// See `NodeInput.mayEndRests`.
-    var mayEndRests: Bool {
+    var disturbed: Disturbed {
         switch self {
-        case .result(_, .partition(_, .learn), _): false
-        case .result(_, .partition, _), .result(_, .election, _), .message, .callForPrimary, .elect: true
-        default: false
+        case .result(_, .partition(_, .learn), _): .none
+        case .result(_, .partition(let id, _), _): .one(id)
+        case .message(let message): message.disturbed
+        case .result(_, .election, _), .elect: .all
+        default: .none
+        }
+    }
+}
+
+extension Message {
+    fileprivate var disturbed: Disturbed {
+        switch self {
+        case .readRequest, .writeRequest, .scanRequest, .watchRequest, .changedKeys, .ringRequest, .clusterRequest,
+            .describeTopics:
+            .none
+        case .produce(let produce): .one(produce.partition)
+        case .fetch(let fetch): .one(fetch.partition)
+        case .append(let append): .one(append.partition)
+        case .appended(let appended): .one(appended.partition)
+        case .reconfigured(let reconfigured): .one(reconfigured.partition)
+        default: isOfEpoch ? .none : .all
         }
     }
 }

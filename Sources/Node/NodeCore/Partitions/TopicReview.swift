@@ -159,7 +159,7 @@ extension PartitionReplicas {
         primary.retention = nil
         let dropped = self.bytes(of: partition.id, from: facts.firstOffset, limit: first, &context)
         // Resting followers have to hear of the new first offset.
-        visits.restart()
+        visits.wake(.one(id))
         counters.recordsRetired += first - facts.firstOffset
         partition.trimmed(to: first, bytes: dropped)
         partition.log?.producers.forget(
