@@ -1,3 +1,4 @@
+#include <fcntl.h>
 #include <sqlite3.h>
 #include <sys/types.h>
 
@@ -7,3 +8,6 @@ static inline int stormo_punch_hole(int descriptor, off_t count) {
     const int keepSize = 1, punchHole = 2;
     return fallocate(descriptor, keepSize | punchHole, 0, count);
 }
+
+/// O_DIRECT of open(2), which differs between processors and which Swift's Glibc module lacks.
+static inline int stormo_open_direct(void) { return __O_DIRECT; }

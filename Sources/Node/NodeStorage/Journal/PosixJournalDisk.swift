@@ -5,6 +5,7 @@ import Synchronization
 package final class PosixJournalDisk: JournalDisk {
     private let directory: String
     private let files = Mutex<[Int: PosixFile]>([:])
+    private let direct = Mutex(DirectWriter())
 
     private static let zerosBytes = 1 << 20
     private static let suffix = ".journal"
@@ -72,13 +73,18 @@ package final class PosixJournalDisk: JournalDisk {
 
     /// See `JournalDisk`.
     package func remove(_ slot: Int) throws(DiskError) {
+        direct.withLock { $0.close() }
         files.withLock { $0.removeValue(forKey: slot) }?.close()
         try PosixDirectory.removeFile(name(slot))
     }
 
     /// See `JournalDisk`.
     package func write(_ slot: Int, at offset: Int, _ bytes: UnsafeRawBufferPointer) throws(DiskError) {
-        try file(slot).write(bytes, at: offset)
+        let file = try file(slot)
+        let isWritten = try direct.withLock { (direct) throws(DiskError) in
+            try direct.write(bytes, to: file.path, at: offset)
+        }
+        if !isWritten { try file.write(bytes, at: offset) }
     }
 
     /// See `JournalDisk`.
