@@ -19,7 +19,7 @@ final class Router: Sendable {
             configuration: configuration, logger: logger, eventLoop: MultiThreadedEventLoopGroup.singleton.next())
         executor = LoopExecutor(engine.eventLoop)
         topicDirectory = TopicDirectory(engine: engine)
-        publisher = Publisher(engine: engine, directory: topicDirectory)
+        publisher = Publisher(engine: engine, directory: topicDirectory, executor: executor)
         fetcher = Fetcher(engine: engine, directory: topicDirectory)
     }
 

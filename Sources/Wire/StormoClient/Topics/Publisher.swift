@@ -1,6 +1,7 @@
 import NIOCore
 import Synchronization
 import Wire
+import WireTransport
 
 /// Puts the records of concurrent callers into batches. One batch of a partition is on its way at a time; what comes
 /// meanwhile makes the next one, so batches grow with the load and a lone record waits for nobody.
@@ -70,9 +71,11 @@ final class Publisher: Sendable {
 
     private let engine: RouterEngine
     private let directory: TopicDirectory
+    private let executor: LoopExecutor
     private let state = Mutex(State())
 
-    init(engine: RouterEngine, directory: TopicDirectory) {
+    init(engine: RouterEngine, directory: TopicDirectory, executor: LoopExecutor) {
+        self.executor = executor
         self.engine = engine
         self.directory = directory
     }
@@ -172,7 +175,12 @@ final class Publisher: Sendable {
         }
         let topic = info.name
         // On behalf of everybody who publishes there, whatever this caller's trace is.
-        for partition in idle { Task.detached { await self.drain(topic, partition) } }
+        for partition in idle {
+            // Callers that run on the client's loop are answered there, without moving their tasks between cores.
+            Task.detached(executorPreference: executor.isCurrent ? executor : nil) {
+                await self.drain(topic, partition)
+            }
+        }
     }
 
     /// The partition that takes records without a key at present.
