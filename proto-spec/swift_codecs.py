@@ -218,7 +218,7 @@ class Codecs:
                 ["switch type {", *reads, "}"],
             ),
         )
-        return ["/// The content of a frame.", *block("public enum Message: Hashable, Sendable", members)]
+        return ["/// The content of a frame.", *block("public indirect enum Message: Hashable, Sendable", members)]
 
 
 def is_raw(message: Entry) -> bool:

@@ -23,6 +23,19 @@ public struct ByteWriter: Sendable {
         withUnsafeBytes(of: value.littleEndian) { bytes.append(contentsOf: $0) }
     }
 
+    /// Appends two integers for the cost of one.
+    mutating func integers(_ first: UInt64, _ second: UInt64) {
+        withUnsafeBytes(of: (first.littleEndian, second.littleEndian)) { bytes.append(contentsOf: $0) }
+    }
+
+    /// Appends zeros, which `overwrite` or `fill` replaces later.
+    mutating func zeros(_ count: Int) { bytes.append(contentsOf: repeatElement(0, count: count)) }
+
+    /// Lets `body` change the bytes from `offset` on.
+    mutating func fill(from offset: Int, _ body: (UnsafeMutableRawBufferPointer) -> Void) {
+        bytes.withUnsafeMutableBytes { body(UnsafeMutableRawBufferPointer(rebasing: $0[offset...])) }
+    }
+
     /// Overwrites an integer written before, at `offset`.
     public mutating func overwrite<T: FixedWidthInteger>(_ value: T, at offset: Int) {
         bytes.withUnsafeMutableBytes { $0.storeBytes(of: value.littleEndian, toByteOffset: offset, as: T.self) }

@@ -3,8 +3,7 @@
 extension ByteWriter {
     /// Appends a ballot: time, then node.
     public mutating func ballot(_ value: Ballot) {
-        integer(value.time.rawValue)
-        integer(value.node.rawValue)
+        integers(value.time.rawValue, value.node.rawValue)
     }
 
     /// Appends a key behind its length.

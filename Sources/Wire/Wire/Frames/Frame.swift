@@ -89,13 +89,8 @@ public struct FrameEncoder: Sendable {
     ) {
         let start = output.count
         var flags: FrameHeader.Flags = answer ? .answer : []
-        for _ in 0..<4 { output.integer(UInt64(0)) }
-        if let trace {
-            flags.insert(.traced)
-            trace.trace.encode(into: &output)
-            output.integer(trace.span)
-            output.bool(trace.isSampled)
-        }
+        output.zeros(FrameHeader.size + (trace == nil ? 0 : TraceContext.size))
+        if trace != nil { flags.insert(.traced) }
         let bodyStart = output.count
         message.encode(into: &output)
         let rawCount = output.count - bodyStart
@@ -109,15 +104,25 @@ public struct FrameEncoder: Sendable {
                 flags.insert(.compressed)
             }
         }
-        output.overwrite(UInt32(output.count - start - 4), at: start)
-        output.overwrite(message.type.rawValue, at: start + 8)
-        output.overwrite(flags.rawValue, at: start + 10)
-        output.overwrite(requestID.rawValue, at: start + 12)
-        output.overwrite(time.rawValue, at: start + 16)
-        output.overwrite(epoch.rawValue, at: start + 24)
-        output.overwrite(UInt32(rawCount), at: start + 28)
-        let digest = output.bytes.withUnsafeBytes { XXH64.hash(UnsafeRawBufferPointer(rebasing: $0[(start + 8)...])) }
-        output.overwrite(UInt32(truncatingIfNeeded: digest), at: start + 4)
+        output.fill(from: start) { frame in
+            func store<T: FixedWidthInteger & BitwiseCopyable>(_ value: T, at offset: Int) {
+                frame.storeBytes(of: value.littleEndian, toByteOffset: offset, as: T.self)
+            }
+            store(UInt32(frame.count - 4), at: 0)
+            store(message.type.rawValue, at: 8)
+            store(flags.rawValue, at: 10)
+            store(requestID.rawValue, at: 12)
+            store(time.rawValue, at: 16)
+            store(epoch.rawValue, at: 24)
+            store(UInt32(rawCount), at: 28)
+            if let trace {
+                store(trace.trace.high, at: 32)
+                store(trace.trace.low, at: 40)
+                store(trace.span, at: 48)
+                store(UInt8(trace.isSampled ? 1 : 0), at: 56)
+            }
+            store(UInt32(truncatingIfNeeded: XXH64.hash(UnsafeRawBufferPointer(rebasing: frame[8...]))), at: 4)
+        }
     }
 
     /// Forgets what was taken and keeps the storage for the next frames.

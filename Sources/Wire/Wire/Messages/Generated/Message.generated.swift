@@ -1,7 +1,7 @@
 // Generated from proto-spec/messages.json by proto-spec/generate.py. Do not edit.
 
 /// The content of a frame.
-public enum Message: Hashable, Sendable {
+public indirect enum Message: Hashable, Sendable {
     /// Opens a connection.
     case hello(Hello)
     /// Says what was agreed, who listens, and over which nonce the other side must prove itself.
