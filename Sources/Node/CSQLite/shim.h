@@ -11,3 +11,6 @@ static inline int stormo_punch_hole(int descriptor, off_t count) {
 
 /// O_DIRECT of open(2), which differs between processors and which Swift's Glibc module lacks.
 static inline int stormo_open_direct(void) { return __O_DIRECT; }
+
+/// Asks the processor to load an address into its cache. It never faults, and Swift has no such function.
+static inline void stormo_prefetch(const void *address) { __builtin_prefetch(address); }

@@ -45,9 +45,8 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     private var hasRing = false
     private var refusals: [String: ErrorMessage] = [:]
     private var failedHandshakes = LogPause()
-
     private var spareOutputs: [NodeOutput] = []
-
+    private var prefetcher = KeyPrefetcher()
     // Connections that were written to since the last flush.
     private var unflushed: [Connection] = []
 
@@ -464,6 +463,8 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
             channelIDs[ObjectIdentifier(connection)] = channel
         }
     }
+
+    func willReceive(_ frames: [Frame]) { prefetcher.prefetch(for: frames, from: storage) }
 
     func connection(_ connection: Connection, received frame: Frame) {
         guard !isStopped else { return }

@@ -12,6 +12,12 @@ extension StorageEngine {
         return state
     }
 
+    /// Speeds up the reads and writes of the keys with these tokens that follow at once.
+    package func prefetch(_ tokens: [UInt64]) {
+        active.prefetch(tokens)
+        for index in frozen.indices { frozen[index].prefetch(tokens) }
+    }
+
     /// Keys of users with a value here, expired ones until they are dropped; nil while that is being counted after a start.
     var valueCount: UInt64? {
         guard var count = reader.values.map({ Int(clamping: $0) }) else { return nil }

@@ -19,6 +19,9 @@ package protocol ConnectionDelegate: AnyObject, Sendable {
     /// The handshake is finished.
     func connectionOpened(_ connection: Connection)
 
+    /// These frames are delivered next, unless their connection closes first. The owner may prepare for them.
+    func willReceive(_ frames: [Frame])
+
     /// A frame came. The owner checks its time and epoch.
     func connection(_ connection: Connection, received frame: Frame)
 
@@ -41,6 +44,9 @@ package protocol ConnectionDelegate: AnyObject, Sendable {
 extension ConnectionDelegate {
     /// The time of frames, for owners that are no nodes.
     package var hostTime: HybridTime { stamp().time }
+
+    /// Nothing, for owners that have nothing to prepare.
+    package func willReceive(_ frames: [Frame]) {}
 
     /// Nobody, for owners that show nobody their frames.
     package var frameObserver: (any FrameObserver)? { nil }

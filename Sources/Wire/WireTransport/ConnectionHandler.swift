@@ -34,6 +34,9 @@ final class ConnectionHandler: ChannelInboundHandler {
     /// Received bytes that are no whole frame yet, and how many make one.
     private var pending = ByteBuffer()
     private var pendingNeeds = FrameHeader.size
+    /// Storage for a group of frames and the offsets at which they end.
+    private var decoded: (frames: [Frame], ends: [Int]) = ([], [])
+    private static let groupFramesMax = 16
     private var handshakeBytes = 0
     private var needsFlush = false
     /// When the last whole message of the handshake came, or else when the socket was connected.
@@ -262,20 +265,9 @@ final class ConnectionHandler: ChannelInboundHandler {
                         heardAt = .now()
                         advance(machine, frame)
                     case .open(let connection):
-                        guard case .frame(let frame, let taken) = try next(rest, WireLimits.frameBytesMax) else {
-                            return offset
-                        }
+                        let taken = try deliver(rest, to: connection)
+                        guard taken > 0 else { return offset }
                         offset += taken
-                        connection.framesIn &+= 1
-                        if let observer = delegate.frameObserver {
-                            let bytes = UnsafeRawBufferPointer(rebasing: rest[..<taken])
-                            observer.passed(bytes, frame.message, isReceived: true, on: connection)
-                        }
-                        if case .forward(let forward) = frame.message {
-                            owner.forward(forward, frame.header, from: connection)
-                        } else {
-                            delegate.connection(connection, received: frame)
-                        }
                     }
                 } catch {
                     if handshakeBytes == 0, !isOpen, TLSNegotiation.isTLS(rest) == true {
@@ -292,6 +284,44 @@ final class ConnectionHandler: ChannelInboundHandler {
             }
         }
         bytes.moveReaderIndex(forwardBy: consumed)
+    }
+
+    /// Decodes some frames from the front of `bytes`, announces them together and delivers each. Returns the bytes taken. The frames
+    /// before a malformed one are delivered before it throws.
+    private func deliver(_ bytes: UnsafeRawBufferPointer, to connection: Connection) throws(WireError) -> Int {
+        var (frames, ends) = exchange(&decoded, with: ([], []))
+        defer {
+            frames.removeAll(keepingCapacity: true)
+            ends.removeAll(keepingCapacity: true)
+            decoded = (frames, ends)
+        }
+        var (end, failure): (Int, WireError?) = (0, nil)
+        do throws(WireError) {
+            // A compressed frame may be large in memory, so it is the last of its group.
+            while frames.count < Self.groupFramesMax, frames.last?.header.flags.contains(.compressed) != true,
+                case .frame(let frame, let taken) = try next(.init(rebasing: bytes[end...]), WireLimits.frameBytesMax)
+            {
+                end += taken
+                frames.append(frame)
+                ends.append(end)
+            }
+        } catch { failure = error }
+        if frames.count > 1 { delegate.willReceive(frames) }
+        for (index, frame) in frames.enumerated() {
+            guard isOpen else { return end }
+            connection.framesIn &+= 1
+            if let observer = delegate.frameObserver {
+                let bytes = UnsafeRawBufferPointer(rebasing: bytes[(index == 0 ? 0 : ends[index - 1])..<ends[index]])
+                observer.passed(bytes, frame.message, isReceived: true, on: connection)
+            }
+            if case .forward(let forward) = frame.message {
+                owner.forward(forward, frame.header, from: connection)
+            } else {
+                delegate.connection(connection, received: frame)
+            }
+        }
+        if let failure, isOpen { throw failure }
+        return end
     }
 
     private func next(_ bytes: UnsafeRawBufferPointer, _ max: Int) throws(WireError) -> FrameDecoder.Step {

@@ -1,3 +1,4 @@
+import CSQLite
 import NodeCore
 import Wire
 
@@ -49,6 +50,28 @@ struct Memtable: Sendable {
         index.find(key.token) { entries[$0].key.bytes == key.bytes }.map { entries[$0].state }
     }
 
+    /// Has the processor load what looking these tokens up will touch: cells, then entries, then keys and values. One search waits
+    /// for memory at each of these steps in turn, while the loads of one step for many keys overlap.
+    func prefetch(_ tokens: [UInt64]) {
+        for token in tokens { index.prefetch(token) }
+        entries.withUnsafeBufferPointer { entries in
+            guard let first = entries.baseAddress else { return }
+            for token in tokens {
+                guard let number = index.find(token, { _ in true }) else { continue }
+                stormo_prefetch(first + number)
+                stormo_prefetch(UnsafeRawPointer(first + number + 1) - 1)
+            }
+            for token in tokens {
+                guard let number = index.find(token, { _ in true }) else { continue }
+                // Reading the arrays as arrays would count references, which waits for the very memory that is wanted.
+                for offset in Self.storageOffsets {
+                    stormo_prefetch(
+                        UnsafeRawPointer(first + number).load(fromByteOffset: offset, as: UnsafeRawPointer?.self))
+                }
+            }
+        }
+    }
+
     /// Sets a key's state. Returns whether it had a value before; nil when it had not changed in this memtable.
     @discardableResult
     mutating func update(_ key: Key, _ state: RegisterState) -> Bool? {
@@ -94,6 +117,13 @@ struct Memtable: Sendable {
     ) -> MemtableCursor {
         MemtableCursor(self, from: lower, below: upper, isDescending: isDescending)
     }
+
+    /// Where an entry points to the storage of its key and of its value. Nothing but speed depends on these being right.
+    private static let storageOffsets = [
+        MemoryLayout<Entry>.offset(of: \.key.bytes) ?? 0,
+        (MemoryLayout<Entry>.offset(of: \.state.accepted) ?? 0)
+            + (MemoryLayout<AcceptedCell>.offset(of: \.cell.content) ?? 0),
+    ]
 
     // The entry, its cell in the index, in a run and in a bucket, and the headers of the arrays for key and value.
     private static let entryBytes = MemoryLayout<Entry>.stride + KeyIndex.bytesPerKey + 16 + 64

@@ -1,3 +1,5 @@
+import CSQLite
+
 /// A hash table from keys to the numbers of their entries in an array that its owner keeps. Open addressing with linear
 /// probing; a cell holds 32 bits of the key's token and the entry's number, so that most probes touch one cache line.
 struct KeyIndex: Sendable {
@@ -29,6 +31,13 @@ struct KeyIndex: Sendable {
                 if matches(number) { return number }
             }
             at = (at &+ 1) & mask
+        }
+    }
+
+    /// Has the processor load the cell at which the search for a token begins.
+    func prefetch(_ token: UInt64) {
+        cells.withUnsafeBufferPointer {
+            stormo_prefetch($0.baseAddress?.advanced(by: Int(truncatingIfNeeded: token >> 32) & mask))
         }
     }
 
