@@ -16,6 +16,8 @@ package enum Mutation: String, CaseIterable, Sendable {
     case acceptIgnoresPromise
     /// An accept is decided without the stored state although that may have a higher ballot.
     case acceptsAllUnread
+    /// A scan does without a whole zone, although two replicas of a key may be in it.
+    case scanSkipsSharedZone
     /// Replies leave before their state is durable.
     case answerBeforeDurable
     /// Reads leave before the state they report is durable.

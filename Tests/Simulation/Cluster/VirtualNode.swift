@@ -27,8 +27,10 @@ final class VirtualNode {
     var tickedMs: UInt64 = 0
     private let id: NodeID
     private let name: String
+    private let zone: String
 
-    init(id: NodeID, name: String? = nil) {
+    init(id: NodeID, name: String? = nil, zone: String = "") {
+        self.zone = zone
         self.id = id
         self.name = name ?? "n\(id.rawValue)"
     }
@@ -39,7 +41,7 @@ final class VirtualNode {
     var identity: PeerIdentity {
         PeerIdentity(
             role: .node, id: id, name: name, incarnation: UInt64(max(run, 1)),
-            address: "n\(id.rawValue):1")
+            address: "n\(id.rawValue):1", zone: zone)
     }
 
     /// Hands an input to the core. Returns a read of it that would have blocked on a real disk.

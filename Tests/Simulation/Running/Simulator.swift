@@ -63,7 +63,8 @@ package final class Simulator: ClusterObserver {
         dice = Dice(seed: scenario.seed, Scenario.chanceDice, scenario.reduction.jitter)
         var network = Dice(seed: scenario.seed, Scenario.networkDice, scenario.reduction.jitter)
         cluster = VirtualCluster(
-            count: scenario.allNodes, initialMembers: scenario.nodes, seed: network.number(), limits: scenario.limits)
+            count: scenario.allNodes, initialMembers: scenario.nodes, seed: network.number(), limits: scenario.limits,
+            zones: scenario.zones)
         cluster.isTracing = isTracing
         cluster.tracesDetails = true
         cluster.skipsIdleTicks = scenario.limits.idleTickMs > 0

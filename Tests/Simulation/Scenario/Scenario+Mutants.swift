@@ -12,6 +12,7 @@ extension Scenario {
         case .node(.parkedRequestIgnoresAge): hasStalledReads && limits.operationAgeMaxMs <= 3_000
         case .node(.expiryListedDespitePromise):
             [OperationKind.putExpiring, .list].allSatisfy { kind in clients.joined().contains { $0.kind == kind } }
+        case .node(.scanSkipsSharedZone): zones == 2 && clients.joined().contains { $0.kind == .list }
         default: true
         }
     }

@@ -17,6 +17,8 @@ package struct Scenario: Sendable {
     var nodes = 3
     /// Nodes that are there and hold nothing at first.
     var spares = 0
+    /// Zones over which the nodes are spread.
+    var zones = 1
     var limits = CoreLimits()
     var weather = Weather()
     var syncMs: ClosedRange<UInt64> = 1...2
@@ -63,6 +65,7 @@ package struct Scenario: Sendable {
         // Reads fail for moments only.
         limits.repair.hintUnreadablePauseMs = limits.repair.hintRetryPauseMs
         drawIdleness()
+        drawZones()
         drawFaults()
         if workload == .logs { drawLogMoves() }
         drawRollbacks()
@@ -233,7 +236,7 @@ extension Scenario: CustomStringConvertible {
         let kinds = kinds.map(\.rawValue).sorted().joined(separator: " ")
         let keys = keys.values.reduce(0) { $0 + $1.count }
         return
-            "scenario \(seed): \(isDense ? "dense, " : "")\(aim == .nothing ? "" : "for \(aim), ")\(nodes)+\(spares) nodes, \(limits.replicationFactor) copies, \(keys) keys, "
+            "scenario \(seed): \(isDense ? "dense, " : "")\(aim == .nothing ? "" : "for \(aim), ")\(nodes)+\(spares) nodes in \(zones) zones, \(limits.replicationFactor) copies, \(keys) keys, "
             + "\(clients.count) clients with \(clients.reduce(0) { $0 + $1.count }) operations; drift \(limits.clockDriftMaxMs), "
             + "operations \(limits.operationTimeoutMs), age \(limits.operationAgeMaxMs), grace \(limits.graceMs), "
             + "repair \(limits.repair.repairIntervalMs) ms; skews \(skewMs); \(weather); \(kinds)"

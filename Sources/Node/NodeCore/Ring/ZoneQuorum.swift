@@ -25,7 +25,7 @@ struct ZoneQuorum {
                 zones.append((member.zone, bit))
             }
         }
-        groups = zones.count >= layout.replicas ? zones.map(\.bits) : singles
+        groups = zones.count >= layout.replicas || Mutation.scanSkipsSharedZone.isOn ? zones.map(\.bits) : singles
         needed = groups.count - (layout.replicas - layout.quorum)
     }
 
