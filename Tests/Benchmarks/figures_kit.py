@@ -50,7 +50,8 @@ def markdown(rows):
 class Cluster:
     """The processes of one `stormo up`."""
 
-    def __init__(self, program, data, supervisor):
+    def __init__(self, program, data, supervisor, log):
+        self.log = log
         self.program = program
         self.data = data
         self.supervisor = supervisor
@@ -88,7 +89,7 @@ class Cluster:
         deadline = time.monotonic() + HEALTHY_SECONDS_MAX
         while not condition():
             if self.supervisor.poll() is not None or time.monotonic() > deadline:
-                raise SystemExit(f"the cluster is not healthy:\n{(self.data.parent / 'up.log').read_text()}")
+                raise SystemExit(f"the cluster is not healthy:\n{self.log.read_text()}")
             time.sleep(0.3)
 
     def is_healthy(self):
@@ -97,14 +98,14 @@ class Cluster:
 
 
 @contextlib.contextmanager
-def local_cluster(program, *flags, **environment):
+def local_cluster(program, *flags, data=None, **environment):
     with tempfile.TemporaryDirectory(prefix="stormo-figures-") as folder:
-        data, log = pathlib.Path(folder, "data"), pathlib.Path(folder, "up.log")
+        data, log = data or pathlib.Path(folder, "data"), pathlib.Path(folder, "up.log")
         with log.open("w") as file:
             command = [program, "up", "--http", "0", "--data", data, *map(str, flags)]
             supervisor = subprocess.Popen(command, env=os.environ | environment, stdout=file, stderr=subprocess.STDOUT)
         try:
-            cluster = Cluster(program, data, supervisor)
+            cluster = Cluster(program, data, supervisor, log)
             cluster.wait_until(lambda: " ready" in log.read_text())
             yield cluster
         finally:
