@@ -55,7 +55,7 @@ struct Application {
 /// The applications of the program; `Sources/Stormo/Applications.swift` lists the same.
 let applications = [
     Application(name: "DroneDispatch", uses: [yams]),
-    Application(name: "EnergyGuard", uses: [deque, nioCore, nioPosix, nioHTTP1, nioSSL]),
+    Application(name: "EnergyGuard", uses: ["CMosquitto", deque, nioCore, nioPosix, nioHTTP1, nioSSL]),
 ]
 /// Applications that are compiled and tested, and are not part of the program.
 let examples = [Application(name: "GuestBook")]
@@ -175,7 +175,11 @@ let package = Package(
         // Agents: the applications. Each has its rules, its agents, and what it adds to gateways and settings.
         library(
             "ApplicationKit", "Agents/ApplicationKit",
-            ["Gateway", "Settings", "JSON", "StormoClient", "Wire", "WireTransport", arguments, logging, lifecycle]),
+            [
+                "Gateway", "Settings", "JSON", "StormoClient", "Wire", "WireTransport", arguments, logging, lifecycle,
+                nioCore, nioPosix, nioHTTP1, nioSSL,
+            ]),
+        .systemLibrary(name: "CMosquitto", path: "Sources/CMosquitto", providers: [.apt(["libmosquitto-dev"])]),
 
         // The command: arguments, configuration, composition. The program is its main function.
         .target(
