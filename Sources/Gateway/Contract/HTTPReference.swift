@@ -85,6 +85,9 @@ package enum HTTPReference {
             let place = parameter.place == .query ? "" : " (\(parameter.place.rawValue))"
             lines.append(item(parameter.name + place, parameter.schema, isRequired: parameter.isRequired))
         }
+        if let bytesMax = operation.fileBytesMax {
+            lines += ["", "Body: a file of up to \(bytesMax >> 20) MiB, as `\(FileBody.mediaType)`."]
+        }
         if let body = operation.body {
             lines += ["", "Body\(body.example.map { ", for example `\($0)`" } ?? ""):", ""] + members(of: body)
         }

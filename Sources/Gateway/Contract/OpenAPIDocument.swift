@@ -112,7 +112,13 @@ enum OpenAPIDocument {
                     }
                 }
             }
-            if let body = operation.body {
+            if route.body == .file {
+                writer.name("requestBody")
+                writer.object { writer in
+                    writer.member("required", true)
+                    writer.content(FileBody.mediaType, .file, &components)
+                }
+            } else if let body = operation.body {
                 writer.name("requestBody")
                 writer.object { writer in
                     writer.member("required", true)
@@ -225,6 +231,10 @@ extension Route {
             add(.unauthorized, "invalid_token", "the token is invalid, expired or revoked")
             add(.forbidden, "forbidden", "the token's role or grants do not permit the request")
             add(.tooManyRequests, "rate_limited", "too many requests")
+        }
+        if let bytesMax = operation.fileBytesMax {
+            add(.contentTooLarge, "body_too_large", "the file is over \(bytesMax >> 20) MiB")
+            add(.unsupportedMediaType, "unsupported_media_type", "the body has no type, or that of a form")
         }
         if operation.body != nil {
             add(.badRequest, "malformed_json", "the body is not JSON")

@@ -140,11 +140,20 @@ package struct Operation: Sendable {
         return operation
     }
 
-    /// The longest body that it accepts, in bytes.
-    func bodyBytesMax(_ limits: GatewayLimits) -> Int {
-        max(limits.bodyBytesMax, valuesInBody * limits.valueTextBytesMax)
+    /// The same for a call whose body is a file of up to `bytesMax` bytes, which the handler finds unparsed in ``Call/body``.
+    package func takingFile(bytesMax: Int) -> Operation {
+        var operation = self
+        operation.fileBytesMax = bytesMax
+        return operation
     }
 
+    /// The longest body that it accepts, in bytes.
+    func bodyBytesMax(_ limits: GatewayLimits) -> Int {
+        fileBytesMax ?? max(limits.bodyBytesMax, valuesInBody * limits.valueTextBytesMax)
+    }
+
+    /// See ``takingFile(bytesMax:)``.
+    private(set) var fileBytesMax: Int?
     /// See ``carryingValues(_:)``.
     private var valuesInBody = 0
     /// See ``takingNonFinite``.

@@ -71,6 +71,8 @@ package struct Schema: Sendable {
     package static let text = Schema(.text(Text()))
     /// A moment in RFC 3339.
     package static let moment = Schema(.text(Text(format: "date-time")))
+    /// The bytes of a file.
+    static let file = Schema(.text(Text(format: "binary")))
     /// A moment as requests may give it: in RFC 3339, or in seconds since 1970.
     package static let time = either([
         moment, number(0...253_402_300_799).described("Seconds since 1970."),

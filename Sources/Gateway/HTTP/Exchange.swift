@@ -72,15 +72,16 @@ final class Exchange {
             self.grants = grants
         }
         if route.isStream, headers.method == .head { return .answered(.events { _ in }) }
-        if route.body == .json {
-            if let problem = headers.bodyProblem { throw problem }
+        if route.body != .none {
+            let problem = route.body == .file ? FileBody.problem(with: headers.fields) : headers.bodyProblem
+            if let problem { throw problem }
             allowance = BodyAllowance(
                 for: route.operation, client: identity.name, limits: pipeline.configuration.limits,
                 largeBodies: pipeline.largeBodies)
             try allowance?.admit(headers.bodyBytes ?? 0)
         }
         self.call = consume call
-        return .admitted(readsBody: route.body == .json)
+        return .admitted(readsBody: route.body != .none)
     }
 
     private func limitRate(of identity: Identity?, _ route: Route) throws(Problem) {

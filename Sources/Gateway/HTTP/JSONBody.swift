@@ -5,16 +5,22 @@ import JSON
 enum JSONBody {
     /// The 415 for a body that cannot be JSON by its headers; nil if it can.
     static func problem(with headers: HTTPFields) -> Problem? {
-        if let encoding = headers[.contentEncoding]?.lowercased(), !["", "identity"].contains(encoding) {
-            return Problem(
-                .unsupportedMediaType, "unsupported_encoding", "The body is encoded",
-                "found Content-Encoding \(encoding.prefix(64)): send the body as it is, without compression",
-                headers: [.acceptEncoding: "identity"])
-        }
+        if let problem = encodingProblem(with: headers) { return problem }
         guard !isJSON(headers[.contentType]) else { return nil }
         return Problem(
             .unsupportedMediaType, "unsupported_media_type", "The body is not declared as JSON",
             "send it with Content-Type: application/json")
+    }
+
+    /// The 415 for a compressed body; nil for any other.
+    static func encodingProblem(with headers: HTTPFields) -> Problem? {
+        guard let encoding = headers[.contentEncoding]?.lowercased(), !["", "identity"].contains(encoding) else {
+            return nil
+        }
+        return Problem(
+            .unsupportedMediaType, "unsupported_encoding", "The body is encoded",
+            "found Content-Encoding \(encoding.prefix(64)): send the body as it is, without compression",
+            headers: [.acceptEncoding: "identity"])
     }
 
     /// Parses a complete body; throws 400 for one that is not JSON.

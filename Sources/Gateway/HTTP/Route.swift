@@ -26,6 +26,8 @@ package final class Route: Sendable {
         case none
         /// JSON, checked before the handler is called.
         case json
+        /// The bytes of a file: see ``Operation/takingFile(bytesMax:)``.
+        case file
     }
 
     /// The method.
@@ -79,7 +81,7 @@ package final class Route: Sendable {
         self.role = role
         self.resources = resources
         self.operation = operation
-        self.body = operation?.body == nil ? body : .json
+        self.body = operation?.fileBytesMax != nil ? .file : operation?.body == nil ? body : .json
         self.isStream = isStream || operation?.isStream == true
         self.handler = handler
     }

@@ -84,7 +84,8 @@ function details(description, method, path, operation) {
 /** The form that makes the call, with its answer below. */
 function form(description, method, path, operation) {
     const inputs = (operation.parameters ?? []).map((parameter) => ({ parameter, input: field(description, parameter) }));
-    const schema = operation.requestBody?.content["application/json"].schema;
+    const schema = operation.requestBody?.content["application/json"]?.schema;
+    const file = operation.requestBody && !schema ? el("input", { type: "file", "aria-label": "Body" }) : null;
     const example = schema && resolve(description, schema).examples?.[0];
     const body = schema ? el("textarea", { name: "body", spellcheck: "false", "aria-label": "Body" }) : null;
     if (body) {
@@ -102,7 +103,7 @@ function form(description, method, path, operation) {
                 `${parameter.name}${parameter.required ? "" : " (optional)"}`, input,
                 parameter.description ? el("small", {}, parameter.description.replaceAll("`", "")) : null)))
             : null,
-        body,
+        body ?? file,
         el("div", { class: "actions" }, submit, stop),
         command, result);
 
@@ -118,7 +119,8 @@ function form(description, method, path, operation) {
         }
         if (query.size > 0) address += `?${query}`;
         if (body) headers["Content-Type"] = "application/json";
-        return { address, headers, body: body?.value };
+        if (file) headers["Content-Type"] = "application/octet-stream";
+        return { address, headers, body: file ? file.files[0] ?? new File([], "FILE") : body?.value };
     };
     const renew = () => setText(command, curl(method, request(), operation.security.length > 0));
     node.addEventListener("input", renew);
@@ -157,7 +159,8 @@ function curl(method, { address, headers, body }, needsToken) {
     const parts = ["curl", method === "get" ? "" : `-X ${method.toUpperCase()}`, quoted(location.origin + address)];
     if (needsToken) parts.push('-H "Authorization: Bearer $TOKEN"');
     for (const [name, value] of Object.entries(headers)) parts.push(`-H ${quoted(`${name}: ${value}`)}`);
-    if (body !== undefined) parts.push(`-d ${quoted(body.replaceAll(/\s*\n\s*/g, ""))}`);
+    if (body instanceof File) parts.push(`--data-binary ${quoted(`@${body.name}`)}`);
+    else if (body !== undefined) parts.push(`-d ${quoted(body.replaceAll(/\s*\n\s*/g, ""))}`);
     return parts.filter(Boolean).join(" ");
 }
 

@@ -6,7 +6,7 @@ const CALL_TIMEOUT_MS = 10_000;
 
 /** A call that failed: what the gateway said, or that it could not be reached (`status` 0). */
 export class Problem extends Error {
-    constructor({ status, code, title, detail, fields = [], retryAfterMs = null }) {
+    constructor({ status, code, title, detail, fields = [], retryAfterMs = null, document = {} }) {
         super(detail || title);
         this.name = "Problem";
         this.status = status;
@@ -16,6 +16,8 @@ export class Problem extends Error {
         /** Names of the fields that were refused, each with its reason: `[{name, reason}]`. */
         this.fields = fields;
         this.retryAfterMs = retryAfterMs;
+        /** The whole problem document, for the members that only some problems have. */
+        this.document = document;
     }
 
     /** True when nobody answered, rather than answered with a refusal. */
@@ -43,6 +45,7 @@ export class Problem extends Error {
             detail: typeof body.detail === "string" ? body.detail : "",
             fields: readFields(body.errors),
             retryAfterMs: Number.isFinite(retryAfter) ? retryAfter * 1_000 : null,
+            document: body,
         });
     }
 }
