@@ -33,11 +33,13 @@ import Wire
         return readings.map { reading in
             defer { before = reading }
             let step = before.flatMap { before in
-                reading.kwh >= before.kwh
+                (reading.kwh ?? .nan) >= (before.kwh ?? .nan)
                     ? EnergyRegister.Step(
-                        kwh: reading.kwh - before.kwh, elapsedMs: reading.timestampMs - before.timestampMs) : nil
+                        kwh: (reading.kwh ?? .nan) - (before.kwh ?? .nan),
+                        elapsedMs: reading.timestampMs - before.timestampMs) : nil
             }
-            return Observation(reading, atMs: reading.timestampMs, step: step, usualMs: nil, usedKwh: reading.kwh)
+            return Observation(
+                reading, atMs: reading.timestampMs, step: step, usualMs: nil, usedKwh: reading.kwh ?? .nan)
         }
     }
 
@@ -67,10 +69,13 @@ import Wire
             let parts = calendar.dateComponents([.weekday, .hour, .minute], from: date)
             let weekday = (try #require(parts.weekday) + 5) % 7
             let slot = try #require(parts.hour) * 2 + (try #require(parts.minute) >= 30 ? 1 : 0)
-            var values: [(Metric, Double)] = [(.kw, reading.kw), (.amp, reading.amp), (.volt, reading.volt)]
+            var values: [(Metric, Double)] = [
+                (.kw, reading.kw ?? .nan), (.amp, reading.amp ?? .nan), (.volt, reading.volt ?? .nan),
+            ]
             if index > 0, index != readings.count / 2 {
                 // To a microwatt-hour.
-                values.append((.dkwh, ((reading.kwh - readings[index - 1].kwh) * 1e9).rounded() / 1e9))
+                values.append(
+                    (.dkwh, (((reading.kwh ?? .nan) - (readings[index - 1].kwh ?? .nan)) * 1e9).rounded() / 1e9))
             }
             for (metric, value) in values {
                 groups[weekday * 48 + slot, default: [:]][metric, default: []].append(value)
@@ -240,7 +245,7 @@ import Wire
             let bytes = (try? EnergyJSON.encode(PackedNumbers(numbers))) ?? []
             return (try? EnergyJSON.decode(ObservationList.self, bytes)) != nil
         }
-        #expect(read([1, 1, 1, 1, .nan, 1]) && !read([1, .nan, 1, 1, 1, 1]) && !read([1, 1, 1, 1, 1]))
+        #expect(read([1, .nan, .nan, .nan, .nan, 1]) && !read([1, 1, 1, 1, 1, .nan]) && !read([1, 1, 1, 1, 1]))
         #expect(!read([1e18, 1, 1, 1, 1, 1]) && !read([1, 1, 1, 1, 1, .infinity]))
         for count in [5, 6, 7] {
             let bytes = try EnergyJSON.encode(["series": PackedSeries(Array(repeating: [1, 2], count: count))])

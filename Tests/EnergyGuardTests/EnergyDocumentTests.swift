@@ -59,7 +59,8 @@ import Wire
     @Test func everyBadMemberIsNamed() {
         #expect(
             badFields(
-                #"{"piano":"1","sensore1_kwh":"1000","sensore2_kw":null,"sensore3_corrente":[],"timestamp":"noon"}"#)
+                #"{"piano":"1","sensore1_kwh":"1000","sensore2_kw":true,"sensore3_corrente":[],"sensore3_tensione":{},"timestamp":"noon"}"#
+            )
                 == [
                     "piano", "sensore1_kwh", "sensore2_kw", "sensore3_corrente", "sensore3_tensione", "timestamp",
                 ])

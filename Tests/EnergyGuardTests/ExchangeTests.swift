@@ -11,7 +11,8 @@ import Testing
     private func read(_ meter: ImportedMeter, _ fields: [String: String]) -> String {
         do throws(ImportedMeter.Problem) {
             let reading = try meter.reading(nowMs: now) { fields[$0] ?? "" }
-            return "\(reading.piano) \(reading.kwh) \(reading.kw) \(reading.amp) \(reading.volt) \(reading.timestampMs)"
+            let values = [reading.kwh, reading.kw, reading.amp, reading.volt].map { $0?.description ?? "-" }
+            return "\(reading.piano) \(values.joined(separator: " ")) \(reading.timestampMs)"
         } catch {
             return error.description
         }

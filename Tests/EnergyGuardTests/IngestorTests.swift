@@ -56,7 +56,7 @@ import Wire
         #expect(plan.readings.count == 1)
         #expect(plan.dead.map(\.index) == [0, 2, 3, 4])
         #expect(plan.dead[0].reason.hasPrefix("not JSON"))
-        #expect(plan.dead[1].reason.contains("sensore2_kw: is missing"))
+        #expect(plan.dead[1].reason.contains("timestamp: is missing"))
         #expect(plan.dead[2].reason.contains("timestamp"))
     }
 

@@ -11,8 +11,8 @@ struct MeanPowerTests {
             readings.map { minute, kwh in
                 Reading(piano: 1, kwh: kwh, kw: 0, amp: 0, volt: 230, timestampMs: minute * 60_000)
             })
-        #expect(filled.allSatisfy { abs($0.amp - $0.kw * 1_000 / 230) < 1e-9 })
-        return filled.map { ($0.kw * 100).rounded() / 100 }
+        #expect(filled.allSatisfy { abs(($0.amp ?? .nan) - ($0.kw ?? .nan) * 1_000 / 230) < 1e-9 })
+        return filled.compactMap(\.kw).map { ($0 * 100).rounded() / 100 }
     }
 
     @Test func thePowerIsWhatTheRegisterMovedBy() {

@@ -53,17 +53,17 @@ struct TestGenerator: RandomNumberGenerator {
         let now = monday + 48 * 3_600_000
         #expect(readings.allSatisfy { $0.problems(nowMs: now, limits: ReadingLimits()).isEmpty })
         for floor in 1...3 {
-            let registers = readings.filter { $0.piano == floor }.map(\.kwh)
+            let registers = readings.filter { $0.piano == floor }.compactMap(\.kwh)
             #expect(zip(registers, registers.dropFirst()).allSatisfy { $0 <= $1 })
             #expect(registers.first == 1_000)
             #expect((registers.last ?? 0) > 1_050)
         }
     }
 
-    @Test func currentAndVoltageFitThePower() {
-        for reading in run(hours: 24).readings where reading.kw > 1 {
-            let apparent = 3.0.squareRoot() * reading.volt * reading.amp / 1_000
-            #expect(abs(apparent * 0.92 / reading.kw - 1) < 0.01)
+    @Test func currentAndVoltageFitThePower() throws {
+        for reading in run(hours: 24).readings where try #require(reading.kw) > 1 {
+            let apparent = 3.0.squareRoot() * (reading.volt ?? .nan) * (reading.amp ?? .nan) / 1_000
+            #expect(abs(apparent * 0.92 / (reading.kw ?? .nan) - 1) < 0.01)
         }
     }
 
@@ -99,7 +99,8 @@ struct TestGenerator: RandomNumberGenerator {
         let readings = run(floors: [1], hours: 7 * 24) { $0.anomalyRate = 0 }.readings
         func mean(day: Int64, hour: Int64) -> Double {
             let from = monday + (day * 24 + hour) * 3_600_000
-            let inside = readings.filter { $0.timestampMs >= from && $0.timestampMs < from + 3_600_000 }.map(\.kw)
+            let inside = readings.filter { $0.timestampMs >= from && $0.timestampMs < from + 3_600_000 }.compactMap(
+                \.kw)
             return inside.reduce(0, +) / Double(inside.count)
         }
         #expect(mean(day: 1, hour: 11) > 3 * mean(day: 1, hour: 3))

@@ -16,7 +16,7 @@ struct PowerSumTests {
         sum.begin(1, after: newest)
         let filled = sum.filled(rows)
         #expect(sum.knows(1) && sum.endsMs[1] == max(rows.last?.timestampMs ?? 0, newest?.timestampMs ?? 0))
-        return filled.map(\.kwh)
+        return filled.compactMap(\.kwh)
     }
 
     private func known(_ quarter: Int64, kwh: Double) -> Reading {

@@ -189,7 +189,7 @@ func householdText() -> String {
         #expect(second.count == series.samples.count)
         #expect(second.first?.timestampMs == series.samples[0].timestampMs + 420_000)
         #expect(abs((second.last?.kwh ?? 0) - (1_000 + 0.8 * 55.9028)) < 0.000_05)
-        #expect(abs((second.map(\.kw).max() ?? 0) - 0.8 * 5.563) < 0.000_6)
+        #expect(abs((second.compactMap(\.kw).max() ?? 0) - 0.8 * 5.563) < 0.000_6)
     }
 
     @Test func theSpeedFactorShortensTheReplayNotTheData() throws {
@@ -280,7 +280,8 @@ func householdText() -> String {
             #expect(after.count >= whole.count - before.count - 2)
             #expect(after.allSatisfy { $0.reading.timestampMs <= $0.clockMs })
             for entry in after {
-                #expect(entry.reading.kwh >= registers[entry.reading.piano] ?? 0, "floor \(entry.reading.piano)")
+                #expect(
+                    entry.reading.kwh ?? .nan >= registers[entry.reading.piano] ?? 0, "floor \(entry.reading.piano)")
                 registers[entry.reading.piano] = entry.reading.kwh
             }
         }

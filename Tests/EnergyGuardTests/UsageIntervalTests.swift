@@ -22,7 +22,7 @@ struct UsageIntervalTests {
         usage.begin(1, after: newest)
         let outcome = usage.readings(of: rows, nowMs: Self.nowMs)
         return outcome.readings.map { reading in
-            "\(Double(reading.timestampMs - Self.start) / 3_600_000):\(reading.kwh):\((reading.kw * 100).rounded() / 100)"
+            "\(Double(reading.timestampMs - Self.start) / 3_600_000):\(reading.kwh ?? .nan):\(((reading.kw ?? .nan) * 100).rounded() / 100)"
         } + (outcome.missing > 0 ? ["missing \(outcome.missing)"] : []) + outcome.problems.map { _ in "problem" }
     }
 

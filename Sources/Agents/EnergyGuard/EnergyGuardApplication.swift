@@ -6,8 +6,14 @@ import StormoClient
 
 /// EnergyGuard: the meters of a building, what is unusual about them, and whom to notify.
 package enum EnergyGuardApplication: Application {
+    /// The parts of the application, in the order of their agents, commands and routes.
+    static let features: [any EnergyFeature.Type] = [
+        MetersFeature.self, ConsumptionFeature.self, FilesFeature.self, AlertsFeature.self, BuildingFeature.self,
+        DetectionFeature.self,
+    ]
+
     package static let name = "energy"
-    package static let agents: [any Agent.Type] = [IngestorAgent.self, DetectorAgent.self, SensorSimulatorAgent.self]
+    package static let agents: [any Agent.Type] = features.flatMap { $0.agents }
     package static let commands: [any ParsableCommand.Type] = [EnergyCommand.self]
     package static let pages = [Page(path: "/dashboard/energy", title: "Energy", file: "energy.html")]
     /// Grants can name a floor by its number.
@@ -21,18 +27,9 @@ package enum EnergyGuardApplication: Application {
         _ gateway: GatewayContext, _ settings: ResolvedSettings
     ) throws(ConfigurationError) -> GatewayExtension {
         let energy = try EnergyStore(settings, client: gateway.client, logger: gateway.logger)
-        let stream = gateway.stream("anomalies", of: AlertRoutes.sources) { () async throws(ClientError) in
-            try await energy.makeTopics()
-        }
-        let alerts = AlertRoutes(
-            energy: energy, stream: stream, broadcastToken: try settings.optional(EnergyGuardSettings.broadcastToken))
+        let context = EnergyGateway(gateway: gateway, energy: energy, settings: settings)
         var addition = GatewayExtension(pagesOf: Self.self)
-        addition.routes =
-            ReadingRoutes(gateway: gateway, energy: energy).routes
-            + ThresholdRoutes(gateway: gateway, energy: energy).routes + alerts.routes
-            + NotificationRoutes(gateway: gateway, energy: energy).routes + SilenceRoutes(energy: energy).routes
-        addition.streams = [stream]
-        addition.computedKeys = EnergyComputedKeys(energy: energy)
+        for feature in features { try feature.extend(&addition, context) }
         return addition
     }
 }

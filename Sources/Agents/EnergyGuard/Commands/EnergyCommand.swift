@@ -7,7 +7,7 @@ import StormoClient
 struct EnergyCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "energy", abstract: "Import meter readings, fill a building's past, judge the detector.",
-        subcommands: [EnergyImportCommand.self, EnergyBackfillCommand.self, EnergyScoreCommand.self])
+        subcommands: EnergyGuardApplication.features.flatMap { $0.commands })
 }
 
 /// The documents of EnergyGuard for a command.

@@ -173,7 +173,7 @@ package struct ImportedMeter: Sendable {
             // Several that come together were made one after the other.
             timestampMs: isMissing ? max(nowMs, (earlier[piano] ?? 0) + 1) : try moment(shown, after: earlier[piano]))
         if showsUsage, reading.hasRegisterError {
-            throw Problem(description: "expected a usage of 0 kWh or more, found \(reading.kwh)")
+            throw Problem(description: "expected a usage of 0 kWh or more, found \(kwh)")
         }
         let problems = reading.problems(nowMs: nowMs, limits: limits)
         guard problems.isEmpty else {
@@ -300,6 +300,6 @@ extension Reading {
     /// Sets the power of a meter that does not show it, and the current that belongs to it where there is none.
     mutating func fill(kw: Double) {
         self.kw = kw
-        if amp == 0, volt > 0 { amp = kw * 1_000 / volt }
+        if amp == 0, let volt, volt > 0 { amp = kw * 1_000 / volt }
     }
 }

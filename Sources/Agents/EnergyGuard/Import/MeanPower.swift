@@ -31,7 +31,7 @@ package struct MeanPower: Sendable {
         var open: [Int: [Int]] = [:]
         for (index, reading) in readings.enumerated() {
             open[reading.piano, default: []].append(index)
-            guard !reading.hasRegisterError, let kw = close(with: reading) else { continue }
+            guard let kwh = reading.registerKwh, let kw = close(with: reading, kwh: kwh) else { continue }
             for index in open.removeValue(forKey: reading.piano) ?? [] { filled[index].fill(kw: kw) }
         }
         for (floor, indices) in open {
@@ -41,9 +41,9 @@ package struct MeanPower: Sendable {
     }
 
     /// The mean power up to a reading when it is known well enough; the next window begins there.
-    private mutating func close(with reading: Reading) -> Double? {
-        let digit = Self.digitKwh(of: reading.kwh)
-        guard var window = windows[reading.piano], reading.kwh >= window.start.kwh else {
+    private mutating func close(with reading: Reading, kwh: Double) -> Double? {
+        let digit = Self.digitKwh(of: kwh)
+        guard var window = windows[reading.piano], let startKwh = window.start.kwh, kwh >= startKwh else {
             // The register went back: what was drawn before is still the best guess.
             windows[reading.piano] = Window(start: reading, kw: windows[reading.piano]?.kw, digitKwh: digit)
             return nil
@@ -51,7 +51,7 @@ package struct MeanPower: Sendable {
         defer { windows[reading.piano] = window }
         window.digitKwh = min(window.digitKwh, digit)
         let hours = Double(reading.timestampMs - window.start.timestampMs) / 3_600_000
-        let kw = hours > 0 ? (reading.kwh - window.start.kwh) / hours : 0
+        let kw = hours > 0 ? (kwh - startKwh) / hours : 0
         guard hours > 0, window.digitKwh / hours <= max(Self.share * kw, Self.leastKw) else { return nil }
         window.start = reading
         let isConfirmed = window.doubtfulKw.map { kw <= Self.alike * $0 && $0 <= Self.alike * kw } ?? false

@@ -67,10 +67,10 @@ extension MeterSample {
         _ reading: Reading, after last: MeterSample?, _ format: MeterFormat, _ meter: ImportedMeter,
         _ settings: ReplaySettings
     ) throws(ImportedMeter.Problem) {
-        guard !reading.hasRegisterError else {
+        guard let sample = MeterSample(reading, namesFloor: format == .readings) else {
             throw .init(description: "the register is missing, negative or not a number")
         }
-        self.init(reading, namesFloor: format == .readings)
+        self = sample
         guard format != .readings else { return }
         let elapsedMs = last.map { timestampMs - $0.timestampMs }
         if let elapsedMs, elapsedMs <= 0 {

@@ -31,7 +31,7 @@ package struct PowerSum: Sendable {
                 continue
             }
             if let before = newest[reading.piano] ?? nil {
-                filled[index].kwh = before.kwh + Self.energy(from: before, to: reading)
+                filled[index].kwh = (before.kwh ?? 0) + Self.energy(from: before, to: reading)
             }
             newest[reading.piano] = filled[index]
         }
@@ -47,17 +47,17 @@ package struct PowerSum: Sendable {
         guard let first = indices.first, let last = indices.last else { return }
         readings[first].kwh = 0
         for (before, index) in zip(indices, indices.dropFirst()) {
-            readings[index].kwh = readings[before].kwh + energy(from: readings[before], to: readings[index])
+            readings[index].kwh = (readings[before].kwh ?? 0) + energy(from: readings[before], to: readings[index])
         }
-        let beginKwh = known.kwh - readings[last].kwh - energy(from: readings[last], to: known)
+        let beginKwh = (known.kwh ?? 0) - (readings[last].kwh ?? 0) - energy(from: readings[last], to: known)
         guard known.timestampMs - readings[last].timestampMs <= gapMs, beginKwh > 0 else { return }
-        for index in indices { readings[index].kwh += beginKwh }
+        for index in indices { readings[index].kwh? += beginKwh }
     }
 
     /// What was used between two readings, kWh.
     private static func energy(from before: Reading, to next: Reading) -> Double {
         let elapsedMs = next.timestampMs - before.timestampMs
-        guard (1...gapMs).contains(elapsedMs) else { return 0 }
-        return max(0, (before.kw + next.kw) / 2) * Double(elapsedMs) / 3_600_000
+        guard (1...gapMs).contains(elapsedMs), let beforeKw = before.kw, let nextKw = next.kw else { return 0 }
+        return max(0, (beforeKw + nextKw) / 2) * Double(elapsedMs) / 3_600_000
     }
 }

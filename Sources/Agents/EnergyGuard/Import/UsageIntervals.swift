@@ -26,6 +26,8 @@ package struct UsageIntervals: Sendable {
         var startMs: Int64
         var endMs: Int64
         var row: Reading
+
+        var kwh: Double { row.kwh ?? 0 }
     }
 
     private enum Length {
@@ -95,7 +97,7 @@ package struct UsageIntervals: Sendable {
         if let last = repeated.last {
             // What ends before is a past of its own.
             let meets = last.endMs == known.endMs || repeated.count < intervals.count
-            let used = repeated.reduce(0) { $0 + $1.row.kwh }
+            let used = repeated.reduce(0) { $0 + $1.kwh }
             var past = Floor(kwh: meets ? max(0, known.kwh - used) : 0)
             for interval in repeated { add(interval, to: &past, &outcome) }
         }
@@ -112,7 +114,7 @@ package struct UsageIntervals: Sendable {
             outcome.readings.append(reading)
         }
         // To a tenth of a watt-hour, so that sums have no more digits than what they are made of.
-        floor.kwh = ((floor.kwh + interval.row.kwh) * 1e4).rounded() / 1e4
+        floor.kwh = ((floor.kwh + interval.kwh) * 1e4).rounded() / 1e4
         floor.endMs = interval.endMs
         (reading.kwh, reading.timestampMs) = (floor.kwh, interval.endMs)
         outcome.readings.append(reading)
@@ -122,13 +124,13 @@ package struct UsageIntervals: Sendable {
     private func checked(_ interval: Interval, _ nowMs: Int64, _ problems: inout [String]) -> Interval? {
         var interval = interval
         let hours = Double(interval.endMs - interval.startMs) / 3_600_000
-        if fillsPower { interval.row.fill(kw: interval.row.kwh / hours) }
+        if fillsPower { interval.row.fill(kw: interval.kwh / hours) }
         var end = interval.row
         end.timestampMs = interval.endMs
         let found = end.problems(nowMs: nowMs, limits: ReadingLimits())
         guard found.isEmpty else {
             let why = found.map(\.description).joined(separator: "; ")
-            problems.append("\(interval.row.kwh) kWh from \(EnergyTime.text(interval.startMs)) on: \(why)")
+            problems.append("\(interval.kwh) kWh from \(EnergyTime.text(interval.startMs)) on: \(why)")
             return nil
         }
         return interval

@@ -82,7 +82,7 @@ struct IngestPlan: Equatable {
     /// The reading in a record's value.
     static func reading(_ value: [UInt8], nowMs: Int64, limits: ReadingLimits) throws(EnergyInputError) -> Reading {
         let input = ReadingInput(try EnergyJSON.value(value))
-        let problems = input.problems + (input.reading?.problems(nowMs: nowMs, limits: limits) ?? [])
+        let problems = input.problems(nowMs: nowMs, limits: limits)
         guard let reading = input.reading, problems.isEmpty else { throw .invalid(problems) }
         return reading
     }

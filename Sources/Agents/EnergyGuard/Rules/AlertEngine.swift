@@ -68,7 +68,7 @@ package struct AlertEngine: Sendable {
         package var alerts: [Alert] = []
         /// Whether the reading came behind newer ones: its alerts may have been reported before.
         package var isLate = false
-        /// Its register, whatever its place in the order; nil if that shows an error code.
+        /// Its register, whatever its place in the order; nil if that is missing or shows an error code.
         package var sample: RegisterSamples.Sample?
         /// What a reading from before the floor's first one says for the baseline.
         package var past: Observation?
@@ -92,9 +92,9 @@ package struct AlertEngine: Sendable {
         let received = min(nowMs, receivedMs ?? nowMs)
         guard received >= state.removedMs ?? .min else { return Evaluation() }
         var evaluation = Evaluation()
-        if !reading.hasRegisterError {
+        if let kwh = reading.registerKwh {
             // A stamp in the future counts at the time of receipt.
-            evaluation.sample = .init(atMs: min(reading.timestampMs, received), kwh: reading.kwh, kw: reading.kw)
+            evaluation.sample = .init(atMs: min(reading.timestampMs, received), kwh: kwh, kw: reading.kw ?? 0)
         }
         let beforeMs = state.clock.lastMs
         guard
@@ -130,7 +130,7 @@ package struct AlertEngine: Sendable {
         state.isHistory = isHistory && state.clock.isInPace != true ? true : nil
         let isFirst = state.register == nil && !reading.hasRegisterError
         let step = state.advanceRegister(to: reading, atMs: atMs)
-        if step == nil, !isFirst { counters.doubtfulRegisters += 1 }
+        if step == nil, !isFirst, reading.kwh != nil { counters.doubtfulRegisters += 1 }
         let usualMs = state.clock.intervalMs ?? elapsedMs
         let observation = Observation(
             reading, atMs: atMs, step: step, usualMs: usualMs, usedKwh: state.register?.usedKwh ?? 0)
@@ -250,7 +250,7 @@ package struct AlertEngine: Sendable {
     ) -> [(AlertType, AlertCondition.Judgement)] {
         AlertType.limits.map { type in
             var limits = limits
-            let value: Double
+            let value: Double?
             switch type {
             case .ampOver: value = reading.amp
             case .voltOver, .voltUnder: value = reading.volt
@@ -260,6 +260,7 @@ package struct AlertEngine: Sendable {
                 limits.dkwh = energyLimit(limits, elapsedMs: step.elapsedMs, usualMs: state.clock.intervalMs)
             default: value = reading.kw
             }
+            guard let value else { return (type, .undecided) }
             let bound = ThresholdBound(type: type, limit: limits, settings: settings.detector)
             if bound.isPassed(by: value) {
                 let finding = Alert.Finding(

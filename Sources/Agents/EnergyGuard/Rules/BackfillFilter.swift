@@ -19,10 +19,12 @@ package struct BackfillFilter: Sendable {
                 return reading.timestampMs < firstMs[floor] ?? .max ? reading : nil
             }
             let isKnown = reading.timestampMs <= newest.timestampMs
-            if isKnown || offsetsKwh[floor] == nil { offsetsKwh[floor] = newest.kwh - reading.kwh }
+            if isKnown || offsetsKwh[floor] == nil, let newestKwh = newest.kwh, let kwh = reading.kwh {
+                offsetsKwh[floor] = newestKwh - kwh
+            }
             if isKnown { return reading.timestampMs < firstMs[floor] ?? .min ? reading : nil }
             var resumed = reading
-            resumed.kwh += offsetsKwh[floor] ?? 0
+            resumed.kwh = reading.kwh.map { $0 + (offsetsKwh[floor] ?? 0) }
             return resumed
         }
     }

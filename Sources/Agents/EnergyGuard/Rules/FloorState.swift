@@ -50,10 +50,10 @@ package struct FloorState: Equatable, Codable, Sendable {
     /// Advances the register to the newest reading, which counts at `atMs`. Returns the energy since the previous reading, or nil
     /// for the first reading and for a value in doubt.
     mutating func advanceRegister(to reading: Reading, atMs: Int64) -> EnergyRegister.Step? {
-        guard !reading.hasRegisterError else { return nil }
-        guard register == nil else { return register?.take(kwh: reading.kwh, kw: reading.kw, atMs: atMs) }
-        first = PackedNumbers([Double(atMs), reading.kwh])
-        register = EnergyRegister(kwh: reading.kwh, atMs: atMs)
+        guard let kwh = reading.registerKwh else { return nil }
+        guard register == nil else { return register?.take(kwh: kwh, kw: reading.kw ?? 0, atMs: atMs) }
+        first = PackedNumbers([Double(atMs), kwh])
+        register = EnergyRegister(kwh: kwh, atMs: atMs)
         return nil
     }
 

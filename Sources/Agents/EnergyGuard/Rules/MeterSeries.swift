@@ -15,10 +15,13 @@ package struct MeterSample: Equatable, Sendable {
     /// The register, kWh: the file's own, or the energy summed up since its beginning.
     package var kwh: Double
 
-    /// Takes a reading's values, and with `namesFloor` its floor.
-    package init(_ reading: Reading, namesFloor: Bool) {
+    /// Takes a reading's values, and with `namesFloor` its floor; nil unless it has all four and no error code.
+    package init?(_ reading: Reading, namesFloor: Bool) {
+        guard let kwh = reading.registerKwh, let kw = reading.kw, let amp = reading.amp, let volt = reading.volt else {
+            return nil
+        }
         piano = namesFloor ? reading.piano : nil
-        (timestampMs, kw, amp, volt, kwh) = (reading.timestampMs, reading.kw, reading.amp, reading.volt, reading.kwh)
+        (timestampMs, self.kw, self.amp, self.volt, self.kwh) = (reading.timestampMs, kw, amp, volt, kwh)
     }
 }
 

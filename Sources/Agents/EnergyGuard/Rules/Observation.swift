@@ -6,13 +6,13 @@ package struct Observation: Equatable, Sendable {
     package let timestampMs: Int64
 
     /// Power, kW.
-    package let kw: Double
+    package let kw: Double?
 
     /// Current, A.
-    package let amp: Double
+    package let amp: Double?
 
     /// Voltage, V.
-    package let volt: Double
+    package let volt: Double?
 
     /// Increase of the register in the usual time between readings, kWh; nil for a floor's first reading and while the register
     /// is in doubt.
@@ -55,11 +55,11 @@ package struct Observation: Equatable, Sendable {
     fileprivate init?(_ numbers: [Double]) {
         guard numbers.count == Self.numberCount, let timestampMs = Int64(exactly: numbers[0]),
             timestampMs.magnitude < 1 << 53, !numbers.contains(where: { $0.isInfinite }),
-            !(numbers[1].isNaN || numbers[2].isNaN || numbers[3].isNaN || numbers[5].isNaN)
+            !numbers[5].isNaN
         else { return nil }
         self.timestampMs = timestampMs
-        (kw, amp, volt, usedKwh) = (numbers[1], numbers[2], numbers[3], numbers[5])
-        dkwh = numbers[4].isNaN ? nil : numbers[4]
+        func known(_ index: Int) -> Double? { numbers[index].isNaN ? nil : numbers[index] }
+        (kw, amp, volt, dkwh, usedKwh) = (known(1), known(2), known(3), known(4), numbers[5])
     }
 }
 
@@ -78,11 +78,12 @@ package struct ObservationList: Equatable, Sendable, Codable {
         case series
     }
 
-    /// Writes six series: time in ms since 1970, kW, A, V, kWh since the one before or NaN, and kWh used.
+    /// Writes six series: time in ms since 1970, kW, A, V, kWh since the one before, and kWh used. NaN is unknown.
     package func encode(to encoder: any Encoder) throws {
         let series: [[Double]] = [
-            observations.map { Double($0.timestampMs) }, observations.map(\.kw), observations.map(\.amp),
-            observations.map(\.volt), observations.map { $0.dkwh ?? .nan }, observations.map(\.usedKwh),
+            observations.map { Double($0.timestampMs) }, observations.map { $0.kw ?? .nan },
+            observations.map { $0.amp ?? .nan },
+            observations.map { $0.volt ?? .nan }, observations.map { $0.dkwh ?? .nan }, observations.map(\.usedKwh),
         ]
         var container = encoder.container(keyedBy: CodingKeys.self)
         try container.encode(PackedSeries(series), forKey: .series)

@@ -17,7 +17,9 @@ extension EnergyStore {
         var full: [Key] = []
         for (floor, readings) in Dictionary(grouping: readings, by: \.piano) {
             full += try await archive(
-                RegisterSamples(readings.map { .init(atMs: $0.timestampMs, kwh: $0.kwh) }), of: register, floor: floor,
+                RegisterSamples(
+                    readings.compactMap { reading in reading.kwh.map { .init(atMs: reading.timestampMs, kwh: $0) } }),
+                of: register, floor: floor,
                 generation: detectorDocument(floor: floor)?.state.removedMs)
         }
         return full

@@ -10,9 +10,11 @@ struct LatestPage: Equatable {
     /// A page without readings.
     init() {}
 
-    /// Reads a document: an array for each floor, with its number, kWh, kW, ampere, volt and the time in ms since 1970.
+    /// Reads a document. `readings` has an array for each complete reading: floor, kWh, kW, ampere, volt and the time in ms since
+    /// 1970. `detailed` has the documents of readings that such an array cannot hold; release 0.1.0 ignores that member.
     init(parsing bytes: [UInt8]) throws(EnergyInputError) {
-        guard case .array(let rows)? = try EnergyJSON.value(bytes)["readings"] else {
+        let page = try EnergyJSON.value(bytes)
+        guard case .array(let rows)? = page["readings"] else {
             throw .malformed("expected an object with readings")
         }
         for row in rows {
@@ -27,22 +29,33 @@ struct LatestPage: Equatable {
                 piano: piano, kwh: numbers[1], kw: numbers[2], amp: numbers[3], volt: numbers[4],
                 timestampMs: timestampMs)
         }
+        guard case .array(let documents)? = page["detailed"] else { return }
+        for document in documents {
+            let input = ReadingInput(document)
+            guard let reading = input.reading else { throw .invalid(input.problems) }
+            newest[reading.piano] = reading
+        }
     }
 
     /// The document, in the order of floors.
     func encoded() -> [UInt8] {
         var writer = JSONWriter(capacity: 32 + newest.count * 64)
+        let readings = newest.values.sorted { $0.piano < $1.piano }
         writer.object {
             $0.name("readings")
             $0.array {
-                for (_, reading) in newest.sorted(by: { $0.key < $1.key }) {
+                for reading in readings where reading.isComplete {
                     $0.array {
                         $0.integer(reading.piano)
-                        for value in [reading.kwh, reading.kw, reading.amp, reading.volt] { $0.double(value) }
+                        for case let value? in [reading.kwh, reading.kw, reading.amp, reading.volt] { $0.double(value) }
                         $0.integer(reading.timestampMs)
                     }
                 }
             }
+            let detailed = readings.filter { !$0.isComplete || $0.exportedKwh != nil || !$0.phases.isEmpty }
+            guard !detailed.isEmpty else { return }
+            $0.name("detailed")
+            $0.array { for reading in detailed { $0.raw(ReadingDocument(reading).encoded()) } }
         }
         return writer.bytes
     }

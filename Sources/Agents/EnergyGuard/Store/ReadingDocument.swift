@@ -1,32 +1,14 @@
 package import EnergyGuardRules
 package import JSON
 
-/// A reading as JSON, with the field names of the source system.
-package struct ReadingDocument: Equatable, Sendable, Codable {
+/// A reading as it is stored and served. A value that is unknown has no member.
+///
+/// A reading that release 0.1.0 could hold has the same bytes as it had there, and that release ignores the added members.
+package struct ReadingDocument: Equatable, Sendable, Decodable {
     /// The reading.
     package var reading: Reading
 
     package init(_ reading: Reading) { self.reading = reading }
-
-    enum CodingKeys: String, CodingKey {
-        case piano
-        case kwh = "sensore1_kwh"
-        case kw = "sensore2_kw"
-        case amp = "sensore3_corrente"
-        case volt = "sensore3_tensione"
-        case timestamp
-    }
-
-    /// Writes the members of the contract.
-    package func encode(to encoder: any Encoder) throws {
-        var container = encoder.container(keyedBy: CodingKeys.self)
-        try container.encode(reading.piano, forKey: .piano)
-        try container.encode(reading.kwh, forKey: .kwh)
-        try container.encode(reading.kw, forKey: .kw)
-        try container.encode(reading.amp, forKey: .amp)
-        try container.encode(reading.volt, forKey: .volt)
-        try container.encode(EnergyTime.text(reading.timestampMs), forKey: .timestamp)
-    }
 
     /// Reads the members; what is missing or of the wrong type is thrown as ``EnergyInputError/invalid(_:)``.
     package init(from decoder: any Decoder) throws {
@@ -35,16 +17,28 @@ package struct ReadingDocument: Equatable, Sendable, Codable {
         self.reading = reading
     }
 
-    /// The document's bytes, members in the order of their names. By hand: it is done for every reading, several times.
+    /// The document's bytes. They are written without `Encodable` because every reading is encoded several times.
     package func encoded() -> [UInt8] {
         var writer = JSONWriter(capacity: 192)
         writer.object {
-            $0.member(CodingKeys.piano.rawValue, reading.piano)
-            $0.member(CodingKeys.kwh.rawValue, reading.kwh)
-            $0.member(CodingKeys.kw.rawValue, reading.kw)
-            $0.member(CodingKeys.amp.rawValue, reading.amp)
-            $0.member(CodingKeys.volt.rawValue, reading.volt)
-            $0.member(CodingKeys.timestamp.rawValue, EnergyTime.text(reading.timestampMs))
+            $0.member("piano", reading.piano)
+            if let kwh = reading.kwh { $0.member("sensore1_kwh", kwh) }
+            if let kw = reading.kw { $0.member("sensore2_kw", kw) }
+            if let amp = reading.amp { $0.member("sensore3_corrente", amp) }
+            if let volt = reading.volt { $0.member("sensore3_tensione", volt) }
+            $0.member("timestamp", EnergyTime.text(reading.timestampMs))
+            if let exportedKwh = reading.exportedKwh { $0.member("exported_kwh", exportedKwh) }
+            guard !reading.phases.isEmpty else { return }
+            $0.name("phases")
+            $0.array {
+                for phase in reading.phases {
+                    $0.object {
+                        if let kw = phase.kw { $0.member("kw", kw) }
+                        if let amp = phase.amp { $0.member("amps", amp) }
+                        if let volt = phase.volt { $0.member("volts", volt) }
+                    }
+                }
+            }
         }
         return writer.bytes
     }
@@ -82,8 +76,8 @@ package struct ReadingDocument: Equatable, Sendable, Codable {
         var batch = Batch()
         batch.readings.reserveCapacity(values.count)
         for (index, value) in values.enumerated() {
-            let input = ReadingInput(value)
-            let problems = input.problems + (input.reading?.problems(nowMs: nowMs, limits: limits) ?? [])
+            let input = ReadingInput(value, refusesUnknown: true)
+            let problems = input.problems(nowMs: nowMs, limits: limits)
             if let reading = input.reading, problems.isEmpty {
                 batch.readings.append(reading)
                 continue
@@ -94,32 +88,5 @@ package struct ReadingDocument: Equatable, Sendable, Codable {
         }
         guard batch.problems.isEmpty || invalid == .skip else { throw .invalid(batch.problems) }
         return batch
-    }
-}
-
-/// A reading as it came, with all that is wrong about its members.
-struct ReadingInput {
-    /// Nil when a member is missing or of the wrong type.
-    let reading: Reading?
-    let problems: [FieldProblem]
-
-    init(_ json: JSONValue) {
-        guard var fields = FieldReader(json) else {
-            reading = nil
-            problems = [FieldProblem(field: "reading", reason: "expected an object")]
-            return
-        }
-        let piano = fields.integer("piano")
-        let kwh = fields.number("sensore1_kwh")
-        let kw = fields.number("sensore2_kw")
-        let amp = fields.number("sensore3_corrente")
-        let volt = fields.number("sensore3_tensione")
-        let timestampMs = fields.timestamp("timestamp")
-        problems = fields.problems
-        if let piano, let kwh, let kw, let amp, let volt, let timestampMs {
-            reading = Reading(piano: piano, kwh: kwh, kw: kw, amp: amp, volt: volt, timestampMs: timestampMs)
-        } else {
-            reading = nil
-        }
     }
 }

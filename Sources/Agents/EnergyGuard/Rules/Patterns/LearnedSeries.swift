@@ -32,12 +32,13 @@ package struct LearnedSeries: Equatable, Codable, Sendable {
 
     /// Takes in a floor's next observation, made in a half hour of the week (0 to 335).
     package mutating func learn(_ observation: Observation, halfHour: Int, settings: PatternSettings) {
+        guard let kw = observation.kw else { return }
         let atMs = observation.timestampMs
         let elapsedMs = lastMs.map { atMs - $0 } ?? settings.stepMs
         lastMs = atMs
         let fromMs = stepFromMs ?? atMs
         stepFromMs = fromMs
-        sum += observation.kw
+        sum += kw
         readings += 1
         // The next reading will come after as long a time: when it belongs to the next step, this one is whole.
         guard atMs - fromMs + elapsedMs >= settings.stepMs else { return }

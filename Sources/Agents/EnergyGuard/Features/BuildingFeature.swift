@@ -1,0 +1,85 @@
+import ApplicationKit
+import ArgumentParser
+import EnergyGuardRules
+import Logging
+import ServiceLifecycle
+import Settings
+import StormoClient
+
+/// The building as a whole, and the simulated meters that demonstrate it.
+enum BuildingFeature: EnergyFeature {
+    static let agents: [any Agent.Type] = [SensorSimulatorAgent.self]
+    static let commands: [any ParsableCommand.Type] = [EnergyBackfillCommand.self]
+    static let agentSettings = [
+        EnergyGuardSettings.floors.definition, EnergyGuardSettings.interval.definition,
+        EnergyGuardSettings.anomalyRate.definition, EnergyGuardSettings.replay.definition,
+        EnergyGuardSettings.stamps.definition, EnergyGuardSettings.replaySpeed.definition,
+        EnergyGuardSettings.thenLive.definition,
+    ]
+}
+
+/// `stormo agent sensor-sim`.
+enum SensorSimulatorAgent: Agent {
+    static let name = "sensor-sim"
+    static let summary = "Publish the readings of meters: synthetic ones, or those of a file."
+    static let settings = EnergyGuardSettings.shared + BuildingFeature.agentSettings
+
+    static func service(_ context: AgentContext) throws(ConfigurationError) -> any Service {
+        try SensorSimulator(context.settings, client: context.client, logger: context.logger)
+    }
+}
+
+extension EnergyGuardSettings {
+    static let floors = Setting.floors(
+        .energy, "floors", default: "1-3",
+        "Floors that report. The replay of a file of readings takes all floors in the file unless this is set.")
+    static let interval = Setting.duration(
+        .energy, "interval", default: "30s", in: 10...86_400_000,
+        "Time between two readings of one floor.")
+    static let anomalyRate = Setting.number(
+        .energy, "anomaly-rate", default: 0.15, in: 0...1, unit: "of all readings",
+        "Share of synthetic readings that contain an anomaly.")
+    static let replay = Setting.path(
+        .energy, "replay",
+        "Meter file (CSV) to replay instead of synthetic meters; deploy/sample-data/meter.csv is an example.")
+    static let stamps = Setting.choice(
+        .energy, "stamps", default: "shifted", of: ["shifted", "original"],
+        "Timestamps of replayed readings: shifted so that the last one is now, or the original ones.")
+
+    static let replaySpeed = Setting.number(
+        .energy, "replay-speed", default: nil, in: 0.01...1_000_000,
+        "How much faster than real time a meter file is replayed. Default: --speed.")
+    static let thenLive = Setting.toggle(
+        .energy, "then-live",
+        "Go on with synthetic meters on the same floors when a meter file has ended.")
+}
+
+extension SensorSimulator {
+    /// A simulator of meters as the settings say. It logs what is wrong with single lines of a meter file.
+    convenience init(_ settings: ResolvedSettings, client: StormoClient, logger: Logger) throws(ConfigurationError) {
+        let speed = try settings.value(AgentSettings.speed)
+        var shared = try EnergyAgentSettings(settings)
+        let intervalMs = try settings.value(EnergyGuardSettings.interval)
+        shared.rules.simulator.intervalMs = max(1, Int64((Double(intervalMs) / speed).rounded()))
+        shared.rules.simulator.anomalyRate = try settings.value(EnergyGuardSettings.anomalyRate)
+        var configuration = SensorSimulatorConfiguration()
+        configuration.floors = try settings.value(EnergyGuardSettings.floors)
+        if let path = try settings.optional(EnergyGuardSettings.replay) {
+            let series: MeterSeries
+            do { series = try SensorSource.meterFile(path: path, settings: shared.rules.replay) } catch {
+                throw .refused("\(error)")
+            }
+            let stamps = ReplayStamps(rawValue: try settings.value(EnergyGuardSettings.stamps)) ?? .shifted
+            let replaySpeed = try settings.optional(EnergyGuardSettings.replaySpeed) ?? speed
+            configuration.source = .replay(series, speed: replaySpeed, stamps: stamps)
+            configuration.goesOnLive = try settings.value(EnergyGuardSettings.thenLive)
+            // A file of readings names its floors itself, unless somebody names some of them.
+            if !settings.isGiven(EnergyGuardSettings.floors.definition), series.format == .readings {
+                configuration.floors = []
+            }
+        }
+        self.init(
+            store: EnergyStore(client: client, settings: shared, logger: logger), configuration: configuration,
+            logger: logger)
+    }
+}

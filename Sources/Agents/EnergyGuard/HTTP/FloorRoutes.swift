@@ -1,0 +1,150 @@
+import EnergyGuardRules
+import Gateway
+import HTTPTypes
+import JSON
+import StormoClient
+import Wire
+
+/// The routes that list, name and delete floors.
+struct FloorRoutes {
+    let gateway: GatewayContext
+    let energy: EnergyStore
+
+    var routes: [Route] {
+        let (rules, pages) = (energy.settings.rules, gateway.configuration.limits)
+        return [
+            Route(.get, "/floors", .client, .listFloors(rules, pages), touches: .filtered(.floor), floors),
+            Route(.put, "/floors/{n}", .operator, .changeFloor(rules), touches: .closed, change),
+            Route(.delete, "/floors/{n}", .operator, .removeFloor(rules), touches: .closed, remove),
+        ]
+    }
+
+    private func floors(_ call: Call) async throws -> Response {
+        let pageLimits = gateway.configuration.limits
+        let limit = try call.query.integer("limit", in: 1...pageLimits.pageMax) ?? pageLimits.pageDefault
+        let after = try PageCursor.place(.floors, in: call.query).flatMap { Int(String(decoding: $0, as: UTF8.self)) }
+        let find = call.query["find"]
+        var wanted = call.identity.readableFloors
+        if let text = call.query["floors"] {
+            let parts = text.split(separator: ",", omittingEmptySubsequences: false)
+            let numbers = parts.compactMap { $0.count <= 7 && $0.allSatisfy(\.isNumber) ? Int($0) : nil }
+            guard numbers.count == parts.count, numbers.count <= ListedFloor.namedMax else {
+                throw Problem.invalidParameter(
+                    "floors", "expected at most \(ListedFloor.namedMax) numbers, as in 1,2,7")
+            }
+            wanted = wanted?.intersection(numbers) ?? Set(numbers)
+        }
+        let page: [ListedFloor]
+        if let wanted {
+            page = try await energy.floors(numbers: wanted.filter { $0 > after ?? -1 }.sorted())
+                .filter { find.map($0.isCalled) ?? true }
+        } else {
+            page = try await energy.floors(after: after, limit: limit + 1, find: find)
+        }
+        let shown = page.prefix(limit)
+        let latest = try await energy.latestWithHistory(floors: shown.map(\.piano))
+        var items: [(floor: ListedFloor, latest: [UInt8]?, hasHistory: Bool)] = []
+        for (floor, found) in zip(shown, latest) { items.append((floor, found.reading?.encoded(), found.hasHistory)) }
+        return Response.object(capacity: 256 + items.count * 256) {
+            $0.member("count", items.count)
+            $0.name("items")
+            $0.array {
+                for item in items {
+                    $0.object {
+                        $0.member("piano", item.floor.piano)
+                        if let name = item.floor.document.name { $0.member("name", name) }
+                        if item.floor.document.hidden { $0.member("hidden", true) }
+                        if !item.hasHistory { $0.member("history", false) }
+                        $0.name("latest")
+                        if let latest = item.latest { $0.raw(latest) } else { $0.null() }
+                    }
+                }
+            }
+            let last = shown.last.map { Array(String($0.piano).utf8) }
+            $0.member("next_cursor", page.count > limit ? last.map { PageCursor.text(.floors, $0) } : nil)
+        }
+    }
+
+    /// Names, hides or shows a floor.
+    private func change(_ call: Call) async throws -> Response {
+        let floor = try call.floor(energy.settings.rules)
+        var fields = try FieldReader(call)
+        let name = fields.has("name") ? fields.text("name") : nil
+        if let name, name.utf8.count > FloorDocument.nameBytesMax {
+            fields.add("name", "expected at most \(FloorDocument.nameBytesMax) bytes, found \(name.utf8.count)")
+        }
+        let hidden =
+            fields.has("hidden")
+            ? fields.member("hidden", "true or false") { if case .bool(let value) = $0 { value } else { nil } } : nil
+        try fields.check()
+        let clearsName = call.json["name"] == .null
+        guard
+            let document = try await energy.changeFloor(
+                floor,
+                { floor in
+                    if let name { floor.name = name } else if clearsName { floor.name = nil }
+                    if let hidden { floor.hidden = hidden }
+                })
+        else { throw Problem.notFound("floor", "floor \(floor) has never reported") }
+        return Response.object {
+            $0.member("piano", floor)
+            $0.member("name", document.name)
+            $0.member("hidden", document.hidden)
+        }
+    }
+
+    private func remove(_ call: Call) async throws -> Response {
+        let floor = try call.floor(energy.settings.rules)
+        guard try await energy.removeFloor(floor) else {
+            throw Problem.notFound("floor", "floor \(floor) has never reported")
+        }
+        return Response(status: .noContent)
+    }
+}
+
+extension Operation {
+    fileprivate static func listFloors(_ rules: EnergySettings, _ limits: GatewayLimits) -> Operation {
+        Operation(
+            "listFloors", .meters, "Lists floors by number, with their latest readings.",
+            parameters: [
+                .limit(limits), .cursor, .query("find", .text, "A floor number, or part of a floor's name."),
+                .query(
+                    "floors", .text(matching: "^[0-9]{1,7}(,[0-9]{1,7}){0,\(ListedFloor.namedMax - 1)}$"),
+                    "Only these floors, as in `1,2,7`."),
+            ],
+            answers: [
+                .json(
+                    .page(
+                        of: .object([
+                            .required("piano", .floor(rules)), .optional("name", .text), .optional("hidden", .flag),
+                            .optional("history", .flag, "False if only the floor's latest reading is kept."),
+                            .required("latest", .reading(rules).orNull),
+                        ]), [.required("count", .count, "Items on this page.")]))
+            ])
+    }
+
+    fileprivate static func changeFloor(_ rules: EnergySettings) -> Operation {
+        Operation(
+            "changeFloor", .meters, "Names, hides or unhides a floor.", parameters: [.floor(rules)],
+            body: .closed([
+                .optional("name", .text(1...FloorDocument.nameBytesMax).orNull, "Null removes the name."),
+                .optional("hidden", .flag),
+            ]).example(#"{"name":"Kitchen"}"#),
+            answers: [
+                .json(
+                    .object([
+                        .required("piano", .count), .required("name", .text.orNull), .required("hidden", .flag),
+                    ])), .noFloor,
+            ])
+    }
+
+    fileprivate static func removeFloor(_ rules: EnergySettings) -> Operation {
+        Operation(
+            "removeFloor", .meters, "Deletes a floor whose meter was removed.", parameters: [.floor(rules)],
+            answers: [.empty("the floor was deleted"), .noFloor])
+    }
+}
+
+extension PageCursor.List {
+    fileprivate static let floors = PageCursor.List("floors")
+}
