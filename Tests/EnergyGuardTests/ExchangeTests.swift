@@ -117,30 +117,6 @@ import Testing
         #expect(read(meter, ["l1": "1500", "l2": "500"]).hasPrefix("3 0.0 2.0 "))
     }
 
-    @Test func addressesOfWebhooksAreReadOrRefused() throws {
-        let plain = try #require(WebhookURL("http://10.0.0.5:8080/a?b=c"))
-        #expect(plain.host == "10.0.0.5" && plain.port == 8_080 && plain.path == "/a?b=c" && !plain.isSecure)
-        let secure = try #require(WebhookURL("https://example.org"))
-        #expect(secure.port == 443 && secure.path == "/" && secure.isSecure)
-        let six = try #require(WebhookURL("https://[::1]:8443/hook/s3cret#top"))
-        #expect(six.host == "::1" && six.port == 8_443 && six.path == "/hook/s3cret")
-        #expect("\(six)" == "https://[::1]:8443/…")
-        #expect([plain, secure, six].map(\.serverName) == [nil, "example.org", nil])
-        for text in [
-            "http://[::1", "http://[::1]80", "http://[]/", "", "example.org", "ftp://x", "https://", "http://a:b/",
-            "http://a:70000", "http://me@x/", "http://a b/",
-        ] {
-            #expect(WebhookURL(text) == nil, "\(text)")
-        }
-        #expect(WebhookSender.group(of: plain) != WebhookSender.group(of: secure))
-    }
-
-    /// The code was made by `printf '12.{"a":1}' | openssl dgst -sha256 -hmac key`.
-    @Test func aSignatureIsWhatOthersWorkOut() {
-        let signature = WebhookSender.signature(of: Array(#"{"a":1}"#.utf8), secret: "key", atSeconds: 12)
-        #expect(signature == "t=12,v1=7212380e67628554ba59ab20028b53b99d4c7716394eface6e2635bfa1665878")
-    }
-
     @Test func aCorpusIsScoredByItsRules() {
         var score = CorpusScore(CorpusScore.Profile.all[0])
         #expect(score.normalised == nil)

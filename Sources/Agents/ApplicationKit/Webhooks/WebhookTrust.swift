@@ -3,8 +3,8 @@ import Synchronization
 
 /// The TLS settings of webhook requests: the system's certificate authorities, and those of `--webhook-ca`.
 ///
-/// A host without the system's authorities is no reason to end the detector. They are searched again for each request until they
-/// are found, so the waiting alerts are delivered once they are installed.
+/// A host without the system's authorities is no reason to end the agent. They are searched again for each request until they
+/// are found, so the waiting messages are delivered once they are installed.
 final class WebhookTrust: Sendable {
     /// The cause and its remedy, for logs.
     static let missingAuthorities =
@@ -22,7 +22,9 @@ final class WebhookTrust: Sendable {
     init(privateAuthorities: [NIOSSLCertificate]) { self.privateAuthorities = privateAuthorities }
 
     /// Whether the system has a readable bundle of authorities.
-    var hasSystemAuthorities: Bool { systemContext() != nil }
+    private var hasSystemAuthorities: Bool { systemContext() != nil }
+
+    var hasAuthorities: Bool { !privateAuthorities.isEmpty || hasSystemAuthorities }
 
     /// The context for the next connection. Without any authority, every handshake under it fails.
     func context() throws -> NIOSSLContext {

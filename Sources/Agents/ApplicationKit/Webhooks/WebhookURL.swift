@@ -1,16 +1,18 @@
 import NIOCore
 
-/// An address that alerts are posted to.
+/// The address of a webhook.
 package struct WebhookURL: Hashable, Sendable, CustomStringConvertible {
-    let isSecure: Bool
+    /// Whether the scheme is `https`.
+    package let isSecure: Bool
     /// Host and port as they were given, for the `Host` header.
     let authority: String
     /// A name or an address, without brackets.
     let host: String
     let port: Int
-    let path: String
-    /// The whole address as it was given.
-    let text: String
+    /// The path with its query.
+    package let path: String
+    /// The whole address as it was given. It is a secret.
+    package let text: String
 
     /// Reads `http://host:port/path` or `https://…`, with an IPv6 address in brackets; nil for anything else.
     package init?(_ text: String) {
@@ -37,6 +39,25 @@ package struct WebhookURL: Hashable, Sendable, CustomStringConvertible {
     /// The name for TLS to indicate; nil for an address, which must not be sent (RFC 6066, section 3).
     var serverName: String? { (try? SocketAddress(ipAddress: host, port: port)) == nil ? host : nil }
 
+    /// Returns the address that a reference such as a `Location` header names, relative to this one (RFC 3986, section 5.2).
+    /// Dot segments are left to the server.
+    package func resolving(_ reference: String) -> WebhookURL? {
+        let head = reference.prefix { !"/?#".contains($0) }
+        if head.contains(":") { return WebhookURL(head.lowercased() + reference.dropFirst(head.count)) }
+        if reference.hasPrefix("//") { return WebhookURL("\(scheme):\(reference)") }
+        let file = path.prefix { $0 != "?" }
+        let base: Substring
+        switch reference.first {
+        case nil, "#": return nil
+        case "/": base = ""
+        case "?": base = file
+        default: base = file[...(file.lastIndex(of: "/") ?? file.startIndex)]
+        }
+        return WebhookURL("\(scheme)://\(authority)\(base)\(reference)")
+    }
+
+    private var scheme: String { isSecure ? "https" : "http" }
+
     /// For logs and dead letters: without path and query, which are the credentials of many services.
-    package var description: String { "\(isSecure ? "https" : "http")://\(authority)\(path == "/" ? "" : "/…")" }
+    package var description: String { "\(scheme)://\(authority)\(path == "/" ? "" : "/…")" }
 }

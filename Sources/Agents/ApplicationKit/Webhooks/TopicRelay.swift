@@ -1,0 +1,62 @@
+package import Logging
+package import StormoClient
+package import Wire
+import WireTransport
+
+/// Delivers the records of a topic to outside receivers, at least once and in the order of each partition.
+///
+/// Each receiver has its own consumer group, so one that hangs delays no other, and nothing is lost while it or this process is
+/// down. A new receiver begins with the records to come.
+package struct TopicRelay: Sendable {
+    /// With the consumer's pauses of up to five seconds, these attempts take a day.
+    private static let attemptsMax = 17_000
+
+    private let client: StormoClient
+    private let topic: String
+    private let deadLetterTopic: String
+    private let logger: Logger
+
+    package init(client: StormoClient, topic: String, deadLetterTopic: String, logger: Logger) {
+        self.client = client
+        self.topic = topic
+        self.deadLetterTopic = deadLetterTopic
+        self.logger = logger
+    }
+
+    /// A stable name for the receiver at `address` that does not reveal the address.
+    package static func receiverID(of address: String) -> String {
+        Hex.text(Digests.sha256(Array(address.utf8)).prefix(6))
+    }
+
+    /// Calls `deliver` with each record until it succeeds or the record becomes a dead letter. Runs until cancelled.
+    /// - Parameter receiver: names the receiver in logs and dead letters, so it must hold no secret.
+    package func run(group: String, receiver: String, deliver: @escaping @Sendable (Record) async throws -> Void)
+        async throws
+    {
+        let consumer = GroupConsumer(
+            client: client, topic: topic, group: group, start: .latest,
+            deadLetters: DeadLetterPolicy(topic: deadLetterTopic, attemptsMax: Self.attemptsMax),
+            // Each record is committed by itself, so that a successor repeats at most one.
+            partMax: 1, isStaticMember: true, logger: logger)
+        try await consumer.run { records in
+            for found in records {
+                do { try await deliver(found.record) } catch let failure as DeliveryFailure {
+                    let reason = "the delivery to \(receiver) failed: \(failure)"
+                    switch failure.retry {
+                    case .never:
+                        try await publishDeadLetter(found, group: group, reason: reason)
+                    case .after(let pauseMs):
+                        try await Task.sleep(for: .milliseconds(pauseMs))
+                        throw DeliveryFailure(reason)
+                    }
+                }
+            }
+        }
+    }
+
+    private func publishDeadLetter(_ found: PositionedRecord, group: String, reason: String) async throws {
+        let letter = DeadLetter(topic: topic, position: found.position, group: group, attempts: 1, reason: reason)
+        try await client.publish(deadLetterTopic, [letter.record(of: found.record)])
+        logger.error("\(reason); the record went to \(deadLetterTopic)")
+    }
+}

@@ -1,0 +1,98 @@
+import NIOCore
+import NIOHTTP1
+import NIOPosix
+import NIOSSL
+import Wire
+import WireTransport
+
+/// Posts signed requests to webhooks, each over a new connection.
+package struct WebhookClient: Sendable {
+    private typealias Connection = NIOAsyncChannel<HTTPClientResponsePart, HTTPClientRequestPart>
+
+    private let secret: String?
+    private let policy: WebhookPolicy
+    private let trust: WebhookTrust
+
+    /// A client that signs with `secret`, if there is one, and also trusts the authorities in the PEM file `authoritiesPath`.
+    /// Throws if that file cannot be read.
+    package init(secret: String?, authoritiesPath: String? = nil, policy: WebhookPolicy = WebhookPolicy()) throws {
+        self.secret = secret
+        self.policy = policy
+        trust = WebhookTrust(privateAuthorities: try authoritiesPath.map(NIOSSLCertificate.fromPEMFile) ?? [])
+    }
+
+    /// Why no HTTPS request can succeed on this host at present, with the remedy; nil if one can.
+    package var httpsObstacle: String? { trust.hasAuthorities ? nil : WebhookTrust.missingAuthorities }
+
+    /// Makes one attempt, following redirects. Throws ``DeliveryFailure`` or `CancellationError`.
+    package func post(_ request: WebhookRequest, to url: WebhookURL) async throws {
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            defer { group.cancelAll() }
+            group.addTask { try await post(request, to: url, redirects: 0) }
+            group.addTask {
+                try await Task.sleep(for: .milliseconds(policy.timeoutMs))
+                throw DeliveryFailure("no answer within \(policy.timeoutMs) ms")
+            }
+            try await group.next()
+        }
+    }
+
+    private func post(_ request: WebhookRequest, to url: WebhookURL, redirects: Int) async throws {
+        let head: HTTPResponseHead
+        do { head = try await exchange(request, with: url) } catch {
+            if error is DeliveryFailure || error is CancellationError { throw error }
+            throw DeliveryFailure(trust.explain(error, host: url.host) ?? SocketFailure.text(of: error))
+        }
+        let response = WebhookPolicy.Response(
+            status: Int(head.status.code), location: head.headers.first(name: "Location"),
+            retryAfter: head.headers.first(name: "Retry-After"), date: head.headers.first(name: "Date"))
+        switch policy.decide(response, from: url, redirects: redirects, nowMs: Int64(SystemClock.wallMs)) {
+        case .delivered: return
+        case .redirect(let next): try await post(request, to: next, redirects: redirects + 1)
+        case .failed(let failure): throw failure
+        }
+    }
+
+    private func head(of request: WebhookRequest, to url: WebhookURL) -> HTTPRequestHead {
+        var headers: HTTPHeaders = [
+            "Host": url.authority, "Content-Length": "\(request.body.count)", "User-Agent": "stormo",
+            "Connection": "close",
+        ]
+        for (name, value) in request.headers { headers.add(name: name, value: value) }
+        if let secret {
+            let seconds = Int64(SystemClock.wallMs / 1_000)
+            headers.add(name: "Stormo-Signature", value: request.signature(secret: secret, atSeconds: seconds))
+        }
+        return HTTPRequestHead(version: .http1_1, method: .POST, uri: url.path, headers: headers)
+    }
+
+    private func exchange(_ request: WebhookRequest, with url: WebhookURL) async throws -> HTTPResponseHead {
+        let security = url.isSecure ? try trust.context() : nil
+        let loop = MultiThreadedEventLoopGroup.singleton.next()
+        // SwiftNIO's own resolver is serial: one name that hangs would hold up every other webhook.
+        let addresses = try await HostResolver.system.addresses(
+            of: HostPort(host: url.host, port: url.port), timeoutMs: policy.timeoutMs, on: loop)
+        let connection: Connection = try await ClientBootstrap(group: loop)
+            .resolver(KnownAddresses(addresses, on: loop))
+            .connectTimeout(.milliseconds(policy.timeoutMs))
+            .connect(host: url.host, port: url.port) { channel in
+                channel.eventLoop.makeCompletedFuture {
+                    if let security {
+                        let handler = try NIOSSLClientHandler(context: security, serverHostname: url.serverName)
+                        try channel.pipeline.syncOperations.addHandler(handler)
+                    }
+                    try channel.pipeline.syncOperations.addHTTPClientHandlers()
+                    return try Connection(wrappingChannelSynchronously: channel)
+                }
+            }
+        return try await connection.executeThenClose { responses, requests in
+            try await requests.write(.head(head(of: request, to: url)))
+            try await requests.write(.body(.byteBuffer(ByteBuffer(bytes: request.body))))
+            try await requests.write(.end(nil))
+            for try await part in responses {
+                if case .head(let head) = part { return head }
+            }
+            throw DeliveryFailure("it closed the connection without an answer")
+        }
+    }
+}
