@@ -127,7 +127,7 @@ package struct AlertCondition: Equatable, Sendable {
         atMs: Int64, subject: (piano: Int, type: AlertType), isSilenced: Bool, settings: NotificationSettings
     ) -> Alert? {
         guard var current = episode, max(0, atMs - current.startedMs) >= settings.pendingMs(of: subject.type),
-            let cause = cause(current, atMs: atMs, settings: settings)
+            let cause = cause(current, of: subject.type, atMs: atMs, settings: settings)
         else { return nil }
         // With a silence it is noted once, so that it is in the list; due again as soon as the silence is over.
         if isSilenced, current.revision > 0 { return nil }
@@ -137,12 +137,15 @@ package struct AlertCondition: Equatable, Sendable {
         return change
     }
 
-    private func cause(_ current: AlertEpisode, atMs: Int64, settings: NotificationSettings) -> Alert.Cause? {
+    private func cause(_ current: AlertEpisode, of type: AlertType, atMs: Int64, settings: NotificationSettings)
+        -> Alert.Cause?
+    {
         if current.isWorseThanNotified { return .escalated }
         guard let knownMs = current.notifiedMs, !current.hasUnknownReturn else {
             return isKnown(current.finding, atMs: atMs, settings: settings) ? nil : .began
         }
-        return settings.remindMs > 0 && atMs - knownMs >= settings.remindMs ? .reminder : nil
+        // An idle day ends by itself, so one notification is enough.
+        return type != .idleDay && settings.remindMs > 0 && atMs - knownMs >= settings.remindMs ? .reminder : nil
     }
 
     /// Whether people were notified of something as bad within the suppression window.
@@ -182,7 +185,7 @@ package struct NotificationSettings: Equatable, Sendable {
     func pendingMs(of type: AlertType) -> Int64 {
         switch type {
         case .patternOutlierKw, .patternOutlierAmp, .patternOutlierVolt, .patternOutlierDkwh: patternPendingMs
-        case .kwOver, .ampOver, .voltOver, .voltUnder, .dkwhOver, .noData: 0
+        case .kwOver, .ampOver, .voltOver, .voltUnder, .dkwhOver, .noData, .idleDay: 0
         }
     }
 }

@@ -20,6 +20,8 @@ package enum AlertType: String, CaseIterable, Codable, CodingKeyRepresentable, S
     case patternOutlierDkwh = "pattern_outlier_dkwh"
     /// The meter has stopped reporting.
     case noData = "no_data"
+    /// The load of a working day stays at its weekend level.
+    case idleDay = "idle_day"
 
     /// Those about a limit: the limit itself is allowed, strictly more or less is not.
     package static let limits: [AlertType] = [.kwOver, .ampOver, .voltOver, .voltUnder, .dkwhOver]
@@ -27,7 +29,7 @@ package enum AlertType: String, CaseIterable, Codable, CodingKeyRepresentable, S
     /// The name of what is measured, in the contract's words.
     package var metricName: String {
         switch self {
-        case .kwOver, .patternOutlierKw: Metric.kw.rawValue
+        case .kwOver, .patternOutlierKw, .idleDay: Metric.kw.rawValue
         case .ampOver, .patternOutlierAmp: Metric.amp.rawValue
         case .voltOver, .voltUnder, .patternOutlierVolt: Metric.volt.rawValue
         case .dkwhOver, .patternOutlierDkwh: Metric.dkwh.rawValue

@@ -92,6 +92,7 @@ const alertTypes = {
     pattern_outlier_volt: { text: "Unusual voltage", unit: "V" },
     pattern_outlier_dkwh: { text: "Unusual energy", unit: "kWh" },
     no_data: { text: "No data", unit: "s" },
+    idle_day: { text: "Idle on a working day", unit: "kW" },
 };
 
 /** An alert's type in words, with its unit; a type not known here keeps its name. */
