@@ -20,7 +20,7 @@ struct DetectorWorld {
     private(set) var checkpoint: UInt64?
     private(set) var documents: [Int: (bytes: [UInt8], version: Ballot)] = [:]
     private(set) var baselines: [Int: LearnedBaseline] = [:]
-    private(set) var archived: [Int: RegisterSamples] = [:]
+    private(set) var archived: [Int: MeterSamples] = [:]
     /// Each change of an alert, once, in the order of its first report.
     private(set) var reported: [AlertDocument] = []
     private(set) var storedFloors: [Int] = []
@@ -35,10 +35,14 @@ struct DetectorWorld {
 
     init(seed: UInt64 = 1) { random = SplitMix64(seed: seed) }
 
-    mutating func publish(_ readings: [Reading], receivedMs: Int64? = nil) {
+    mutating func publish(_ readings: [Reading], receivedMs: Int64? = nil, importRevision: String? = nil) {
+        let headers = [EnergyTopics.archivedHeader, EnergyTopics.importHeader].compactMap { name in
+            importRevision.map { Record.Header(name: name, value: Array($0.utf8)) }
+        }
         for reading in readings {
             nowMs = max(nowMs, receivedMs ?? reading.timestampMs)
-            let record = Record(key: nil, value: ReadingDocument(reading).encoded(), timestampMs: UInt64(nowMs))
+            let record = Record(
+                key: nil, value: ReadingDocument(reading).encoded(), headers: headers, timestampMs: UInt64(nowMs))
             log.append(
                 PositionedRecord(position: RecordPosition(partition: 0, offset: UInt64(log.count)), record: record))
         }
@@ -119,12 +123,14 @@ struct DetectorWorld {
     /// The baseline and the samples as a gateway reads them.
     func results(floor: Int) throws -> (baseline: Baseline?, samples: RegisterSamples) {
         let document = try stored(floor).document
-        var samples = archived[floor] ?? RegisterSamples()
-        samples.merge(document?.samples ?? RegisterSamples())
         let learned = LearnedBaseline.adding(
             document?.waiting?.observations ?? [], past: document?.past?.observations ?? [], to: baselines[floor],
             settings.rules)
-        return (learned?.baseline, samples)
+        return (learned?.baseline, try samples(floor: floor).drawn)
+    }
+
+    func samples(floor: Int) throws -> MeterSamples {
+        MeterSamples(merging: [archived[floor], try stored(floor).document?.meterSamples].compactMap(\.self))
     }
 
     private mutating func perform(_ output: PartitionDetector.Output) throws -> PartitionDetector.Input? {
@@ -170,7 +176,7 @@ struct DetectorWorld {
             lessons.append((floor, observations.count))
             baselines[floor] = LearnedBaseline.adding(observations, past: past, to: baselines[floor], settings.rules)
         case .archive(let samples, _):
-            archived[floor, default: RegisterSamples()].merge(samples)
+            archived[floor] = MeterSamples(merging: [archived[floor] ?? MeterSamples(), samples])
         }
     }
 }

@@ -79,7 +79,7 @@ import Testing
             let atMs = now + Int64(index) * 30_000
             let reading = Reading(piano: 1, kw: values.kw, volt: values.volt, timestampMs: atMs)
             let evaluation = engine.handle(reading, rules: BuildingRules(), nowMs: atMs)
-            #expect(evaluation.sample == nil)
+            #expect(evaluation.sampleMs == atMs)
             observations += [evaluation.observation].compactMap(\.self)
             return evaluation.alerts.map(\.type)
         }

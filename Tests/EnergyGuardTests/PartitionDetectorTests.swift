@@ -160,7 +160,7 @@ import Wire
             var document = DetectorDocument(partition: partition, offset: 10, state: FloorState())
             document.receivedMs = 5
             memory.load(StoredFloor(floor: 1, document: document, version: nil))
-            return memory.includes(
+            return memory.isSettled(
                 ReceivedReading(
                     reading: reading(1, minute: 0), receivedMs: receivedMs, isHistory: false, offset: offset))
         }

@@ -34,16 +34,16 @@ import Testing
     private func evaluate(_ series: MeterSeries) -> (alerts: [Alert], kwh: Double) {
         var engine = AlertEngine()
         var alerts: [Alert] = []
-        var register = RegisterSamples()
+        var samples = MeterSamples()
         for sample in series.samples {
             let reading = Reading(
                 piano: 1, kwh: sample.kwh, kw: sample.kw, amp: sample.amp, volt: sample.volt,
                 timestampMs: sample.timestampMs)
             let seen = engine.handle(reading, rules: BuildingRules(), nowMs: reading.timestampMs)
             alerts += seen.alerts.filter { $0.cause == .began || $0.cause == .escalated }
-            if let sample = seen.sample { register.insert(sample) }
+            if let atMs = seen.sampleMs { samples.insert(reading, atMs: atMs) }
         }
-        return (alerts, EnergyCurve(register).quarters().reduce(0) { $0 + $1.kwh })
+        return (alerts, EnergyCurve(samples.drawn).quarters().reduce(0) { $0 + $1.kwh })
     }
 
     @Test(

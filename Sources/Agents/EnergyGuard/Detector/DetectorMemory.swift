@@ -11,6 +11,8 @@ struct ReceivedReading: Sendable {
     let offset: UInt64
     /// See ``EnergyTopics/archivedHeader``.
     var isArchived = false
+    /// See ``EnergyTopics/importHeader``.
+    var importRevision: String?
 }
 
 /// A floor's document as it was read from the cluster.
@@ -76,9 +78,14 @@ struct DetectorMemory: Sendable {
 
     // MARK: Evaluation
 
-    /// Whether the floor's document already had the reading when it was loaded.
-    func includes(_ received: ReceivedReading) -> Bool {
+    /// Whether the floor's document already had the reading when it was loaded, or the reading's import has been undone.
+    func isSettled(_ received: ReceivedReading) -> Bool {
         guard let floor = floors[received.reading.piano] else { return false }
+        if let revision = received.importRevision,
+            engine.state(floor: received.reading.piano)?.isUndone(revision: revision) == true
+        {
+            return true
+        }
         return received.offset < floor.offset && received.receivedMs <= floor.receivedMs ?? .min
     }
 
@@ -129,20 +136,35 @@ struct DetectorMemory: Sendable {
         if let baseline = baselines[floor], let atMs = timeWithoutPatterns(of: received) {
             baselines.updateValue(installPatterns(floor: floor, from: baseline, atMs: atMs), forKey: floor)
         }
+        noteSource(of: received)
         // After an outage thousands of meters return at once. Overloads must not wait until each return is stored.
-        var evaluation = engine.handle(
+        let evaluation = engine.handle(
             received.reading, receivedMs: received.receivedMs, isHistory: received.isHistory, defersReturn: !isSmall,
             rules: rules, nowMs: nowMs)
-        if received.isArchived { evaluation.sample = nil }
         guard let index = floors.index(forKey: floor) else { preconditionFailure("floor \(floor) was not loaded") }
         floors.values[index].backlog.add(evaluation)
+        if let atMs = evaluation.sampleMs, !received.isArchived {
+            floors.values[index].backlog.addSample(of: received.reading, atMs: atMs)
+        }
         floors.values[index].offset = received.offset + 1
         floors.values[index].receivedMs = max(floors.values[index].receivedMs ?? .min, received.receivedMs)
     }
 
+    /// Tells the floor's state when its newest reading is about to come from another file, or from the meter again.
+    private mutating func noteSource(of received: ReceivedReading) {
+        let floor = received.reading.piano
+        guard engine.state(floor: floor)?.importRevision != received.importRevision else { return }
+        var state = engine.state(floor: floor) ?? FloorState()
+        guard received.reading.timestampMs > state.clock.lastMs ?? .min else { return }
+        state.changeSource(to: received.importRevision)
+        engine.restore(state, floor: floor)
+    }
+
     /// Evaluates a loaded floor that has sent no reading.
     mutating func evaluateSilence(floor: Int, rules: BuildingRules, nowMs: Int64, watchedSinceMs: Int64) {
-        let alerts = engine.handleSilence(floor: floor, rules: rules, nowMs: nowMs, watchedSinceMs: watchedSinceMs)
+        // No reading is expected after the end of a file, so its floor has not been waited for.
+        let sinceMs = engine.state(floor: floor)?.importRevision == nil ? watchedSinceMs : nowMs
+        let alerts = engine.handleSilence(floor: floor, rules: rules, nowMs: nowMs, watchedSinceMs: sinceMs)
         floors[floor]?.backlog.add(AlertEngine.Evaluation(alerts: alerts))
     }
 
@@ -165,7 +187,7 @@ struct DetectorMemory: Sendable {
         document.alerts = floor.backlog.alerts.isEmpty ? nil : floor.backlog.alerts
         document.waiting = ObservationList(floor.backlog.observations)
         document.past = ObservationList(floor.backlog.past)
-        document.samples = floor.backlog.samples
+        document.meterSamples = floor.backlog.samples
         // With many floors, a lesson renews patterns that would run out before the next one, so that no reading waits for them.
         let deliveries = floor.backlog.deliveries(floor: number, generation: state.removedMs, settings: settings) {
             atMs in

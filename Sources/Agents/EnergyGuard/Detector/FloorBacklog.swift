@@ -8,13 +8,13 @@ struct FloorBacklog: Sendable {
         case report([AlertDocument], isFirst: Bool)
         /// `weekdays` are the days of the baseline to return.
         case learn([Observation], past: [Observation], weekdays: Set<Int>)
-        case archive(RegisterSamples, generation: Int64?)
+        case archive(MeterSamples, generation: Int64?)
     }
 
     private(set) var alerts: [AlertDocument] = []
     private(set) var observations: [Observation] = []
     private(set) var past: [Observation] = []
-    private(set) var samples = RegisterSamples()
+    private(set) var samples = MeterSamples()
     /// Loaded alerts and those of late readings may have been reported before.
     private var mayRepeatAlerts = false
 
@@ -22,7 +22,7 @@ struct FloorBacklog: Sendable {
         alerts = document?.alerts ?? []
         observations = document?.waiting?.observations ?? []
         past = document?.past?.observations ?? []
-        samples = document?.samples ?? RegisterSamples()
+        samples = document?.meterSamples ?? MeterSamples()
         mayRepeatAlerts = !alerts.isEmpty
     }
 
@@ -31,13 +31,14 @@ struct FloorBacklog: Sendable {
         if evaluation.isLate, !evaluation.alerts.isEmpty { mayRepeatAlerts = true }
         if let observation = evaluation.observation { observations.append(observation) }
         if let observation = evaluation.past { past.append(observation) }
-        if let sample = evaluation.sample { samples.insert(sample) }
     }
+
+    mutating func addSample(of reading: Reading, atMs: Int64) { samples.insert(reading, atMs: atMs) }
 
     /// A full backlog takes no further readings until it has been delivered, which bounds the document.
     func isFull(_ settings: EnergyAgentSettings) -> Bool {
         alerts.count >= settings.evaluatedAtOnceMax
-            || max(observations.count + past.count, samples.samples.count) >= settings.baselineWaitingMax
+            || max(observations.count + past.count, samples.count) >= settings.baselineWaitingMax
     }
 
     /// Returns what is worth a write. Floors that report together reach their thresholds at different times.
@@ -50,7 +51,9 @@ struct FloorBacklog: Sendable {
             deliveries.append(
                 .learn(observations, past: past, weekdays: observations.last.map { weekdays($0.timestampMs) } ?? []))
         }
-        if samples.samples.count >= settings.samplesArchivedTogether {
+        // Power has up to 15 times as many samples as a register, and is written about as often.
+        let sampled = max(samples.drawn.samples.count, samples.exported.samples.count, samples.power.samples.count / 15)
+        if sampled >= settings.samplesArchivedTogether || samples.count >= settings.baselineWaitingMax {
             deliveries.append(.archive(samples, generation: generation))
         }
         return deliveries

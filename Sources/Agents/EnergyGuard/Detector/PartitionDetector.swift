@@ -135,7 +135,7 @@ struct PartitionDetector: Sendable {
                 memory.load(stored)
                 noteChange(of: stored.floor, isUnsaved: memory.isUrgent(stored.floor))
             }
-            batch.readings.removeAll(where: memory.includes)
+            batch.readings.removeAll(where: memory.isSettled)
             stage = .evaluating(batch, rules)
         case (.loadedBaselines(let baselines), .loadingBaselines(let batch, let rules, let count)):
             evaluate(count, of: batch, rules: rules, baselines: baselines, nowMs: nowMs)
@@ -209,7 +209,8 @@ struct PartitionDetector: Sendable {
                     reading: $0, receivedMs: Int64(clamping: found.record.timestampMs),
                     isHistory: found.record.headers.contains { $0.name == EnergyTopics.historyHeader },
                     offset: found.position.offset,
-                    isArchived: found.record.headers.contains { $0.name == EnergyTopics.archivedHeader })
+                    isArchived: found.record.headers.contains { $0.name == EnergyTopics.archivedHeader },
+                    importRevision: found.importRevision)
             }
         }
         counters.unreadable += records.count - readings.count

@@ -25,8 +25,8 @@ struct ConsumptionRoutes {
         let toMs = try call.query.moment("to") ?? call.query.moment("until") ?? nowMs
         let fromMs = try call.query.moment("from") ?? call.query.moment("since") ?? toMs - period.usualSpanMs
         guard fromMs < toMs else { throw Problem.invalidParameter("from", "is not before to") }
-        guard (toMs - fromMs) / period.shortestMs <= Int64(Self.periodsMax) else {
-            throw Problem.invalidParameter("from", "is too far back: at most \(Self.periodsMax) periods at once")
+        guard (toMs - fromMs) / period.shortestMs <= period.countMax else {
+            throw Problem.invalidParameter("from", "is too far back: at most \(period.countMax) periods at once")
         }
         let items = try await energy.consumption(floor: floor, by: period, fromMs: fromMs, toMs: toMs)
         if items.allSatisfy({ $0.kwh == nil }), try await energy.latest(floor: floor) == nil {
@@ -44,23 +44,26 @@ struct ConsumptionRoutes {
                     $0.object {
                         $0.member("from", EnergyTime.text(item.fromMs, zone: zone))
                         $0.member("to", EnergyTime.text(item.toMs, zone: zone))
-                        $0.member("kwh", item.kwh.map { ($0 * 1_000).rounded() / 1_000 })
+                        $0.member("kwh", item.kwh.map(Self.rounded))
                         $0.member("complete", item.isComplete)
+                        $0.member("exported_kwh", item.exportedKwh.map(Self.rounded))
                     }
                 }
             }
         }
     }
 
-    /// Periods in one answer, at most: a year of hours.
-    private static let periodsMax = 9_000
+    private static func rounded(_ kwh: Double) -> Double { (kwh * 1_000).rounded() / 1_000 }
 
     private static func csv(_ items: [Consumption], floor: Int, zone: CivilZone) -> Response {
-        var text = "floor,from,to,kwh,complete\n"
+        // A script that expects five columns keeps working for every meter that does not export.
+        let hasExport = items.contains { $0.exportedKwh != nil }
+        var text = "floor,from,to,kwh,complete\(hasExport ? ",exported_kwh" : "")\n"
         for item in items {
-            let kwh = item.kwh.map { "\(($0 * 1_000).rounded() / 1_000)" } ?? ""
+            let kwh = item.kwh.map { "\(rounded($0))" } ?? ""
+            let exported = hasExport ? "," + (item.exportedKwh.map { "\(rounded($0))" } ?? "") : ""
             let (from, to) = (EnergyTime.text(item.fromMs, zone: zone), EnergyTime.text(item.toMs, zone: zone))
-            text += "\(floor),\(from),\(to),\(kwh),\(item.isComplete)\n"
+            text += "\(floor),\(from),\(to),\(kwh),\(item.isComplete)\(exported)\n"
         }
         return Response.text(text, type: "text/csv; charset=utf-8")
     }
@@ -71,7 +74,10 @@ extension Operation {
         Operation(
             "readConsumption", .meters, "Returns a floor's energy consumption per period, in the building's time zone.",
             parameters: [
-                .floor(rules), .query("by", .words(ConsumptionPeriod.self), "The period. Default: `day`."),
+                .floor(rules),
+                .query(
+                    "by", .words(ConsumptionPeriod.self),
+                    "The period. Default: `day`. A response has at most 9,000 periods, or 100 years."),
             ] + Parameter.span + [.header("Accept", .words(["application/json", "text/csv"]))],
             answers: [
                 .json(
@@ -86,6 +92,8 @@ extension Operation {
                                     .required(
                                         "complete", .flag, "Whether the meter reported at both ends of the period."
                                     ),
+                                    .required(
+                                        "exported_kwh", .number.orNull, "Energy fed into the grid; null if unknown."),
                                 ]))),
                     ])), .text("text/csv", "with `Accept: text/csv`"), .noFloor,
             ])
@@ -93,23 +101,20 @@ extension Operation {
 }
 
 extension ConsumptionPeriod {
-    /// The least length of the period, ms.
-    fileprivate var shortestMs: Int64 {
-        switch self {
-        case .hour: 3_600_000
-        case .day: 23 * 3_600_000
-        case .week: 167 * 3_600_000
-        case .month: 28 * 86_400_000
-        }
-    }
+    /// The most periods in one response: a year of hours, or three months of quarters.
+    fileprivate var countMax: Int64 { self == .year ? 100 : 9_000 }
 
-    /// What is shown when nobody says from when, ms: two days of hours, a month of days, a quarter of weeks, a year of months.
+    /// The length of the range that a request without `from` gets, in milliseconds.
     fileprivate var usualSpanMs: Int64 {
-        switch self {
-        case .hour: 2 * 86_400_000
-        case .day: 30 * 86_400_000
-        case .week: 91 * 86_400_000
-        case .month: 365 * 86_400_000
-        }
+        let days: Int64 =
+            switch self {
+            case .quarter: 1
+            case .hour: 2
+            case .day: 30
+            case .week: 91
+            case .month: 365
+            case .year: 5 * 365
+            }
+        return days * CivilTime.dayMs
     }
 }

@@ -43,8 +43,7 @@ struct FloorRoutes {
         }
         let shown = page.prefix(limit)
         let latest = try await energy.latestWithHistory(floors: shown.map(\.piano))
-        var items: [(floor: ListedFloor, latest: [UInt8]?, hasHistory: Bool)] = []
-        for (floor, found) in zip(shown, latest) { items.append((floor, found.reading?.encoded(), found.hasHistory)) }
+        let items = zip(shown, latest).map { (floor: $0, latest: $1.reading, hasHistory: $1.hasHistory) }
         return Response.object(capacity: 256 + items.count * 256) {
             $0.member("count", items.count)
             $0.name("items")
@@ -55,13 +54,24 @@ struct FloorRoutes {
                         if let name = item.floor.document.name { $0.member("name", name) }
                         if item.floor.document.hidden { $0.member("hidden", true) }
                         if !item.hasHistory { $0.member("history", false) }
+                        Self.writeImported(of: item.floor.document, newest: item.latest?.reading, to: &$0)
                         $0.name("latest")
-                        if let latest = item.latest { $0.raw(latest) } else { $0.null() }
+                        if let latest = item.latest { $0.raw(latest.encoded()) } else { $0.null() }
                     }
                 }
             }
             let last = shown.last.map { Array(String($0.piano).utf8) }
             $0.member("next_cursor", page.count > limit ? last.map { PageCursor.text(.floors, $0) } : nil)
+        }
+    }
+
+    private static func writeImported(of floor: FloorDocument, newest: Reading?, to writer: inout JSONWriter) {
+        guard let span = floor.imported else { return }
+        writer.name("imported")
+        writer.object {
+            $0.member("from", EnergyTime.text(span.lowerBound))
+            $0.member("to", EnergyTime.text(span.upperBound))
+            $0.member("newest", floor.isImported(newestMs: newest?.timestampMs))
         }
     }
 
@@ -118,6 +128,15 @@ extension Operation {
                         of: .object([
                             .required("piano", .floor(rules)), .optional("name", .text), .optional("hidden", .flag),
                             .optional("history", .flag, "False if only the floor's latest reading is kept."),
+                            .optional(
+                                "imported",
+                                .object([
+                                    .required("from", .moment), .required("to", .moment),
+                                    .required(
+                                        "newest", .flag,
+                                        "True if the latest reading comes from a file, so that the floor is not silent."
+                                    ),
+                                ]), "The time that the floor's imports cover."),
                             .required("latest", .reading(rules).orNull),
                         ]), [.required("count", .count, "Items on this page.")]))
             ])

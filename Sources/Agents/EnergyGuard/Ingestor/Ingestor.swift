@@ -85,6 +85,8 @@ package final class Ingestor: Service, Sendable {
         try await untilEnded {
             try await untilReachable(pausesMs: self.store.settings.pausesMs, self.logger) { () throws(ClientError) in
                 try await self.store.makeTopics()
+                let retention = HistoryRetention(ttlMs: self.store.settings.historyTTLMs)
+                try await self.store.client.put(HistoryRetention.key, StoredJSON.encode(retention))
             }
             try await withThrowingTaskGroup(of: Void.self) { group in
                 group.addTask {
@@ -104,7 +106,7 @@ package final class Ingestor: Service, Sendable {
     func ingest(_ records: [PositionedRecord]) async throws(ClientError) {
         let settings = store.settings
         // The others' readings need not even be parsed here.
-        let records = records.filter { !floors.isBeyondKept($0) }
+        let records = records.filter { !floors.isBeyondKept($0) && $0.importRevision == nil }
         guard !records.isEmpty else { return }
         let plan = IngestPlan(records, settings)
         try await DeadReadings(store: store, group: configuration.group, logger: logger).send(plan.dead, of: records)

@@ -46,7 +46,7 @@ final class LatestPageWriter: Sendable {
     /// Writes what one batch of one partition says of those floors, and gives the number of documents.
     func write(_ records: [PositionedRecord]) async throws(ClientError) -> Int {
         let known = floors.knownKept
-        let records = records.filter { !($0.floor.map(known.contains) ?? false) }
+        let records = records.filter { !($0.floor.map(known.contains) ?? false) && $0.importRevision == nil }
         guard !records.isEmpty else { return 0 }
         let plan = IngestPlan(records, store.settings)
         // It may be ahead of the ingestor: a floor in a page would count as one without a history.

@@ -87,6 +87,11 @@ final class ReportingFloors: Sendable {
 extension PositionedRecord {
     /// The floor that a reading's record is keyed by; nil when it has another key or none.
     var floor: Int? { record.key.flatMap { Int(String(decoding: $0, as: UTF8.self)) } }
+
+    /// See ``EnergyTopics/importHeader``; nil for a live reading.
+    var importRevision: String? {
+        record.headers.first { $0.name == EnergyTopics.importHeader }.map { String(decoding: $0.value, as: UTF8.self) }
+    }
 }
 
 extension [PositionedRecord] {

@@ -68,8 +68,8 @@ package struct AlertEngine: Sendable {
         package var alerts: [Alert] = []
         /// Whether the reading came behind newer ones: its alerts may have been reported before.
         package var isLate = false
-        /// Its register, whatever its place in the order; nil if that is missing or shows an error code.
-        package var sample: RegisterSamples.Sample?
+        /// The time at which it counts for consumption, whatever its place in the order; nil if it does not count.
+        package var sampleMs: Int64?
         /// What a reading from before the floor's first one says for the baseline.
         package var past: Observation?
 
@@ -92,10 +92,8 @@ package struct AlertEngine: Sendable {
         let received = min(nowMs, receivedMs ?? nowMs)
         guard received >= state.removedMs ?? .min else { return Evaluation() }
         var evaluation = Evaluation()
-        if let kwh = reading.registerKwh {
-            // A stamp in the future counts at the time of receipt.
-            evaluation.sample = .init(atMs: min(reading.timestampMs, received), kwh: kwh, kw: reading.kw ?? 0)
-        }
+        // A stamp in the future counts at the time of receipt.
+        evaluation.sampleMs = min(reading.timestampMs, received)
         let beforeMs = state.clock.lastMs
         guard
             case .next(let atMs, let elapsedMs) = state.clock.place(stampMs: reading.timestampMs, receivedMs: received)

@@ -26,6 +26,13 @@ package struct FloorState: Equatable, Codable, Sendable {
     /// Readings received before this time, ms since 1970, were removed with the floor. They are still in the topic.
     package private(set) var removedMs: Int64?
 
+    /// The revision of the import that the newest reading belongs to; nil if that reading is live.
+    package private(set) var importRevision: String?
+
+    /// The last revisions that were undone or replaced. Their readings may still be in the topic.
+    private var undoneRevisions: [String]?
+    private static let undoneRevisionsMax = 16
+
     /// The alerts that are going on, or that people were notified of shortly before.
     private var conditions: [AlertType: AlertCondition] = [:]
 
@@ -50,11 +57,32 @@ package struct FloorState: Equatable, Codable, Sendable {
     /// Advances the register to the newest reading, which counts at `atMs`. Returns the energy since the previous reading, or nil
     /// for the first reading and for a value in doubt.
     mutating func advanceRegister(to reading: Reading, atMs: Int64) -> EnergyRegister.Step? {
+        if register == nil, first == nil { first = PackedNumbers([Double(atMs), reading.kwh ?? 0]) }
         guard let kwh = reading.registerKwh else { return nil }
         guard register == nil else { return register?.take(kwh: kwh, kw: reading.kw ?? 0, atMs: atMs) }
-        first = PackedNumbers([Double(atMs), kwh])
         register = EnergyRegister(kwh: kwh, atMs: atMs)
         return nil
+    }
+
+    /// Notes that the following readings come from an import's revision, or from the meter (nil). Their register may have another
+    /// origin, so the step to it is not energy.
+    package mutating func changeSource(to revision: String?) {
+        importRevision = revision
+        register = nil
+    }
+
+    package func isUndone(revision: String) -> Bool { undoneRevisions?.contains(revision) == true }
+
+    /// Ignores an import's readings from now on. If the newest reading is one of them, the order of readings and the alerts start
+    /// again, so that a corrected file is evaluated. With `isOnlyData`, the floor has no other readings.
+    package mutating func undoImport(revision: String, isOnlyData: Bool) {
+        let undone = (undoneRevisions ?? []).filter { $0 != revision } + [revision]
+        if isOnlyData || importRevision == revision {
+            var fresh = FloorState()
+            (fresh.removedMs, fresh.first) = (removedMs, isOnlyData ? nil : first)
+            self = fresh
+        }
+        undoneRevisions = undone.suffix(Self.undoneRevisionsMax)
     }
 
     /// Forgets conditions that have nothing to remember.
@@ -86,6 +114,7 @@ package struct FloorState: Equatable, Codable, Sendable {
     package func nextLook(settings: EnergySettings) -> NextLook? {
         guard let lastMs = clock.lastMs, let receivedMs = clock.receivedMs else { return nil }
         if returnedMs != nil { return .returned }
+        guard importRevision == nil else { return nil }
         let noData = self[.noData]
         if noData.isFiring {
             return noData.remindAtMs(settings: settings.notifications).map { .reminder(atMs: receivedMs + $0 - lastMs) }

@@ -23,11 +23,24 @@ struct DetectorDocument: Equatable, Sendable, Codable {
     var past: ObservationList?
     /// Register samples that the floor's ``SampleDay`` documents may lack.
     var samples: RegisterSamples?
+    /// The same of exported energy, and of the power of a meter without a register.
+    private var exported: RegisterSamples?
+    private var power: PowerSamples?
     /// The cumulative energy that release 0.1.0 had not divided into quarters when it stopped. It never changes.
     var released: RegisterSamples?
 
     init(partition: UInt32, offset: UInt64, state: FloorState) {
         (self.partition, self.offset, self.state) = (partition, offset, state)
+    }
+
+    /// The samples of all kinds.
+    var meterSamples: MeterSamples {
+        get { MeterSamples(drawn: samples, exported: exported, power: power) }
+        set {
+            samples = newValue.drawn
+            exported = newValue.exported.samples.isEmpty ? nil : newValue.exported
+            power = newValue.power.samples.isEmpty ? nil : newValue.power
+        }
     }
 
     /// The document in the current version. The release's last reading becomes the first sample, so that no energy falls between.

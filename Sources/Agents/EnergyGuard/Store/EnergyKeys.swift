@@ -7,8 +7,10 @@ package enum EnergyTopics {
     package static let readings = "energyguard.readings"
     /// The header of readings that were made long before they were published.
     static let historyHeader = "history"
-    /// The header of readings whose register is a file's own, and is stored as samples already.
+    /// The header of readings whose samples are stored already.
     static let archivedHeader = "archived"
+    /// The header of a file's readings, with the revision of their import. The importer writes their history itself.
+    static let importHeader = "import"
     /// Alerts, keyed by floor.
     package static let alerts = "energyguard.alerts"
     /// Records of the readings topic that are no readings, as they came, with the reason in a header.

@@ -4,11 +4,6 @@ package import StormoClient
 import Wire
 
 extension EnergyStore {
-    /// Days with a moving register that are read on each side of a range: a wrong register may return within a week.
-    private static let contextDays = 8
-    /// The same including days on which it stood still.
-    private static let contextDaysMax = 400
-
     /// Stores readings from before their floors' newest, whose register an import has summed up. That register has its own
     /// origin, so it is kept apart from the meter's, and only fills in what the meter's samples know less well.
     /// - Returns: the keys of the days that have ``SampleDay/filesMax`` files already, and did not take this one.
@@ -28,7 +23,7 @@ extension EnergyStore {
     /// Merges samples into a floor's stored days. Repeating the call changes nothing.
     /// - Returns: the keys of the days that have no room for the register. The meter's own register always has room.
     @discardableResult
-    func archive(_ samples: RegisterSamples, of register: String = SampleDay.imported, floor: Int, generation: Int64?)
+    func archive(_ samples: RegisterSamples, of register: String, floor: Int, generation: Int64?)
         async throws(ClientError) -> [Key]
     {
         let days = Dictionary(grouping: samples.samples) { CivilTime.floorDivide($0.atMs, CivilTime.dayMs) }
@@ -52,8 +47,28 @@ extension EnergyStore {
         return full.compactMap(\.self)
     }
 
-    private static func laterVersion(_ key: Key) -> ClientError {
+    static func laterVersion(_ key: Key) -> ClientError {
         .refused(.wrongVersion, "a later release wrote \(key): upgrade this process")
+    }
+
+    /// Merges samples into a floor's stored days. Repeating the call changes nothing.
+    func archive(_ samples: MeterSamples, floor: Int, generation: Int64?) async throws(ClientError) {
+        _ = try await pipelined(Array(samples.days), inFlightMax: settings.sampleDaysInFlightMax) {
+            day, samples throws(ClientError) in
+            let key = EnergyKeys.samples(floor: floor, atMs: day * CivilTime.dayMs)
+            var isKnownVersion = true
+            try await client.update(key, attemptsMax: settings.casAttemptsMax) { stored in
+                let known = decode(SampleDay.self, stored?.value, key)
+                isKnownVersion = known?.isKnownVersion ?? true
+                guard isKnownVersion, known?.generation ?? 0 <= generation ?? 0 else { return .keep }
+                var merged =
+                    known.flatMap { $0.generation == generation ? $0 : nil } ?? SampleDay(generation: generation)
+                merged.merge(samples)
+                guard merged != known, let value = bytes(of: merged) else { return .keep }
+                return .set(value)
+            }
+            guard isKnownVersion else { throw Self.laterVersion(key) }
+        }
     }
 
     /// Returns a floor's consumption in every period that touches `fromMs..<toMs` (milliseconds since 1970).
@@ -62,23 +77,47 @@ extension EnergyStore {
     ) async throws(ClientError) -> [Consumption] {
         let zone = settings.rules.baseline.zone
         let endMs = period.next(after: period.start(of: toMs - 1, zone: zone), zone: zone)
-        let range = period.start(of: fromMs, zone: zone)..<endMs
+        let meter = try await quarters(floor: floor, in: period.start(of: fromMs, zone: zone)..<endMs)
+        return Consumption.list(of: meter, by: period, fromMs: fromMs, toMs: toMs, zone: zone)
+    }
+
+    /// Returns a floor's drawn and exported energy from all sources. `range` begins and ends at quarters of an hour.
+    package func quarters(floor: Int, in range: Range<Int64>) async throws(ClientError) -> MeterQuarters {
         // The state is read first: samples that are archived meanwhile are then found twice, and not missed.
         let document = try await detectorDocument(floor: floor)
         let days = try await sampleDays(floor: floor, around: range)
             .filter { $0.generation ?? 0 >= document?.state.removedMs ?? 0 }
-        let registers = days.map { $0.registers[SampleDay.imported] } + [document?.samples]
-        let curve = EnergyCurve(RegisterSamples(registers.flatMap { $0?.samples ?? [] }))
         let released = try await releasedConsumption(floor: floor, in: range, waiting: document?.released)
-        var files: [String: [RegisterSamples.Sample]] = [:]
-        for day in days {
-            for name in day.files { files[name, default: []] += day.registers[name]?.samples ?? [] }
+        let sources = MeterSources(
+            live: MeterSamples(merging: days.map(\.samples) + [document?.meterSamples ?? MeterSamples()]),
+            files: try await imports.files(floor: floor, around: range) + SampleDay.files(in: days))
+        return MeterQuarters(
+            drawn: sources.quarters(of: .drawn, in: range) { released.quarters(continuedBy: $0, in: range) },
+            exported: sources.quarters(of: .exported, in: range))
+    }
+
+    /// Returns the time from a floor's first to its last consumption data, in milliseconds since 1970; nil if it has none.
+    package func dataRange(floor: Int) async throws(ClientError) -> Range<Int64>? {
+        let imported = try await floors(numbers: [floor]).first?.document.imported
+        return ClosedRange(enclosing: [imported, try await liveSpan(floor: floor)]).map {
+            $0.lowerBound..<max($0.upperBound, $0.lowerBound + 1)
         }
-        let imported = files.sorted { $0.key > $1.key }.flatMap {
-            EnergyCurve(cumulative: $0.value.sorted()).quarters(in: range)
+    }
+
+    /// The same without the floor's imports.
+    func liveSpan(floor: Int) async throws(ClientError) -> ClosedRange<Int64>? {
+        let document = try await detectorDocument(floor: floor)
+        let always = 0..<EnergyTime.nowMs() + CivilTime.dayMs
+        let released = try await releasedConsumption(floor: floor, in: always, waiting: document?.released)
+        var spans = [document?.meterSamples.span, released.span]
+        for isDescending in [true, false] {
+            try await forEachSampleDay(floor: floor, after: [], isDescending: isDescending, pageLimit: 1) { _, day in
+                guard day.generation ?? 0 >= document?.state.removedMs ?? 0 else { return true }
+                spans.append(day.span)
+                return false
+            }
         }
-        let quarters = released.quarters(continuedBy: curve, in: range).refined(by: imported)
-        return Consumption.list(quarters, by: period, fromMs: fromMs, toMs: toMs, zone: zone)
+        return ClosedRange(enclosing: spans)
     }
 
     /// Reads the days of a range, and the nearest stored ones on both sides, however long the gap to them is.
@@ -87,24 +126,32 @@ extension EnergyStore {
         let last = EnergyKeys.samples(floor: floor, atMs: range.upperBound)
         var days: [SampleDay] = []
         for isDescending in [true, false] {
-            var (after, outside, values) = (Optional(first.bytes + [0]), 0, Set<Double?>())
-            var needsMore: Bool { values.count <= Self.contextDays && outside < Self.contextDaysMax }
-            while let from = after, needsMore {
-                let page = try await client.scan(
-                    prefix: Array(EnergyKeys.samplesPrefix(floor: floor).utf8), after: from, limit: 16,
-                    isDescending: isDescending)
-                for item in page.items where needsMore {
-                    guard let day = decode(SampleDay.self, VersionedValue(item.cell)?.value, item.key) else { continue }
-                    guard day.isKnownVersion else { throw Self.laterVersion(item.key) }
-                    days.append(day)
-                    guard isDescending || item.key > last else { continue }
-                    outside += 1
-                    values.insert(day.registers[SampleDay.imported]?.samples.last?.kwh)
-                }
-                after = page.resumeAfter
+            var context = RegisterContext()
+            try await forEachSampleDay(floor: floor, after: first.bytes + [0], isDescending: isDescending) { key, day in
+                days.append(day)
+                if isDescending || key > last { context.add(day: day.samples) }
+                return context.needsMore
             }
         }
         return days
+    }
+
+    /// Passes a floor's stored days to `body` until it returns false.
+    private func forEachSampleDay(
+        floor: Int, after: [UInt8], isDescending: Bool, pageLimit: Int = 16, _ body: (Key, SampleDay) -> Bool
+    ) async throws(ClientError) {
+        var after: [UInt8]? = after
+        while let from = after {
+            let page = try await client.scan(
+                prefix: Array(EnergyKeys.samplesPrefix(floor: floor).utf8), after: from, limit: pageLimit,
+                isDescending: isDescending)
+            for item in page.items {
+                guard let day = decode(SampleDay.self, VersionedValue(item.cell)?.value, item.key) else { continue }
+                guard day.isKnownVersion else { throw Self.laterVersion(item.key) }
+                guard body(item.key, day) else { return }
+            }
+            after = page.resumeAfter
+        }
     }
 
     private func releasedConsumption(

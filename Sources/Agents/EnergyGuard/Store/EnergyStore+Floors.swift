@@ -76,25 +76,33 @@ extension EnergyStore {
         // Also for a floor that is not listed yet: its first readings may be on their way.
         try await waitForAgents()
         guard try await client.get(EnergyKeys.floor(floor)) != nil else { return false }
+        try await imports.remove(floor: floor)
         // In place of the state, so that a detector neither stores the one that it has in memory nor rebuilds it from the topic.
         let stateKey = EnergyKeys.detector(floor: floor)
         let tombstone = DetectorDocument(partition: 0, offset: 0, state: FloorState(removedMs: EnergyTime.nowMs()))
         if let value = bytes(of: tombstone) { try await client.put(stateKey, value) }
-        try await client.forEachPage(prefix: EnergyKeys.floorPrefix(floor), keysOnly: true) {
-            items throws(ClientError) in
-            let keys = items.map(\.key).filter { $0 != stateKey }
+        try await deleteKeys(prefix: EnergyKeys.floorPrefix(floor), except: stateKey)
+        try await removeFromLatestPage(floor: floor)
+        try await client.delete(EnergyKeys.floor(floor))
+        try await resolveFiringAlerts(floor: floor)
+        return true
+    }
+
+    func deleteKeys(prefix: String, except kept: Key? = nil) async throws(ClientError) {
+        try await client.forEachPage(prefix: prefix, keysOnly: true) { items throws(ClientError) in
+            let keys = items.map(\.key).filter { $0 != kept }
             _ = try await pipelined(keys, inFlightMax: settings.inFlightMax) { key throws(ClientError) in
                 try await client.delete(key)
             }
         }
-        try await removeFromLatestPage(floor: floor)
-        try await client.delete(EnergyKeys.floor(floor))
-        // No reading will ever end them.
+    }
+
+    /// Ends the alerts of a floor whose state has been discarded, because no reading will end them.
+    func resolveFiringAlerts(floor: Int) async throws(ClientError) {
         var lasting = NotificationFilter()
         (lasting.piano, lasting.state) = (floor, .firing)
         let alerts = try await notifications(limit: settings.listMax, lasting)
         _ = try await report(alerts.map { $0.resolved(atMs: EnergyTime.nowMs()) })
-        return true
     }
 
     /// Waits until the agents have consumed the readings published so far, which would otherwise bring back parts of a removed floor.

@@ -42,7 +42,9 @@ package struct EnergyStore: Sendable {
     ///
     /// Old ones are marked as history, of which nobody is notified; a replay (`isReplay`) pretends to be the present. The
     /// detector takes no samples from readings that are `archived` already.
-    package func publish(_ readings: [Reading], isReplay: Bool = false, archived: Bool = false)
+    package func publish(
+        _ readings: [Reading], isReplay: Bool = false, archived: Bool = false, importRevision: String? = nil
+    )
         async throws(ClientError)
     {
         var records: [Record] = []
@@ -50,7 +52,11 @@ package struct EnergyStore: Sendable {
         // When they were received: a meter's own clock may be wrong.
         let nowMs = EnergyTime.nowMs()
         let history = [Record.Header(name: EnergyTopics.historyHeader, value: [])]
-        let marks = archived ? [Record.Header(name: EnergyTopics.archivedHeader, value: [])] : []
+        var marks =
+            archived || importRevision != nil ? [Record.Header(name: EnergyTopics.archivedHeader, value: [])] : []
+        if let importRevision {
+            marks.append(.init(name: EnergyTopics.importHeader, value: Array(importRevision.utf8)))
+        }
         for reading in Self.distinct(readings.sorted { $0.timestampMs < $1.timestampMs }) {
             records.append(
                 Record(

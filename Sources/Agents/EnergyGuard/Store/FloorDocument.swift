@@ -7,6 +7,8 @@ package struct FloorDocument: Equatable, Sendable, Codable {
     package var name: String?
     /// Whether the page leaves it out.
     package var hidden: Bool
+    /// The times of the first and the last reading of its imports, in milliseconds since 1970; nil if it has none.
+    package var imported: ClosedRange<Int64>?
 
     /// A floor without a name.
     package init(name: String? = nil, hidden: Bool = false) {
@@ -19,5 +21,9 @@ package struct FloorDocument: Equatable, Sendable, Codable {
         let container = try decoder.container(keyedBy: CodingKeys.self)
         name = try container.decodeIfPresent(String.self, forKey: .name)
         hidden = try container.decodeIfPresent(Bool.self, forKey: .hidden) ?? false
+        imported = try container.decodeIfPresent(ClosedRange<Int64>.self, forKey: .imported)
     }
+
+    /// Whether the floor's newest reading comes from a file, so that no further one is expected.
+    package func isImported(newestMs: Int64?) -> Bool { imported.map { newestMs ?? .min <= $0.upperBound } ?? false }
 }

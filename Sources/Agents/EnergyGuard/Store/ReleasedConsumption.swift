@@ -82,6 +82,11 @@ struct ReleasedConsumption {
         }
     }
 
+    /// The first and last moment of its quarters, in milliseconds since 1970; nil without any.
+    var span: ClosedRange<Int64>? {
+        ClosedRange(enclosing: [entries.keys.min(), entries.keys.max().map { $0 + QuarterEnergy.lengthMs }])
+    }
+
     /// Keeps the better known of two versions of a quarter, by the release's rules.
     private mutating func add(_ new: Entry) {
         if let old = entries[new.quarter.startMs] {

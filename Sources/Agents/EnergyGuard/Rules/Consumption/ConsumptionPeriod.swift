@@ -2,40 +2,55 @@ import Wire
 
 /// By what consumption is summed up. The raw values are the contract's words.
 package enum ConsumptionPeriod: String, CaseIterable, Sendable {
+    case quarter = "15m"
     case hour
     case day
     case week
     case month
+    case year
+
+    /// The least length of the period, in milliseconds.
+    package var shortestMs: Int64 {
+        switch self {
+        case .quarter: QuarterEnergy.lengthMs
+        case .hour: 3_600_000
+        case .day: 23 * 3_600_000
+        case .week: 167 * 3_600_000
+        case .month: 28 * CivilTime.dayMs
+        case .year: 365 * CivilTime.dayMs
+        }
+    }
 
     /// The beginning of the period that a moment (ms since 1970) lies in, by the clocks of a zone. Weeks begin on Monday.
     package func start(of ms: Int64, zone: CivilZone) -> Int64 {
         let local = zone.localMs(atMs: ms)
-        if self == .hour {
-            // By distance and not by the clock: the hour that comes twice in autumn is two hours.
-            let into = CivilTime.floorDivide(local, 3_600_000) * 3_600_000 - local
-            return ms + into
-        }
         let day = CivilTime.floorDivide(local, CivilTime.dayMs)
         let first: Int64
         switch self {
-        case .hour, .day: first = day
+        // By distance and not by the clock: the hour that comes twice in autumn is two hours.
+        case .quarter, .hour: return ms + CivilTime.floorDivide(local, shortestMs) * shortestMs - local
+        case .day: first = day
         case .week: first = day - ((day + 3) % 7 + 7) % 7
         case .month: first = day - Int64(CivilTime.date(day: day).day - 1)
+        case .year: first = CivilTime.days(year: CivilTime.date(day: day).year, month: 1, day: 1) ?? day
         }
         return Self.begin(ofDay: first, zone: zone)
     }
 
     /// The beginning of the period behind the one that begins at `startMs`.
     package func next(after startMs: Int64, zone: CivilZone) -> Int64 {
-        if self == .hour { return startMs + 3_600_000 }
         let day = CivilTime.floorDivide(zone.localMs(atMs: startMs), CivilTime.dayMs)
         switch self {
-        case .hour, .day: return Self.begin(ofDay: day + 1, zone: zone)
+        case .quarter, .hour: return startMs + shortestMs
+        case .day: return Self.begin(ofDay: day + 1, zone: zone)
         case .week: return Self.begin(ofDay: day + 7, zone: zone)
         case .month:
             let date = CivilTime.date(day: day)
             let (year, month) = date.month == 12 ? (date.year + 1, 1) : (date.year, date.month + 1)
             return Self.begin(ofDay: CivilTime.days(year: year, month: month, day: 1) ?? day + 31, zone: zone)
+        case .year:
+            let year = CivilTime.date(day: day).year + 1
+            return Self.begin(ofDay: CivilTime.days(year: year, month: 1, day: 1) ?? day + 366, zone: zone)
         }
     }
 
@@ -56,6 +71,8 @@ package struct Consumption: Equatable, Sendable {
     package var kwh: Double?
     /// Whether the meter reported from beginning to end.
     package var isComplete: Bool
+    /// Energy fed into the grid, kWh; nil when nothing is known of it.
+    package var exportedKwh: Double?
 
     /// What was used in a period.
     package init(fromMs: Int64, toMs: Int64, kwh: Double?, isComplete: Bool) {
@@ -63,6 +80,26 @@ package struct Consumption: Equatable, Sendable {
         self.toMs = toMs
         self.kwh = kwh
         self.isComplete = isComplete
+    }
+
+    /// Sums the quarters of one period, which are in the order of time and each there once.
+    package init(summing quarters: ArraySlice<QuarterEnergy>, fromMs: Int64, toMs: Int64) {
+        let kwh = quarters.reduce(0) { $0 + $1.kwh }
+        // A register that has not moved and has no sample inside the period may belong to a meter that was off.
+        let isSilent = kwh == 0 && quarters.count > 1 && !quarters.dropFirst().contains { $0.start == .measured }
+        self.init(
+            fromMs: fromMs, toMs: toMs, kwh: quarters.isEmpty ? nil : kwh,
+            isComplete: !isSilent && Self.isComplete(quarters, fromMs: fromMs, toMs: toMs))
+    }
+
+    /// Sums drawn and exported energy by period: every period that touches `fromMs..<toMs`.
+    package static func list(
+        of meter: MeterQuarters, by period: ConsumptionPeriod, fromMs: Int64, toMs: Int64, zone: CivilZone
+    ) -> [Consumption] {
+        var periods = list(meter.drawn, by: period, fromMs: fromMs, toMs: toMs, zone: zone)
+        let exported = list(meter.exported, by: period, fromMs: fromMs, toMs: toMs, zone: zone)
+        for index in periods.indices { periods[index].exportedKwh = exported[index].kwh }
+        return periods
     }
 
     /// Sums up quarters, in the order of time and each once, by period: every period that touches `fromMs..<toMs`.
@@ -76,14 +113,7 @@ package struct Consumption: Equatable, Sendable {
             let endMs = period.next(after: startMs, zone: zone)
             let first = index
             while index < quarters.count, quarters[index].startMs < endMs { index += 1 }
-            let inside = quarters[first..<index]
-            let kwh = inside.reduce(0) { $0 + $1.kwh }
-            // A meter that said nothing at all and stands where it stood was off, or nobody has brought in what it measured.
-            let isSilent = kwh == 0 && !inside.dropFirst().contains { $0.start == .measured }
-            periods.append(
-                Consumption(
-                    fromMs: startMs, toMs: endMs, kwh: inside.isEmpty ? nil : kwh,
-                    isComplete: !isSilent && isComplete(inside, fromMs: startMs, toMs: endMs)))
+            periods.append(Consumption(summing: quarters[first..<index], fromMs: startMs, toMs: endMs))
             startMs = endMs
         }
         return periods

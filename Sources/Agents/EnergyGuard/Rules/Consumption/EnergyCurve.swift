@@ -17,6 +17,8 @@ package struct EnergyCurve: Sendable {
     private static let sameMeterGapMs = CivilTime.dayMs
     /// The mean power over such a gap may be this many times the highest power shown.
     private static let peakFactor = 10.0
+    /// Power is not integrated over a longer gap.
+    private static let powerGapMs = 2 * measuredGapMs
 
     /// Ascending in time, and never descending in `usedKwh`.
     private var points: [Point] = []
@@ -25,11 +27,12 @@ package struct EnergyCurve: Sendable {
     package init(_ register: RegisterSamples) {
         guard let first = register.samples.first else { return }
         let peakKw = register.samples.lazy.map(\.kw).max() ?? 0
+        let assumedKw = peakKw == 0 ? Self.medianKw(of: register) : 0
         var follower = EnergyRegister(kwh: first.kwh, atMs: first.atMs)
         var doubtful: RegisterSamples.Sample?
         append(first, usedKwh: 0, peakKw: peakKw)
         for sample in register.samples.dropFirst() {
-            _ = follower.take(kwh: sample.kwh, kw: sample.kw, atMs: sample.atMs)
+            _ = follower.take(kwh: sample.kwh, kw: max(sample.kw, assumedKw), atMs: sample.atMs)
             guard follower.lastMs == sample.atMs, follower.lastKwh == sample.kwh else {
                 doubtful = sample
                 continue
@@ -47,6 +50,31 @@ package struct EnergyCurve: Sendable {
     /// Takes values that are cumulative already.
     package init(cumulative: [RegisterSamples.Sample]) {
         for sample in cumulative { append(sample, usedKwh: sample.kwh, peakKw: 0) }
+    }
+
+    /// Integrates power by the trapezoidal rule. A meter whose power is never negative has no curve of exported energy.
+    init(integrating power: PowerSamples, _ flow: EnergyFlow) {
+        guard let first = power.samples.first, flow == .drawn || power.samples.contains(where: { $0.kw < 0 }) else {
+            return
+        }
+        var usedKwh = 0.0
+        points = [Point(atMs: first.atMs, usedKwh: 0, shownKwh: 0)]
+        for (from, to) in zip(power.samples, power.samples.dropFirst()) {
+            let meanKw = (from.kw + to.kw) / (flow == .drawn ? 2 : -2)
+            let isJoined = to.atMs - from.atMs <= Self.powerGapMs
+            if isJoined { usedKwh += max(0, meanKw) * Double(to.atMs - from.atMs) / 3_600_000 }
+            points.append(Point(atMs: to.atMs, usedKwh: usedKwh, shownKwh: usedKwh, isJoined: isJoined))
+        }
+    }
+
+    /// The median power of a register's rises, or 0 if they are too few to outvote a spike. It stands in for the power that a meter
+    /// does not report: without it, every step of a large site would be implausible.
+    private static func medianKw(of register: RegisterSamples) -> Double {
+        let powers = zip(register.samples, register.samples.dropFirst()).compactMap { from, to in
+            to.kwh > from.kwh && to.atMs > from.atMs
+                ? (to.kwh - from.kwh) * 3_600_000 / Double(to.atMs - from.atMs) : nil
+        }
+        return powers.count < 3 ? 0 : powers.sorted()[(powers.count - 1) / 2]
     }
 
     private mutating func append(_ sample: RegisterSamples.Sample, usedKwh: Double, peakKw: Double) {

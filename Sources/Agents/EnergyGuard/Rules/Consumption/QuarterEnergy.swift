@@ -43,13 +43,21 @@ extension [QuarterEnergy] {
     /// Adds the quarters of other sources, and returns all in order. One replaces a known quarter only if its samples are
     /// closer together, or as close where no energy was known.
     package func refined(by others: [QuarterEnergy]) -> [QuarterEnergy] {
+        merging(others) { $1.coarseness < $0.coarseness || $1.coarseness == $0.coarseness && $0.kwh == 0 }
+    }
+
+    /// Adds the quarters of a less reliable source, and returns all in order. One replaces a known quarter only if that is partial.
+    func completed(by others: [QuarterEnergy]) -> [QuarterEnergy] {
+        merging(others) { $0.isPartial && !$1.isPartial }
+    }
+
+    private func merging(
+        _ others: [QuarterEnergy], replaces: (_ known: QuarterEnergy, _ other: QuarterEnergy) -> Bool
+    ) -> [QuarterEnergy] {
         guard !others.isEmpty else { return self }
         var quarters = Dictionary(map { ($0.startMs, $0) }) { first, _ in first }
-        for other in others {
-            let isBetter = quarters[other.startMs].map {
-                other.coarseness < $0.coarseness || other.coarseness == $0.coarseness && $0.kwh == 0
-            }
-            if isBetter ?? true { quarters[other.startMs] = other }
+        for other in others where quarters[other.startMs].map({ replaces($0, other) }) ?? true {
+            quarters[other.startMs] = other
         }
         return quarters.values.sorted { $0.startMs < $1.startMs }
     }

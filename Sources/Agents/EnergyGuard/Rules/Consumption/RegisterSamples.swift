@@ -62,6 +62,26 @@ package struct RegisterSamples: Equatable, Sendable {
     /// Adds all samples of another collection.
     package mutating func merge(_ other: Self) { self = Self(samples + other.samples) }
 
+    /// Adds the samples of another collection if both can be of one register. Returns false and changes nothing if they contradict
+    /// each other. One additional fall is allowed: the meter may have been reset between the two.
+    mutating func absorb(_ other: Self) -> Bool {
+        guard let first = other.samples.first, let last = other.samples.last else { return true }
+        let start = samples.firstIndex { $0.quarter >= first.quarter } ?? samples.count
+        let end = samples[start...].firstIndex { $0.quarter > last.quarter } ?? samples.count
+        let neighbourhood = max(0, start - 1)..<min(samples.count, end + 1)
+        let own = Array(samples[neighbourhood])
+        let merged = (own + other.samples).sorted()
+        func faults(_ samples: [Sample]) -> (falls: Int, conflicts: Int) {
+            let steps = zip(samples, samples.dropFirst())
+            return (steps.count { $1.kwh < $0.kwh }, steps.count { $1.atMs == $0.atMs && $1.kwh != $0.kwh })
+        }
+        let (together, here, there) = (faults(merged), faults(own), faults(other.samples))
+        guard together.falls <= here.falls + there.falls + 1, together.conflicts <= here.conflicts + there.conflicts
+        else { return false }
+        samples.replaceSubrange(neighbourhood, with: Self(merged).samples)
+        return true
+    }
+
     /// Drops the samples that `other` has.
     package mutating func subtract(_ other: Self) { samples.removeAll(where: other.samples.contains) }
 }
@@ -72,15 +92,22 @@ extension RegisterSamples: Codable {
         try PackedSeries([samples.map { Double($0.atMs) }, samples.map(\.kwh), samples.map(\.kw)]).encode(to: encoder)
     }
 
-    /// Refuses series that hold anything but finite values at times between 1970 and 9999.
     package init(from decoder: any Decoder) throws {
+        let series = try PackedSeries.timed(from: decoder, count: 3, expected: "times, registers and powers")
+        self.init(series[0].indices.map { Sample(atMs: Int64(series[0][$0]), kwh: series[1][$0], kw: series[2][$0]) })
+    }
+}
+
+extension PackedSeries {
+    /// Reads `count` series of finite values, of which the first holds times between 1970 and 9999. Refuses anything else.
+    static func timed(from decoder: any Decoder, count: Int, expected: String) throws -> [[Double]] {
         let series = try PackedSeries(from: decoder).series
-        guard series.count == 3, series.joined().allSatisfy(\.isFinite),
+        guard series.count == count, series.joined().allSatisfy(\.isFinite),
             series[0].allSatisfy((0..<2.5e14).contains)
         else {
             throw DecodingError.dataCorrupted(
-                .init(codingPath: decoder.codingPath, debugDescription: "expected times, registers and powers"))
+                .init(codingPath: decoder.codingPath, debugDescription: "expected \(expected)"))
         }
-        self.init(series[0].indices.map { Sample(atMs: Int64(series[0][$0]), kwh: series[1][$0], kw: series[2][$0]) })
+        return series
     }
 }

@@ -1,0 +1,71 @@
+import ApplicationKit
+import EnergyGuardRules
+import StormoClient
+import Wire
+
+extension EnergyStore {
+    var imports: ImportCatalog { ImportCatalog(cluster: client) }
+
+    var importer: Importer { Importer(cluster: client, target: self, settings: settings, logger: logger) }
+
+    /// Lists up to `limit` imports whose floors pass a test, the newest first, beginning after the import `id`.
+    func listImports(after id: String? = nil, limit: Int, where isIncluded: ([Int]) -> Bool)
+        async throws(ClientError) -> [ImportListing]
+    {
+        try await imports.documents(after: id, limit: limit) { document in
+            listing(of: document).map { isIncluded($0.floors.map(\.floor)) } ?? false
+        }.compactMap(listing)
+    }
+
+    func listing(of document: ImportDocument) -> ImportListing? {
+        ImportListing(document, zone: settings.rules.baseline.zone, nowMs: EnergyTime.nowMs())
+    }
+}
+
+extension EnergyStore: ImportTarget {
+    func evaluate(_ readings: [Reading], revision: String) async throws(ClientError) {
+        try await publish(readings, importRevision: revision)
+        if readings.count >= settings.publishBatchMax { try? await letDetectorsCatchUp() }
+    }
+
+    func list(floor: Int, imported span: ClosedRange<Int64>) async throws(ClientError) {
+        try await rewriteFloor(floor) { stored in
+            var document = stored ?? FloorDocument()
+            document.imported = ClosedRange(enclosing: [document.imported, span])
+            return document
+        }
+    }
+
+    func forget(revision: String, floor: Int, remaining: ClosedRange<Int64>?, isOnlyImport: Bool)
+        async throws(ClientError)
+    {
+        let (newest, live) = (try await latest(floor: floor), try await liveSpan(floor: floor))
+        let isOnlyData = isOnlyImport && newest == nil && live == nil
+        let key = EnergyKeys.detector(floor: floor)
+        var state = FloorState()
+        // A running detector fails its next compare-and-set, and continues from this document.
+        try await client.update(key, attemptsMax: settings.casAttemptsMax) { stored in
+            var document =
+                decode(DetectorDocument.self, stored?.value, key)?.migrated
+                ?? DetectorDocument(partition: 0, offset: 0, state: FloorState())
+            document.state.undoImport(revision: revision, isOnlyData: isOnlyData)
+            if isOnlyData { (document.alerts, document.waiting, document.past) = (nil, nil, nil) }
+            state = document.state
+            return bytes(of: document).map { .set($0) } ?? .keep
+        }
+        if state.clock.lastMs == nil { try await resolveFiringAlerts(floor: floor) }
+        if isOnlyData { try await deleteKeys(prefix: EnergyKeys.baseline(floor: floor).description) }
+        try await rewriteFloor(floor) { stored in
+            var document = stored
+            document?.imported = remaining
+            return isOnlyData && document == FloorDocument() ? nil : document
+        }
+    }
+
+    private func rewriteFloor(_ floor: Int, _ change: (FloorDocument?) -> FloorDocument?) async throws(ClientError) {
+        let key = EnergyKeys.floor(floor)
+        try await client.rewrite(key, from: client.get(key)) { stored in
+            change(decode(FloorDocument.self, stored, key)).map { StoredJSON.encode($0) }
+        }
+    }
+}

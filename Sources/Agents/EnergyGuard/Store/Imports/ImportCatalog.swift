@@ -1,0 +1,190 @@
+import ApplicationKit
+import EnergyGuardRules
+import StormoClient
+import Wire
+
+/// A stored document that says which version of its format it has.
+protocol VersionedDocument: Decodable {
+    static var currentVersion: Int { get }
+    var version: Int { get }
+}
+
+/// Reads and writes the documents and the months of imports.
+struct ImportCatalog: Sendable {
+    private static let inFlightMax = 32
+
+    let cluster: any ApplicationCluster
+
+    // MARK: Documents
+
+    func document(id: String) async throws(ClientError) -> ImportDocument? {
+        guard ImportID.isValid(id) else { return nil }
+        let key = EnergyKeys.importDocument(id: id)
+        return try Self.decode(await cluster.get(key, consistency: .quorum)?.value, key)
+    }
+
+    /// Changes an import's document by compare-and-set, and returns it. A document that refers to no data is absent.
+    @discardableResult
+    func change(id: String, _ change: (inout ImportDocument) -> Void) async throws(ClientError) -> ImportDocument {
+        let key = EnergyKeys.importDocument(id: id)
+        var document = ImportDocument(id: id)
+        try await cluster.rewrite(key, from: cluster.get(key, consistency: .quorum)) { stored throws(ClientError) in
+            let before: ImportDocument = try Self.decode(stored, key) ?? ImportDocument(id: id)
+            document = before
+            change(&document)
+            guard document != before else { return stored }
+            document.updatedMs = EnergyTime.nowMs()
+            return document.isEmpty ? nil : StoredJSON.encode(document)
+        }
+        return document
+    }
+
+    /// Returns up to `limit` documents that pass a test, the newest first, beginning after the import `id`.
+    func documents(after id: String? = nil, limit: Int, where isIncluded: (ImportDocument) -> Bool = { _ in true })
+        async throws(ClientError) -> [ImportDocument]
+    {
+        var found: [ImportDocument] = []
+        var after: [UInt8]? = id.map { EnergyKeys.importDocument(id: $0).bytes } ?? []
+        while let from = after, found.count < limit {
+            let page = try await cluster.scan(
+                prefix: Array(EnergyKeys.importsPrefix.utf8), after: from, limit: 100, keysOnly: false,
+                isDescending: true)
+            for item in page.items {
+                let document: ImportDocument? = try Self.decode(VersionedValue(item.cell)?.value, item.key)
+                if let document, isIncluded(document) { found.append(document) }
+            }
+            after = page.resumeAfter
+        }
+        return Array(found.prefix(limit))
+    }
+
+    /// Returns the imports of which one of the months counts.
+    func documents(committing names: [ImportMonth.Name]) async throws(ClientError) -> [ImportDocument] {
+        let revisions = Set(names.map(\.revision))
+        return try await pipelined(Set(names.map(\.importID)).sorted(), inFlightMax: Self.inFlightMax) {
+            id throws(ClientError) in try await document(id: id)
+        }
+        .compactMap { $0 }.filter { $0.current.map { revisions.contains($0.id) } ?? false }
+    }
+
+    // MARK: Months
+
+    /// Returns the names of a floor's stored months in the order of time, whether they count or not.
+    func names(floor: Int, month: String = "") async throws(ClientError) -> [ImportMonth.Name] {
+        let prefix = ImportMonth.Name.prefix(floor: floor) + month
+        return try await cluster.names(behind: prefix).compactMap { ImportMonth.Name(Key(prefix + $0)) }
+    }
+
+    func store(_ months: [(name: ImportMonth.Name, month: ImportMonth)]) async throws(ClientError) {
+        _ = try await pipelined(months, inFlightMax: Self.inFlightMax) { name, month throws(ClientError) in
+            try await cluster.put(name.key, StoredJSON.encode(month), ttlMs: nil, consistency: .quorum)
+        }
+    }
+
+    func delete(_ names: [ImportMonth.Name]) async throws(ClientError) {
+        _ = try await pipelined(names, inFlightMax: Self.inFlightMax) { name throws(ClientError) in
+            try await cluster.delete(name.key, if: .none)
+        }
+    }
+
+    /// Takes a floor that is being deleted out of its imports, and deletes their months.
+    func remove(floor: Int) async throws(ClientError) {
+        let names = try await names(floor: floor)
+        for document in try await documents(committing: names) {
+            try await change(id: document.id) { $0.remove(floor: floor) }
+            try await delete(names.filter { $0.revision == document.current?.id })
+        }
+    }
+
+    // MARK: Samples
+
+    private struct LoadedMonth: Sendable {
+        let name: ImportMonth.Name
+        let isSummed: Bool
+        let samples: MeterSamples
+    }
+
+    /// Returns the imported samples that decide a floor's consumption within `range`, by file, the newest import first.
+    func files(floor: Int, around range: Range<Int64>) async throws(ClientError) -> [MeterSources.File] {
+        let all = try await names(floor: floor)
+        let (first, last) = (
+            ImportMonth.Name.month(atMs: range.lowerBound), ImportMonth.Name.month(atMs: range.upperBound)
+        )
+        var requested: Set<ImportMonth.Name> = []
+        var loaded: [LoadedMonth] = []
+        let byMonth = Dictionary(grouping: all, by: \.month)
+        let months = byMonth.keys.sorted()
+        for side in [Array(months.filter { $0 < first }.reversed()), months.filter { $0 > last }] {
+            var context = RegisterContext()
+            for month in side where context.needsMore {
+                let found = try await load(byMonth[month] ?? [])
+                requested.formUnion(byMonth[month] ?? [])
+                loaded += found
+                for day in found.flatMap(\.samples.days.values) { context.add(day: day) }
+            }
+        }
+        // A file with rows that are months apart needs its own neighbours, which may lie beyond that context.
+        let reaching = Dictionary(grouping: all, by: \.revision).values.flatMap { names in
+            let start = names.firstIndex { $0.month >= first } ?? names.count
+            let end = names.firstIndex { $0.month > last } ?? names.count
+            return start == names.count || end == 0 ? [] : names[max(0, start - 1)..<min(names.count, end + 1)]
+        }
+        loaded += try await load(reaching.filter { !requested.contains($0) })
+        return Dictionary(grouping: loaded, by: \.name.revision).sorted { $0.key > $1.key }.map { _, months in
+            MeterSources.File(MeterSamples(merging: months.map(\.samples)), isSummed: months[0].isSummed)
+        }
+    }
+
+    /// Reads those of one floor's months that count.
+    private func load(_ names: [ImportMonth.Name]) async throws(ClientError) -> [LoadedMonth] {
+        var parts: [String: ImportPart] = [:]
+        for revision in try await documents(committing: names).compactMap(\.current) {
+            parts[revision.id] = revision.parts.first { $0.floor == names.first?.floor }
+        }
+        let committed = names.compactMap { name in parts[name.revision].map { (name, $0.isSummed) } }
+        return try await pipelined(committed, inFlightMax: Self.inFlightMax) {
+            name, isSummed throws(ClientError) -> LoadedMonth? in
+            let month: ImportMonth? = try Self.decode(
+                await cluster.get(name.key, consistency: .quorum)?.value, name.key)
+            return month.map { LoadedMonth(name: name, isSummed: isSummed, samples: $0.samples) }
+        }.compactMap { $0 }
+    }
+
+    /// Refuses a damaged or later document, because a sum that silently lacks it would be wrong.
+    private static func decode<Document: VersionedDocument>(_ bytes: [UInt8]?, _ key: Key) throws(ClientError)
+        -> Document?
+    {
+        guard let bytes else { return nil }
+        let document: Document
+        do { document = try StoredJSON.decode(Document.self, from: bytes, key: key.description) } catch {
+            throw .refused(.invalid, error.description)
+        }
+        guard document.version == Document.currentVersion else { throw EnergyStore.laterVersion(key) }
+        return document
+    }
+}
+
+extension ApplicationCluster {
+    /// Replaces a key's value by compare-and-set, and starts again after a conflict. Unlike `update` it can delete the key (`change`
+    /// returns nil), and it begins with a value that the caller has read or assumes.
+    func rewrite(
+        _ key: Key, from assumed: VersionedValue?, ttlMs: UInt64? = nil,
+        _ change: ([UInt8]?) throws(ClientError) -> [UInt8]?
+    ) async throws(ClientError) {
+        var present = assumed
+        for _ in 0..<16 {
+            let next = try change(present?.value)
+            guard next != present?.value else { return }
+            let condition: Condition = present.map { .version($0.version) } ?? .absent
+            let answer =
+                if let next {
+                    try await replace(key, with: next, if: condition, ttlMs: ttlMs)
+                } else {
+                    try await delete(key, if: condition)
+                }
+            if answer.applied { return }
+            present = VersionedValue(answer.current)
+        }
+        throw .overloaded("\(key) is being changed by too many writers")
+    }
+}

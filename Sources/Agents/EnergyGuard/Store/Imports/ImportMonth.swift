@@ -1,0 +1,81 @@
+import EnergyGuardRules
+import Wire
+
+/// The samples of one floor and month (UTC) in one revision of an import. It is written once.
+struct ImportMonth: Equatable, Sendable, Codable, VersionedDocument {
+    static let currentVersion = 1
+
+    /// The parts of a month's key, `energy:imported:{floor}:{yyyy-mm}:{import}:{revision}`. A floor's keys are its index of imports.
+    struct Name: Hashable, Sendable {
+        let floor: Int
+        let month: String
+        let importID: String
+        let revision: String
+
+        static func prefix(floor: Int) -> String { "energy:imported:\(floor):" }
+
+        static func month(atMs: Int64) -> String { String(EnergyTime.text(atMs).prefix(7)) }
+
+        var key: Key { Key(Self.prefix(floor: floor) + "\(month):\(importID):\(revision)") }
+    }
+
+    private(set) var version = currentVersion
+    var samples = MeterSamples()
+}
+
+extension ImportMonth.Name {
+    /// Returns nil for the key of anything else.
+    init?(_ key: Key) {
+        let parts = key.description.split(separator: ":")
+        guard parts.count == 6, let floor = Int(parts[2]) else { return nil }
+        self.init(floor: floor, month: String(parts[3]), importID: String(parts[4]), revision: String(parts[5]))
+    }
+}
+
+/// Divides a file's readings into months, and holds only the month in progress.
+struct ImportMonthBuilder {
+    /// A file that was summed from power keeps this much of its power at both ends. The energy between it and the next file is
+    /// integrated from that.
+    private static let edgeMs = 2 * QuarterEnergy.lengthMs
+
+    private let importID: String
+    private let revision: String
+    private let powerSpans: [Int: ClosedRange<Int64>]
+    private var open: (name: ImportMonth.Name, endMs: Int64, month: ImportMonth)?
+    private var closed: [(name: ImportMonth.Name, month: ImportMonth)] = []
+
+    init(_ file: ImportFile, importID: String, revision: String) {
+        (self.importID, self.revision) = (importID, revision)
+        powerSpans = file.isFromPower ? Dictionary(file.parts.map { ($0.floor, $0.span) }) { first, _ in first } : [:]
+    }
+
+    var closedCount: Int { closed.count }
+
+    /// Adds a reading. They come floor by floor, in the order of time.
+    mutating func add(_ reading: Reading) {
+        let atMs = reading.timestampMs
+        if open?.name.floor != reading.piano || atMs >= open?.endMs ?? .min {
+            close()
+            let name = ImportMonth.Name(
+                floor: reading.piano, month: ImportMonth.Name.month(atMs: atMs), importID: importID, revision: revision)
+            open = (name, ConsumptionPeriod.month.next(after: atMs, zone: .utc), ImportMonth())
+        }
+        open?.month.samples.insert(reading, atMs: atMs)
+        if let kw = reading.kw, let span = powerSpans[reading.piano],
+            min(atMs - span.lowerBound, span.upperBound - atMs) <= Self.edgeMs
+        {
+            open?.month.samples.power.insert(.init(atMs: atMs, kw: kw))
+        }
+    }
+
+    /// Ends the month in progress.
+    mutating func close() {
+        if let last = open.take() { closed.append((last.name, last.month)) }
+    }
+
+    /// Returns the months that were closed since the previous call.
+    mutating func takeClosed() -> [(name: ImportMonth.Name, month: ImportMonth)] {
+        defer { closed = [] }
+        return closed
+    }
+}
