@@ -78,6 +78,13 @@ import Testing
         #expect(bare.children.map(\.name) == ["node-1", "node-2", "node-3"])
     }
 
+    @Test func `an optional agent runs when its setting is given`() throws {
+        let plan = UpPlan(
+            state: try state(gateways: 0), directory: UpDirectory(path: "/data"), applications: ["energy"],
+            isGiven: { $0.key == "energy.mqtt-broker" })
+        #expect(plan.children.map(\.name).contains("mqtt"))
+    }
+
     @Test func `what is given to up reaches the children, and no secret stands in the open`() {
         let environment = UpPlan.environment(
             ["HOME": "/root", "STORMO_SECRET": "hush hush hush hush"],

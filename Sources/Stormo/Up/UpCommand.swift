@@ -68,7 +68,8 @@ struct UpCommand: AsyncParsableCommand {
             http: try settings.optional(UpSettings.http),
             defaultNodes: try settings.value(UpSettings.nodes), reserve: Ports.reserve)
         let plan = UpPlan(
-            state: state, directory: directory, applications: try settings.value(UpSettings.apps), balancer: balancer)
+            state: state, directory: directory, applications: try settings.value(UpSettings.apps), balancer: balancer,
+            isGiven: settings.isGiven)
         if let balancer {
             let rate = try settings.optional(GatewaySettings.rate)
             let limit = try rate.map { rate throws(ConfigurationError) in

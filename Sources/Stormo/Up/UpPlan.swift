@@ -30,7 +30,11 @@ struct UpPlan: Sendable {
 
     /// Puts the children of a cluster together, each with the arguments that are its own; what all share goes through
     /// the environment. `applications` are the names of those that run. With a balancer the first of the gateways' ports is its.
-    init(state: UpState, directory: UpDirectory, applications: Set<String>, balancer: Balancer? = nil) {
+    /// An ``OptionalAgent`` runs only if `isGiven` holds of its setting.
+    init(
+        state: UpState, directory: UpDirectory, applications: Set<String>, balancer: Balancer? = nil,
+        isGiven: (SettingDefinition) -> Bool = { _ in false }
+    ) {
         let seeds = state.seeds.map(\.description).joined(separator: ",")
         var children: [Child] = []
         for (index, address) in state.seeds.enumerated() {
@@ -61,6 +65,7 @@ struct UpPlan: Sendable {
         }
         for application in Applications.all where applications.contains(application.name) {
             for agent in application.agents {
+                if let optional = agent as? any OptionalAgent.Type, !isGiven(optional.enablingSetting) { continue }
                 // With a name that stays, one that is started again need not wait for what it held before.
                 children.append(
                     Child(

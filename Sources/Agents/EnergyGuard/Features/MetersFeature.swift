@@ -7,11 +7,13 @@ import StormoClient
 
 /// Live readings: how they arrive, and how they are stored and served.
 enum MetersFeature: EnergyFeature {
-    static let agents: [any Agent.Type] = [IngestorAgent.self]
-    static let agentSettings = IngestorAgent.ownSettings
+    static let agents: [any Agent.Type] = [IngestorAgent.self, MQTTAgent.self]
+    static let agentSettings = IngestorAgent.ownSettings + MQTTAgent.ownSettings
 
     static func extend(_ addition: inout GatewayExtension, _ context: EnergyGateway) {
         addition.routes += ReadingRoutes(gateway: context.gateway, energy: context.energy).routes
+        let devices = DeviceStore(cluster: context.energy.client, logger: context.energy.logger)
+        addition.routes += DeviceRoutes(devices: devices, rules: context.energy.settings.rules).routes
         addition.computedKeys = EnergyComputedKeys(energy: context.energy)
     }
 }

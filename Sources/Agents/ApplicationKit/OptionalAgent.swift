@@ -1,0 +1,7 @@
+package import Settings
+
+/// An agent that connects to something outside the cluster, so `stormo up` starts it only when it is configured.
+package protocol OptionalAgent: Agent {
+    /// The setting without which the agent has nothing to do.
+    static var enablingSetting: SettingDefinition { get }
+}
