@@ -152,7 +152,7 @@ import Testing
 
     @Test func floorsAreEvaluatedEachForItselfAndByItsOwnLimits() {
         var probe = EngineProbe()
-        probe.rules.thresholds.perFloor = [2: ThresholdOverride(kw: 4)]
+        probe.rules.thresholds.perFloor = [2: FloorThresholds(kw: 4)]
         #expect(probe.read(0, piano: 1).isEmpty)
         #expect(probe.read(0, piano: 2).map(\.piano) == [2])
     }

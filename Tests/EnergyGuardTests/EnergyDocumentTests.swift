@@ -88,7 +88,7 @@ import Wire
     @Test func thresholdsComeBackAsTheyWent() throws {
         let thresholds = Thresholds(
             standard: FloorThresholds(kw: 9.5, amp: 30, voltMin: 210, voltMax: 250, dkwh: 0.5),
-            perFloor: [2: ThresholdOverride(kw: 4), 10: ThresholdOverride(voltMin: 200, dkwh: 1)])
+            perFloor: [2: FloorThresholds(kw: 4), 10: FloorThresholds(voltMin: 200, dkwh: 1)])
         let bytes = try ThresholdsDocument(thresholds).encoded()
         #expect(try ThresholdsDocument.parse(EnergyJSON.value(bytes)) == thresholds)
         #expect(

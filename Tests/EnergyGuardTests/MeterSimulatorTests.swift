@@ -92,7 +92,7 @@ struct TestGenerator: RandomNumberGenerator {
             let alerts = engine.handle(reading, rules: BuildingRules(), nowMs: reading.timestampMs).alerts
             types.formUnion(alerts.map(\.type))
         }
-        #expect(types == Set(AlertType.limits))
+        #expect(types == Set(Limit.required.map(\.alertType)))
     }
 
     @Test func workingHoursAndDaysShowInThePower() {

@@ -48,7 +48,7 @@ import Testing
     }
 
     @Test func anOverrideKeepsWhatItDoesNotName() {
-        let thresholds = Thresholds(perFloor: [3: ThresholdOverride(kw: 4.5, voltMax: 240)])
+        let thresholds = Thresholds(perFloor: [3: FloorThresholds(kw: 4.5, voltMax: 240)])
         let third = thresholds.effective(floor: 3)
         #expect(third == FloorThresholds(kw: 4.5, amp: 32, voltMin: 207, voltMax: 240, dkwh: 0.2))
         #expect(thresholds.effective(floor: 2) == .building)
@@ -57,7 +57,7 @@ import Testing
     @Test func everyBadFieldIsNamedWithItsPath() {
         let thresholds = Thresholds(
             standard: FloorThresholds(kw: 0, amp: .nan, voltMin: -1, voltMax: 253, dkwh: -0.2),
-            perFloor: [2: ThresholdOverride(dkwh: .infinity), 1: ThresholdOverride(voltMin: 260)])
+            perFloor: [2: FloorThresholds(dkwh: .infinity), 1: FloorThresholds(voltMin: 260)])
         #expect(
             thresholds.problems().map(\.field) == [
                 "default.kw", "default.amp", "default.volt_min", "default.dkwh", "per_floor.1.volt_min",
@@ -69,12 +69,12 @@ import Testing
         var thresholds = Thresholds()
         thresholds.standard.voltMin = 253
         #expect(thresholds.problems().map(\.field) == ["default.volt_min"])
-        let crossed = Thresholds(perFloor: [7: ThresholdOverride(voltMax: 200)])
+        let crossed = Thresholds(perFloor: [7: FloorThresholds(voltMax: 200)])
         #expect(crossed.problems().map(\.field) == ["per_floor.7.volt_max"])
     }
 
     @Test func aFloorMustBeAFloor() {
-        let thresholds = Thresholds(perFloor: [-2: ThresholdOverride(kw: 1)])
+        let thresholds = Thresholds(perFloor: [-2: FloorThresholds(kw: 1)])
         #expect(thresholds.problems().map(\.field) == ["per_floor.-2"])
     }
 }

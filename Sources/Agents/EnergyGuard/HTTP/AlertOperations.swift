@@ -4,22 +4,34 @@ import HTTPTypes
 
 extension Schema {
     fileprivate static func thresholds(_ rules: EnergySettings) -> Schema {
-        let limits = rules.reading
-        let members: [(String, Schema, String)] = [
-            ("kw", number(above: 0, upTo: limits.kw.upperBound), "Maximum power, kilowatts."),
-            ("amp", number(above: 0, upTo: limits.amp.upperBound), "Maximum current, amperes."),
-            ("volt_min", number(limits.volt), "Minimum voltage, volts."),
-            ("volt_max", number(above: 0, upTo: limits.volt.upperBound), "Maximum voltage, volts."),
-            (
-                "dkwh", number(above: 0, upTo: limits.kwh.upperBound),
-                "Maximum energy between two readings, kilowatt-hours."
-            ),
-        ]
+        func value(_ limit: Limit) -> Schema {
+            let range = limit.range(within: rules.reading)
+            return limit.isUpper ? number(above: 0, upTo: range.upperBound) : number(range)
+        }
+        let minutes = closed(Limit.allCases.map { .optional($0.rawValue, number(0...FloorThresholds.minutesMax)) })
+            .named("LimitDurations")
+        let phase = closed(Limit.ofPhases.map { .optional($0.rawValue, value($0)) }).named("PhaseLimits")
+        func floor(requiring required: [Limit]) -> Schema {
+            let limits: [Member] = Limit.allCases.map { limit in
+                let bound = limit.isUpper ? "Maximum" : "Minimum"
+                let note = "\(bound), in \(limit.metric.unit)\(limit == .dkwh ? " between two readings" : "")."
+                return (required.contains(limit) ? Member.required : Member.optional)(
+                    limit.rawValue, value(limit), note)
+            }
+            return closed(
+                limits + [
+                    .optional(
+                        "for_minutes", minutes,
+                        "How long a value must stay beyond a limit to raise an alert. Default: 0."),
+                    .optional(
+                        "phases", closed(PhaseName.allCases.map { .optional($0.rawValue, phase) }),
+                        "Limits of single phases. Without one, the floor's current and voltage limits apply to the phase."
+                    ),
+                ])
+        }
         return closed([
-            .required("default", closed(members.map { .required($0.0, $0.1, $0.2) }), "The thresholds of every floor."),
-            .optional(
-                "per_floor", map(closed(members.map { .optional($0.0, $0.1) })),
-                "Overrides, by floor number."),
+            .required("default", floor(requiring: Limit.required), "The thresholds of every floor."),
+            .optional("per_floor", map(floor(requiring: [])), "Overrides, by floor number."),
         ]).named("Thresholds")
     }
 
@@ -32,6 +44,8 @@ extension Schema {
         .optional("state", words(AlertDocument.State.self)), .optional("resolved_at", moment),
         .optional("readings", list(object([.required("timestamp", moment), .required("value", number)]))),
         .optional("anomaly", words(AnomalyKind.self), "The kind of anomaly."), .optional("silenced", flag),
+        .optional(
+            "phases", list(words(PhaseName.self)), "The phases beyond their limit. `value` is the worst of them."),
     ]).named("Alert")
 
     fileprivate static func silence(_ rules: EnergySettings) -> [Member] {

@@ -56,6 +56,8 @@ package struct Alert: Equatable, Sendable {
         package var anomaly: AnomalyKind?
         /// The readings that show it, oldest first; only for patterns.
         package var readings: [Evidence]?
+        /// The phases that were beyond their limit, of which `value` is the worst; nil for the total.
+        package var phases: [PhaseName]?
         /// How bad.
         package var severity: AlertSeverity
 

@@ -33,13 +33,15 @@ package struct AlertCondition: Equatable, Sendable {
     /// The last alert that is over, and when that was.
     private var ended: AlertEpisode?
     private var endedMs: Int64?
+    /// The values that are beyond the limit; nil if there are none, and for alerts that are not about a limit.
+    private var breaches: LimitBreaches?
 
     /// Nothing has happened.
     package init() {}
 
     /// Whether there is nothing to remember at a moment of the readings' time.
     func isIdle(atMs: Int64, settings: NotificationSettings) -> Bool {
-        guard episode == nil else { return false }
+        guard episode == nil, breaches == nil else { return false }
         return [notifiedMs, endedMs].allSatisfy {
             $0.map { atMs - $0 >= max(1_000, settings.suppressMs) } ?? true
         }
@@ -68,6 +70,15 @@ package struct AlertCondition: Equatable, Sendable {
         return beganMs - atMs < settings.suppressMs && !isBehind
     }
 
+    /// Returns what a reading at `atMs` means for the alert about a limit, and remembers its breaches.
+    mutating func judge(_ check: LimitCheck, atMs: Int64) -> Judgement {
+        guard check.isBeyond || breaches != nil || episode != nil else { return .cleared }
+        var current = breaches ?? LimitBreaches(alertSinceMs: episode?.startedMs)
+        let judgement = current.judge(check, atMs: atMs)
+        breaches = current.isEmpty ? nil : current
+        return judgement
+    }
+
     /// Judges one reading at `atMs`, its time. The changes are in order; `subject` names floor and type.
     mutating func handle(
         _ judgement: Judgement, atMs: Int64, subject: (piano: Int, type: AlertType), isSilenced: Bool,
@@ -82,7 +93,9 @@ package struct AlertCondition: Equatable, Sendable {
                 episode?.resume(with: finding)
                 return reopen(atMs: atMs, subject: subject)
             }
-            if episode == nil { episode = AlertEpisode(startedMs: newStartMs(atMs: atMs), finding: finding) }
+            if episode == nil {
+                episode = AlertEpisode(startedMs: newStartMs(atMs: breaches?.sinceMs ?? atMs), finding: finding)
+            }
             episode?.add(finding)
         case .cleared:
             guard var current = episode else { return nil }
@@ -163,6 +176,7 @@ extension AlertCondition: Codable {
         case notifiedSeverity = "notified"
         case ended
         case endedMs = "ended_ms"
+        case breaches
     }
 }
 
@@ -176,7 +190,7 @@ package struct NotificationSettings: Equatable, Sendable {
     /// for never. Four hours: twice in a working day.
     package var remindMs: Int64 = 4 * 3_600_000
 
-    /// How long an unusual pattern must last before it is an alert, ms. Limits count at once.
+    /// How long an unusual pattern must last before it is an alert, ms. Limits have their own durations.
     package var patternPendingMs: Int64 = 0
 
     package init() {}
@@ -185,7 +199,7 @@ package struct NotificationSettings: Equatable, Sendable {
     func pendingMs(of type: AlertType) -> Int64 {
         switch type {
         case .patternOutlierKw, .patternOutlierAmp, .patternOutlierVolt, .patternOutlierDkwh: patternPendingMs
-        case .kwOver, .ampOver, .voltOver, .voltUnder, .dkwhOver, .noData, .idleDay: 0
+        case .kwOver, .ampOver, .voltOver, .voltUnder, .kwUnder, .ampUnder, .dkwhOver, .noData, .idleDay: 0
         }
     }
 }

@@ -101,8 +101,8 @@ package struct AlertEngine: Sendable {
             if state.clock.lastMs == reading.timestampMs {
                 counters.duplicates += 1
                 // Meters may stamp by the second, and send more often: what is over a limit counts.
-                let limits = rules.thresholds.effective(floor: reading.piano)
-                let judgements = limitJudgements(reading, nil, limits, state).filter(\.1.isBeyond)
+                let checks = limitChecks(reading, nil, rules, state).filter(\.isBeyond).map(\.breachesOnly)
+                let judgements = judge(checks, atMs: reading.timestampMs, &state)
                 evaluation.alerts = apply(
                     judgements, piano: reading.piano, atMs: reading.timestampMs, rules: rules, nowMs: nowMs, &state)
             } else {
@@ -133,7 +133,7 @@ package struct AlertEngine: Sendable {
         let observation = Observation(
             reading, atMs: atMs, step: step, usualMs: usualMs, usedKwh: state.register?.usedKwh ?? 0)
         let energyMs = step.map { min($0.elapsedMs, usualMs ?? $0.elapsedMs) }
-        var judgements = limitJudgements(reading, step, rules.thresholds.effective(floor: reading.piano), state)
+        var judgements = judge(limitChecks(reading, step, rules, state), atMs: atMs, &state)
         judgements += patterns[reading.piano]?.handle(observation, energyMs: energyMs, settings: settings) ?? []
         if state[.noData].isFiring { state.returnedMs = state.returnedMs ?? atMs }
         var alerts = apply(judgements, piano: reading.piano, atMs: atMs, rules: rules, nowMs: nowMs, &state)
@@ -148,17 +148,18 @@ package struct AlertEngine: Sendable {
         of reading: Reading, receivedMs: Int64, rules: BuildingRules, nowMs: Int64, _ state: inout FloorState
     ) -> [Alert] {
         let atMs = reading.timestampMs
-        let judgements = limitJudgements(reading, nil, rules.thresholds.effective(floor: reading.piano), state)
-        // An alert that was firing at that time can only become more severe.
-        func isFiring(_ judgement: (AlertType, AlertCondition.Judgement)) -> Bool {
-            judgement.1.isBeyond && state[judgement.0].isGoingOn(atMs: atMs)
+        let checks = limitChecks(reading, nil, rules, state)
+        // An alert that was firing at that time can only become more severe. The present breaches stay as they are.
+        let firing: [(AlertType, AlertCondition.Judgement)] = checks.compactMap { check in
+            guard state[check.type].isGoingOn(atMs: atMs) else { return nil }
+            return check.finding(on: check.channels.map(\.phase)).map { (check.type, .beyond($0)) }
         }
-        let firing = judgements.filter(isFiring)
-        let others = judgements.filter { !isFiring($0) }
+        let firingTypes = firing.map(\.0)
         var alerts = apply(firing, piano: reading.piano, atMs: atMs, rules: rules, nowMs: nowMs, &state)
         var late = state.late ?? LateAlerts()
         alerts += late.handle(
-            others, atMs: atMs, receivedMs: receivedMs, piano: reading.piano, present: { state[$0] },
+            checks.filter { !firingTypes.contains($0.type) }, atMs: atMs, receivedMs: receivedMs, piano: reading.piano,
+            present: { state[$0] },
             isSilenced: { rules.isSilenced(piano: reading.piano, type: $0, atMs: nowMs) },
             settings: settings.notifications)
         state.late = late.isEmpty ? nil : late
@@ -237,35 +238,34 @@ package struct AlertEngine: Sendable {
 
     /// The energy that a floor may use between two readings, kWh. Each reading that is missing between them adds its allowance, as far as
     /// the limit of power permits.
-    private func energyLimit(_ limits: FloorThresholds, elapsedMs: Int64, usualMs: Int64?) -> Double {
-        let byTime = limits.dkwh * max(1, Double(elapsedMs) / Double(settings.detector.energyLimitMs))
-        let byReadings = limits.dkwh * (Double(elapsedMs) / Double(max(1, usualMs ?? elapsedMs))).rounded()
-        return max(byTime, min(byReadings, limits.kw * Double(elapsedMs) / 3_600_000))
+    private func energyLimit(_ dkwh: Double, kw: Double?, elapsedMs: Int64, usualMs: Int64?) -> Double {
+        let byTime = dkwh * max(1, Double(elapsedMs) / Double(settings.detector.energyLimitMs))
+        let byReadings = dkwh * (Double(elapsedMs) / Double(max(1, usualMs ?? elapsedMs))).rounded()
+        return max(byTime, min(byReadings, kw.map { $0 * Double(elapsedMs) / 3_600_000 } ?? byReadings))
     }
 
-    private func limitJudgements(
-        _ reading: Reading, _ step: EnergyRegister.Step?, _ limits: FloorThresholds, _ state: FloorState
-    ) -> [(AlertType, AlertCondition.Judgement)] {
-        AlertType.limits.map { type in
-            var limits = limits
-            let value: Double?
-            switch type {
-            case .ampOver: value = reading.amp
-            case .voltOver, .voltUnder: value = reading.volt
-            case .dkwhOver:
-                guard let step else { return (type, .undecided) }
-                value = step.kwh
-                limits.dkwh = energyLimit(limits, elapsedMs: step.elapsedMs, usualMs: state.clock.intervalMs)
-            default: value = reading.kw
-            }
-            guard let value else { return (type, .undecided) }
-            let bound = ThresholdBound(type: type, limit: limits, settings: settings.detector)
-            if bound.isPassed(by: value) {
-                let finding = Alert.Finding(
-                    value: value, threshold: bound.threshold, severity: bound.severity(of: value))
-                return (type, .beyond(finding))
-            }
-            return (type, bound.isCleared(by: value) ? .cleared : .undecided)
+    private func limitChecks(
+        _ reading: Reading, _ step: EnergyRegister.Step?, _ rules: BuildingRules, _ state: FloorState
+    ) -> [LimitCheck] {
+        var limits = rules.thresholds.effective(floor: reading.piano)
+        let usualMs = state.clock.intervalMs
+        if let step, let dkwh = limits.dkwh {
+            limits.dkwh = energyLimit(dkwh, kw: limits.kw, elapsedMs: step.elapsedMs, usualMs: usualMs)
+        }
+        return Limit.allCases.map {
+            LimitCheck(
+                $0, of: limits, reading: reading, stepKwh: step?.kwh, usualMs: usualMs, settings: settings.detector)
+        }
+    }
+
+    private func judge(_ checks: [LimitCheck], atMs: Int64, _ state: inout FloorState) -> [(
+        AlertType, AlertCondition.Judgement
+    )] {
+        checks.map { check in
+            var condition = state[check.type]
+            let judgement = condition.judge(check, atMs: atMs)
+            if condition != state[check.type] { state[check.type] = condition }
+            return (check.type, judgement)
         }
     }
 }

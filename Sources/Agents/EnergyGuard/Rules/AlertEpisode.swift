@@ -27,7 +27,9 @@ struct AlertEpisode: Equatable, Codable, Sendable {
     /// Whether it is more severe than people know, or critical and more than twice the value that they know.
     var isWorseThanNotified: Bool {
         guard let notified else { return false }
-        return finding.severity > notified || notified == .critical && finding.value > 2 * (notifiedValue ?? .infinity)
+        // Doubling makes only an excess worse, not a value under a lower limit.
+        let hasDoubled = finding.value > max(0, finding.threshold ?? 0, 2 * (notifiedValue ?? .infinity))
+        return finding.severity > notified || notified == .critical && hasDoubled
     }
 
     /// See ``isReopened``.

@@ -22,15 +22,22 @@ package enum AlertType: String, CaseIterable, Codable, CodingKeyRepresentable, S
     case noData = "no_data"
     /// The load of a working day stays at its weekend level.
     case idleDay = "idle_day"
+    /// Power below the threshold.
+    case kwUnder = "kw_under"
+    /// Current below the threshold.
+    case ampUnder = "amp_under"
 
     /// Those about a limit: the limit itself is allowed, strictly more or less is not.
-    package static let limits: [AlertType] = [.kwOver, .ampOver, .voltOver, .voltUnder, .dkwhOver]
+    package static let limits: [AlertType] = Limit.allCases.map(\.alertType)
+
+    /// Whether release 0.1.0 knows the type. Its detector cannot read a floor's state in which it finds another.
+    var isReleased: Bool { self != .idleDay && self != .kwUnder && self != .ampUnder }
 
     /// The name of what is measured, in the contract's words.
     package var metricName: String {
         switch self {
-        case .kwOver, .patternOutlierKw, .idleDay: Metric.kw.rawValue
-        case .ampOver, .patternOutlierAmp: Metric.amp.rawValue
+        case .kwOver, .kwUnder, .patternOutlierKw, .idleDay: Metric.kw.rawValue
+        case .ampOver, .ampUnder, .patternOutlierAmp: Metric.amp.rawValue
         case .voltOver, .voltUnder, .patternOutlierVolt: Metric.volt.rawValue
         case .dkwhOver, .patternOutlierDkwh: Metric.dkwh.rawValue
         case .noData: "seconds"

@@ -17,17 +17,21 @@ struct LateAlerts: Equatable, Codable, Sendable {
 
     /// Judges a late reading. Where the alert that it speaks of still lasts, or has ended shortly before, `present` knows it.
     mutating func handle(
-        _ judgements: [(AlertType, AlertCondition.Judgement)], atMs: Int64, receivedMs: Int64, piano: Int,
+        _ checks: [LimitCheck], atMs: Int64, receivedMs: Int64, piano: Int,
         present: (AlertType) -> AlertCondition, isSilenced: (AlertType) -> Bool, settings: NotificationSettings
     ) -> [Alert] {
         (self.atMs, self.receivedMs) = (atMs, receivedMs)
-        return judgements.compactMap { type, judgement in
+        return checks.compactMap { check in
+            let type = check.type
+            guard conditions[type] != nil || check.isBeyond else { return nil }
+            var condition = conditions[type] ?? AlertCondition()
+            let judgement = condition.judge(check, atMs: atMs)
             if case .beyond(let finding) = judgement, present(type).covers(finding, atMs: atMs, settings: settings) {
                 return nil
             }
-            guard conditions[type] != nil || judgement.isBeyond else { return nil }
-            var change = conditions[type, default: AlertCondition()].handle(
+            var change = condition.handle(
                 judgement, atMs: atMs, subject: (piano, type), isSilenced: isSilenced(type), settings: settings)
+            conditions[type] = condition
             change?.resolvedMs = atMs
             return change
         }

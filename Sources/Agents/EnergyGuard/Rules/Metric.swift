@@ -8,4 +8,14 @@ package enum Metric: String, CaseIterable, Codable, Sendable {
     case volt
     /// Increase of the register from one reading to the next, kWh.
     case dkwh
+
+    /// The symbol of the unit.
+    package var unit: String {
+        switch self {
+        case .kw: "kW"
+        case .amp: "A"
+        case .volt: "V"
+        case .dkwh: "kWh"
+        }
+    }
 }

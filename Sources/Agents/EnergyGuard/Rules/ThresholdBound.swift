@@ -8,26 +8,13 @@ struct ThresholdBound {
     private let warning: Double
     private let critical: Double
 
-    /// The limit that alerts of `type` are about.
-    init(type: AlertType, limit: FloorThresholds, settings: DetectorSettings) {
-        switch type {
-        case .dkwhOver: threshold = limit.dkwh
-        case .ampOver: threshold = limit.amp
-        case .voltOver: threshold = limit.voltMax
-        case .voltUnder: threshold = limit.voltMin
-        default: threshold = limit.kw
-        }
-        isUpper = type != .voltUnder
-        switch type {
-        case .voltOver, .voltUnder:
-            hysteresis = settings.voltageHysteresis
-            warning = settings.voltageWarning
-            critical = settings.voltageCritical
-        default:
-            hysteresis = settings.loadHysteresis
-            warning = settings.loadWarning
-            critical = settings.loadCritical
-        }
+    init(_ limit: Limit, threshold: Double, settings: DetectorSettings) {
+        self.threshold = threshold
+        isUpper = limit.isUpper
+        (hysteresis, warning, critical) =
+            limit.metric == .volt
+            ? (settings.voltageHysteresis, settings.voltageWarning, settings.voltageCritical)
+            : (settings.loadHysteresis, settings.loadWarning, settings.loadCritical)
     }
 
     /// Whether `value` is beyond the limit, strictly: the limit itself is allowed.
@@ -37,13 +24,16 @@ struct ThresholdBound {
 
     /// Whether `value` has come back by the hysteresis.
     func isCleared(by value: Double) -> Bool {
-        isUpper ? value <= threshold * (1 - hysteresis) : value >= threshold * (1 + hysteresis)
+        if isUpper { return value <= threshold * (1 - hysteresis) }
+        return value >= threshold * (threshold < 0 ? 1 - hysteresis : 1 + hysteresis)
     }
 
-    /// How bad a value beyond the limit is, by its distance as a share of the limit.
+    /// The distance of a value beyond the limit, as a share of the limit. It is infinite for a limit of 0.
+    func excess(of value: Double) -> Double { abs(value - threshold) / abs(threshold) }
+
+    /// How bad a value beyond the limit is.
     func severity(of value: Double) -> AlertSeverity {
-        guard threshold > 0 else { return .critical }
-        let excess = (isUpper ? value - threshold : threshold - value) / threshold
+        let excess = excess(of: value)
         if excess >= critical { return .critical }
         return excess >= warning ? .warning : .info
     }

@@ -45,6 +45,8 @@ package struct AlertDocument: Equatable, Sendable, Codable {
     package var score: Double?
     /// In what way the value is unusual; only for patterns.
     package var anomaly: AnomalyKind?
+    /// The phases that were beyond their limit; nil if the alert is about the total.
+    package var phases: [PhaseName]?
     /// How bad.
     package var severity: AlertSeverity
     /// Time of the reading, ms since 1970; RFC 3339 in JSON.
@@ -91,6 +93,7 @@ package struct AlertDocument: Equatable, Sendable, Codable {
         expected = alert.finding.expected.map { Expected(low: $0.lowerBound, high: $0.upperBound) }
         score = alert.finding.score
         anomaly = alert.finding.anomaly
+        phases = alert.finding.phases
         readings = alert.finding.readings?.map {
             Reading(timestamp: EnergyTime.text($0.timestampMs), value: $0.value)
         }
@@ -105,7 +108,7 @@ package struct AlertDocument: Equatable, Sendable, Codable {
 
     enum CodingKeys: String, CodingKey {
         case id, piano, type, metric, value, threshold, expected, score, severity, timestamp, read, state, readings
-        case anomaly, revision, cause
+        case anomaly, phases, revision, cause
         case resolvedAt = "resolved_at"
         case acknowledgedBy = "acknowledged_by"
         case isSilenced = "silenced"
@@ -137,6 +140,7 @@ package struct AlertDocument: Equatable, Sendable, Codable {
         try container.encodeIfPresent(expected, forKey: .expected)
         try container.encodeIfPresent(score, forKey: .score)
         try container.encodeIfPresent(anomaly, forKey: .anomaly)
+        try container.encodeIfPresent(phases, forKey: .phases)
         try container.encode(severity, forKey: .severity)
         try container.encode(EnergyTime.text(timestampMs), forKey: .timestamp)
         try container.encode(read, forKey: .read)
@@ -171,6 +175,9 @@ package struct AlertDocument: Equatable, Sendable, Codable {
         acknowledgedBy = fields.has("acknowledged_by") ? fields.string("acknowledged_by") : nil
         state = fields.has("state") ? fields.word("state", State.self) : nil
         anomaly = fields.has("anomaly") ? fields.word("anomaly", AnomalyKind.self) : nil
+        if fields.has("phases") {
+            phases = fields.texts("phases", most: PhaseName.allCases.count)?.compactMap(PhaseName.init)
+        }
         resolvedMs = fields.has("resolved_at") ? fields.timestamp("resolved_at") : nil
         revision = fields.has("revision") ? fields.integer("revision") ?? 0 : 0
         cause = fields.has("cause") ? fields.word("cause", Alert.Cause.self) ?? .began : .began

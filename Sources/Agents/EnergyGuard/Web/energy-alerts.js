@@ -289,11 +289,11 @@ function evidence({ type, readings = [] }) {
 }
 
 /** The value with what it was held against. */
-function measured({ type, value, threshold, expected, score, anomaly }) {
+function measured({ type, value, threshold, expected, score, anomaly, phases }) {
     const { unit } = alertType(type);
     if (typeof value !== "number") return "";
     if (type === "no_data") return `for ${number(value)} s or longer`;
-    const parts = [`${number(value, 3)} ${unit}`.trim()];
+    const parts = [`${number(value, 3)} ${unit}`.trim() + (phases ? ` on ${phases.join(", ")}` : "")];
     if (typeof threshold === "number") parts.push(`limit ${number(threshold, 3)}`);
     if (anomalies[anomaly]) parts.push(anomalies[anomaly]);
     if (anomaly !== "flat_line" && typeof expected?.low === "number" && typeof expected?.high === "number") {

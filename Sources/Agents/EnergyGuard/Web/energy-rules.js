@@ -12,25 +12,37 @@ export const measures = {
 /** A chart ends at a longer time without readings (ms). */
 const GAP_MAX_MS = 12 * 3_600_000;
 
-/** The thresholds' fields in the order of the form. */
+/** The limits in the order of the form. The table has a column for each that is not optional. */
 export const thresholdFields = [
-    { name: "kw", label: "Power, at most", unit: "kW" },
-    { name: "amp", label: "Current, at most", unit: "A" },
-    { name: "volt_min", label: "Voltage, at least", unit: "V" },
-    { name: "volt_max", label: "Voltage, at most", unit: "V" },
-    { name: "dkwh", label: "Energy between readings, at most", unit: "kWh" },
+    { name: "kw", label: "Power, at most", unit: "kW", measure: "kw", side: "over" },
+    { name: "kw_min", label: "Power, at least", unit: "kW", measure: "kw", side: "under", isOptional: true },
+    { name: "amp", label: "Current, at most", unit: "A", measure: "amp", side: "over" },
+    { name: "amp_min", label: "Current, at least", unit: "A", measure: "amp", side: "under", isOptional: true },
+    { name: "volt_min", label: "Voltage, at least", unit: "V", measure: "volt", side: "under" },
+    { name: "volt_max", label: "Voltage, at most", unit: "V", measure: "volt", side: "over" },
+    { name: "dkwh", label: "Energy between readings, at most", unit: "kWh", measure: "dkwh", side: "over" },
 ];
+
+export const phaseNames = ["L1", "L2", "L3"];
+
+/** The names of the measures in a reading's `phases`. */
+const phaseFields = { kw: "kw", amp: "amps", volt: "volts" };
 
 /** The thresholds in force on a floor: the default with the floor's own on top; empty while none are known. */
 export function thresholdsOf(floor, thresholds) {
-    return { ...thresholds?.default, ...thresholds?.per_floor?.[String(floor)] };
+    return merged(thresholds?.default, thresholds?.per_floor?.[String(floor)]);
+}
+
+function merged(base = {}, own = {}) {
+    const entries = Object.entries(own).map(([name, value]) => [name, typeof value === "object" ? merged(base[name], value) : value]);
+    return { ...base, ...Object.fromEntries(entries) };
 }
 
 /** The energy between a reading and the one before it, or NaN: the register went back, or further than the floor can have drawn. */
 export function energyStep(reading, before) {
     if (!before || before[measures.kwh.field] < 0) return NaN;
     const step = reading[measures.kwh.field] - before[measures.kwh.field];
-    const mostKw = Math.max(300, ...[reading, before].map((one) => 10 * Math.abs(one[measures.kw.field])));
+    const mostKw = Math.max(300, ...[reading, before].map((one) => 10 * Math.abs(one[measures.kw.field] ?? 0)));
     return step >= 0 && step <= mostKw * Math.max(30_000, pause(reading, before)) / 3_600_000 ? step : NaN;
 }
 
@@ -42,19 +54,27 @@ function energyLimit(elapsed, usual, limits) {
     return Math.max(limits.dkwh * Math.max(1, elapsed / 60_000 || 1), byReadings || 0);
 }
 
-/** Which measures of a reading are out of bounds: a list of `{measure, value, limit, side}`, side "over" or "under". */
+/**
+ * Which measures of a reading are out of bounds: a list of `{measure, value, limit, side, phase}`, side "over" or "under". As in the
+ * detector, the limits of current and voltage apply to each phase of a reading that has phases. Durations are left to the detector.
+ */
 export function breaches(reading, before, limits, usual) {
-    const found = [];
-    const check = (measure, value, limit, side) => {
-        if (!Number.isFinite(value) || !Number.isFinite(limit)) return;
-        if (side === "over" ? value > limit : value < limit) found.push({ measure, value, limit, side });
-    };
-    check("kw", reading[measures.kw.field], limits.kw, "over");
-    check("amp", reading[measures.amp.field], limits.amp, "over");
-    check("volt", reading[measures.volt.field], limits.volt_max, "over");
-    check("volt", reading[measures.volt.field], limits.volt_min, "under");
-    check("dkwh", energyStep(reading, before), energyLimit(pause(reading, before), usual, limits), "over");
-    return found;
+    return thresholdFields.flatMap(({ name, measure, side }) => {
+        const isPerConductor = measure === "amp" || measure === "volt";
+        const phases = (reading.phases ?? []).map((values, index) => ({
+            phase: phaseNames[index],
+            value: values[phaseFields[measure]],
+            limit: limits.phases?.[phaseNames[index]]?.[name] ?? (isPerConductor ? limits[name] : NaN),
+        })).filter(({ value }) => Number.isFinite(value));
+        const total = measure === "dkwh"
+            ? { value: energyStep(reading, before), limit: energyLimit(pause(reading, before), usual, limits) }
+            : { value: reading[measures[measure].field], limit: limits[name] };
+        const beyond = (isPerConductor && phases.length > 0 ? phases : [total, ...phases])
+            .map((one) => (measure === "amp" ? { ...one, value: Math.abs(one.value ?? NaN) } : one))
+            .filter(({ value, limit }) => Number.isFinite(value) && (side === "over" ? value > limit : value < limit))
+            .sort((a, b) => Math.abs(b.value - b.limit) - Math.abs(a.value - a.limit));
+        return beyond.slice(0, 1).map((worst) => ({ measure, side, ...worst }));
+    });
 }
 
 /** The usual time between readings in ms (the median), or NaN for fewer than two. Newest first. */
@@ -83,6 +103,8 @@ export function joinReadings(known, fresh, max) {
 
 const alertTypes = {
     kw_over: { text: "Power over the threshold", unit: "kW" },
+    kw_under: { text: "Power under the threshold", unit: "kW" },
+    amp_under: { text: "Current under the threshold", unit: "A" },
     amp_over: { text: "Current over the threshold", unit: "A" },
     volt_over: { text: "Voltage over the threshold", unit: "V" },
     volt_under: { text: "Voltage under the threshold", unit: "V" },

@@ -3,7 +3,14 @@
 import { byId, el, setText } from "./dom.js";
 import { number } from "./format.js";
 import { call, session } from "./api.js";
-import { thresholdFields, thresholdsOf } from "./energy-rules.js";
+import { phaseNames, thresholdFields, thresholdsOf } from "./energy-rules.js";
+import "./energy-alerts-style.js";
+
+const columns = thresholdFields.filter((field) => !field.isOptional);
+
+/** The paths of a limit's duration and of its values on single phases, within a floor's thresholds. */
+const minutesPath = (name) => `for_minutes.${name}`;
+const phasePath = (phase, name) => `phases.${phase}.${name}`;
 
 /** The table, and the form for one scope: "" is the default, otherwise a floor's number. */
 export class Thresholds {
@@ -16,19 +23,20 @@ export class Thresholds {
     #scope = byId("thresholds-scope");
     #message = byId("thresholds-message");
     #reset = byId("thresholds-reset");
+    /** `{ input, problem }` by the path of the value, such as `kw` or `phases.L2.amp`. */
     #inputs = new Map();
+    #details = el("details", { class: "limit-details" }, el("summary", {}, "Durations and limits per phase"));
     #onChange;
     #nameOf = (floor) => `Floor ${floor}`;
 
     constructor({ onChange }) {
         this.#onChange = onChange;
-        for (const { name, label, unit } of thresholdFields) {
-            const input = el("input", { inputmode: "decimal", autocomplete: "off", required: true, name });
+        for (const { name, label, unit, isOptional } of thresholdFields) {
             const problem = el("span", { class: "form-error", id: `problem-${name}` });
-            input.setAttribute("aria-describedby", problem.id);
-            this.#inputs.set(name, { input, problem });
+            const input = this.#addInput(name, problem, isOptional ? { placeholder: "none" } : { required: true });
             byId("thresholds-fields").append(el("label", { class: "field" }, `${label} (${unit})`, input, problem));
         }
+        this.#buildDetails();
         this.#form.addEventListener("input", (event) => {
             if (event.target !== this.#scope) this.#isDirty = true;
         });
@@ -45,6 +53,31 @@ export class Thresholds {
         });
         session.addEventListener("change", () => this.#showForm());
         this.#showForm();
+    }
+
+    #addInput(path, problem, attributes) {
+        // The decimal keyboard of phones has no minus sign.
+        const inputmode = path.endsWith("kw_min") && !path.startsWith("for_minutes") ? null : "decimal";
+        const input = el("input", { inputmode, autocomplete: "off", name: path, "aria-describedby": problem.id, ...attributes });
+        this.#inputs.set(path, { input, problem });
+        return input;
+    }
+
+    #buildDetails() {
+        const problem = el("p", { class: "form-error", id: "problem-details" });
+        const cell = (path, label) => el("td", {}, this.#addInput(path, problem, { "aria-label": label }));
+        const rows = thresholdFields.map(({ name, label, unit }) => el(
+            "tr", {}, el("th", { scope: "row" }, `${label} (${unit})`),
+            cell(minutesPath(name), `${label}, minutes`),
+            ...phaseNames.map((phase) => (name === "dkwh" ? el("td") : cell(phasePath(phase, name), `${label}, ${phase}`)))));
+        const headings = ["Limit", "Minutes", ...phaseNames].map((text) => el("th", { scope: "col" }, text));
+        this.#details.append(
+            el("p", { class: "muted" },
+                "With minutes, a value must stay beyond its limit for at least that long. "
+                + "A phase without a limit of its own has the current and voltage limits above."),
+            el("table", {}, el("thead", {}, el("tr", {}, ...headings)), el("tbody", {}, ...rows)),
+            problem);
+        byId("thresholds-fields").after(this.#details);
     }
 
     async load() {
@@ -78,14 +111,19 @@ export class Thresholds {
     }
 
     #draw() {
-        const row = (name, values, own) => el(
-            "tr", {}, el("th", { scope: "row" }, name),
-            ...thresholdFields.map((field) => (
-                el("td", { class: own && field.name in own ? "n own" : "n" }, number(values[field.name], 3)))));
+        const rows = (name, values, own) => {
+            const cells = columns.map((field) => (
+                el("td", { class: own && field.name in own ? "n own" : "n" }, number(values[field.name], 3))));
+            const notes = describeExtras(own ?? values, values);
+            return [
+                el("tr", {}, el("th", { scope: "row" }, name), ...cells),
+                ...notes ? [el("tr", {}, el("td", { class: "limit-notes", colspan: columns.length + 1 }, notes))] : [],
+            ];
+        };
         const perFloor = Object.entries(this.value.per_floor ?? {}).sort(([a], [b]) => Number(a) - Number(b));
         byId("thresholds-rows").replaceChildren(
-            row("Default", this.value.default ?? {}),
-            ...perFloor.map(([floor, own]) => row(this.#nameOf(floor), thresholdsOf(floor, this.value), own)));
+            ...rows("Default", this.value.default ?? {}),
+            ...perFloor.flatMap(([floor, own]) => rows(this.#nameOf(floor), thresholdsOf(floor, this.value), own)));
         this.offer([...this.#scope.options].map((option) => option.value).filter(Boolean));
     }
 
@@ -101,41 +139,41 @@ export class Thresholds {
         this.#formTag = this.#latestTag;
         const scope = this.#scope.value;
         const values = scope === "" ? this.value?.default ?? {} : thresholdsOf(scope, this.value);
-        for (const [name, { input, problem }] of this.#inputs) {
-            input.value = Number.isFinite(values[name]) ? String(values[name]) : "";
+        for (const [path, { input, problem }] of this.#inputs) {
+            input.value = String(valueAt(values, path) ?? "");
             problem.textContent = "";
         }
         this.#reset.hidden = scope === "" || !(scope in (this.value?.per_floor ?? {}));
     }
 
     async #submit() {
-        const values = {};
         this.#say("");
         for (const { problem } of this.#inputs.values()) problem.textContent = "";
-        for (const [name, { input, problem }] of this.#inputs) {
-            values[name] = decimal(input.value);
-            if (Number.isFinite(values[name])) continue;
-            problem.textContent = "A number is needed, such as 3.5, 3,5 or 1000.";
-            input.focus();
-            return;
-        }
-        if (values.volt_min >= values.volt_max) {
-            this.#inputs.get("volt_min").problem.textContent = "Must be below the highest voltage.";
-            this.#inputs.get("volt_min").input.focus();
-            return;
-        }
         const scope = this.#scope.value;
+        const values = {};
+        for (const [path, { input }] of this.#inputs) {
+            if (!input.required && input.value.trim() === "") continue;
+            const value = decimal(input.value);
+            if (Number.isNaN(value)) return this.#mark(path, "A number is needed, such as 3.5, 3,5 or 1000.");
+            if (scope === "" || this.#isOwn(scope, path, value)) setValueAt(values, path, value);
+        }
         const next = scope === ""
             ? { ...this.value, default: values }
-            : { ...this.value, per_floor: { ...this.value.per_floor, [scope]: this.#changes(scope, values) } };
+            : { ...this.value, per_floor: { ...this.value.per_floor, [scope]: values } };
         await this.#save(next, "Saved: in force from the next reading on.");
     }
 
-    /** What a floor differs in: what it did before, and what was changed now. The rest follows the default. */
-    #changes(scope, values) {
-        const own = this.value.per_floor?.[scope] ?? {};
-        const shown = thresholdsOf(scope, this.value);
-        return Object.fromEntries(Object.entries(values).filter(([name, value]) => name in own || value !== shown[name]));
+    /** Whether a floor keeps a value as its own: it did before, or the value differs from the default. */
+    #isOwn(scope, path, value) {
+        return valueAt(this.value.per_floor?.[scope], path) !== undefined || value !== valueAt(this.value.default, path);
+    }
+
+    #mark(path, reason) {
+        const { input, problem } = this.#inputs.get(path);
+        const isDetail = this.#details.contains(input);
+        problem.textContent = isDetail ? `${input.getAttribute("aria-label")}: ${reason}` : reason;
+        if (isDetail) this.#details.open = true;
+        input.focus();
     }
 
     #without(scope) {
@@ -178,10 +216,9 @@ export class Thresholds {
         }
         let elsewhere = problem.fields.length === 0;
         for (const { name, reason } of problem.fields) {
-            const target = this.#inputs.get(name.split(/[./]/).at(-1));
+            const [, floor, path] = name.match(/^(?:default|per_floor\.(\d+))\.(.+)$/) ?? [];
             // A change of the default may contradict what a floor has of its own.
-            const floor = name.match(/per_floor[./](\d+)/)?.[1];
-            if (target) target.problem.textContent = floor ? `Floor ${floor}: ${reason}` : reason;
+            if (this.#inputs.has(path)) this.#mark(path, floor ? `Floor ${floor}: ${reason}` : reason);
             else elsewhere = true;
         }
         const whole = [problem.title, problem.detail].filter(Boolean).join(". ");
@@ -194,9 +231,32 @@ export class Thresholds {
     }
 }
 
+const valueAt = (object, path) => path.split(".").reduce((inner, name) => inner?.[name], object);
+
+function setValueAt(object, path, value) {
+    const names = path.split(".");
+    const last = names.pop();
+    names.reduce((inner, name) => (inner[name] ??= {}), object)[last] = value;
+}
+
+/** What `own` sets beyond the table's columns, in words. `values` are the thresholds in force. */
+function describeExtras(own, values) {
+    return thresholdFields.flatMap(({ name, label, unit, isOptional }) => {
+        const limit = (value) => `${label.replace(",", "")} ${number(value, 3)} ${unit}`;
+        const minutes = valueAt(values, minutesPath(name));
+        const wait = minutes ? ` (alert after ${number(minutes, 1)} min)` : "";
+        const isSet = (isOptional && name in own) || valueAt(own, minutesPath(name)) !== undefined;
+        const phases = phaseNames.filter((phase) => valueAt(own, phasePath(phase, name)) !== undefined);
+        return [
+            ...isSet && name in values ? [`${limit(values[name])}${wait}.`] : [],
+            ...phases.map((phase) => `${limit(own.phases[phase][name])} on ${phase}${wait}.`),
+        ];
+    }).join(" ");
+}
+
 /** A number as people type it, with a point or a comma before its decimals; NaN for anything else, and for a thousands separator. */
 function decimal(text) {
     const plain = text.trim();
-    if (/^[1-9]\d{0,2},\d{3}$/.test(plain)) return NaN;
-    return /^\d+([.,]\d+)?$/.test(plain) ? Number(plain.replace(",", ".")) : NaN;
+    if (/^-?[1-9]\d{0,2},\d{3}$/.test(plain)) return NaN;
+    return /^-?\d+([.,]\d+)?$/.test(plain) ? Number(plain.replace(",", ".")) : NaN;
 }
