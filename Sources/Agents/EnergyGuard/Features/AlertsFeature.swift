@@ -13,12 +13,12 @@ enum AlertsFeature: EnergyFeature {
         EnergyGuardSettings.notificationsMax.definition, EnergyGuardSettings.suppress.definition,
     ]
     static let gatewaySettings = [EnergyGuardSettings.broadcastToken.definition]
-    static let detectorSettings = [
-        EnergyGuardSettings.cooldown.definition, EnergyGuardSettings.remind.definition,
-        EnergyGuardSettings.thresholds.definition, EnergyGuardSettings.webhooks.definition,
-        EnergyGuardSettings.webhookSecret.definition, EnergyGuardSettings.webhookCA.definition,
-        EnergyGuardSettings.statePause.definition, EnergyGuardSettings.dryRun.definition,
-    ]
+    static let detectorSettings =
+        [
+            EnergyGuardSettings.cooldown.definition, EnergyGuardSettings.remind.definition,
+            EnergyGuardSettings.thresholds.definition,
+            EnergyGuardSettings.statePause.definition, EnergyGuardSettings.dryRun.definition,
+        ] + Notifier.settings
 
     static func configure(_ configuration: inout EnergyAgentSettings, from settings: ResolvedSettings)
         throws(ConfigurationError)
@@ -46,22 +46,23 @@ enum AlertsFeature: EnergyFeature {
         addition.routes += AlertRoutes(energy: energy, stream: stream, broadcastToken: token).routes
         addition.routes += NotificationRoutes(gateway: gateway, energy: energy).routes
         addition.routes += SilenceRoutes(energy: energy).routes
+        addition.routes += DestinationRoutes(energy: energy).routes
     }
 }
 
 /// `stormo agent detector`.
 enum DetectorAgent: Agent {
     static let name = "detector"
-    static let summary = "Evaluate readings, raise alerts, and send them to webhooks."
+    static let summary = "Evaluate readings, raise alerts, and send them to their destinations."
     static let settings = EnergyGuardSettings.shared + EnergyGuardSettings.detector
 
     static func service(_ context: AgentContext) throws(ConfigurationError) -> any Service {
         let detector = try Detector(context.settings, client: context.client, logger: context.logger)
         context.statistics.add { detector.statistics }
-        guard let sender = try WebhookSender(context.settings, client: context.client, logger: context.logger) else {
+        guard let notifier = try Notifier(context.settings, client: context.client, logger: context.logger) else {
             return detector
         }
-        return ServiceGroup(services: [detector, sender], logger: context.logger.forServiceGroup)
+        return ServiceGroup(services: [detector, notifier], logger: context.logger.forServiceGroup)
     }
 }
 
@@ -94,16 +95,6 @@ extension EnergyGuardSettings {
         .energy, "thresholds", aliases: [EnvironmentAlias("THRESHOLDS_PATH")],
         "File of thresholds (JSON, as from `GET /admin/thresholds`) that the detector uses when none were set yet; "
             + "deploy/sample-data/thresholds.json is an example.")
-    static let webhooks = Setting.text(
-        .energy, "webhooks",
-        "Addresses that every alert is posted to as JSON, with commas between them; each is tried again until it answers with a status "
-            + "from 200 to 299.")
-    static let webhookSecret = Setting.text(
-        .energy, "webhook-secret", channels: .secret,
-        "Key of the signature in the header Stormo-Signature of those calls.")
-    static let webhookCA = Setting.path(
-        .energy, "webhook-ca",
-        "File with certificate authorities (PEM) that webhooks are verified with, beside those of the system.")
     static let statePause = Setting.duration(
         .energy, "state-pause", default: "40ms", in: 1...1_000,
         "With thousands of floors, the time between two writes of floors' states without news, in each partition. Half of it doubles "
@@ -128,31 +119,6 @@ extension Detector {
         }
         self.init(
             store: EnergyStore(client: client, settings: shared, logger: logger), configuration: configuration,
-            logger: logger)
-    }
-}
-
-extension WebhookSender {
-    /// A sender as the settings say; nil when they name no address.
-    init?(_ settings: ResolvedSettings, client: StormoClient, logger: Logger) throws(ConfigurationError) {
-        guard let text = try settings.optional(EnergyGuardSettings.webhooks) else { return nil }
-        var urls: [WebhookURL] = []
-        for part in text.split(separator: ",").map({ Text.trimmed($0) }) {
-            guard let url = WebhookURL(String(part)) else {
-                let found = part.contains("@") ? "credentials: put a token into the query instead" : part
-                throw .refused("energy.webhooks: expected https://HOST/PATH or http://HOST/PATH, found \(found)")
-            }
-            urls.append(url)
-        }
-        var configuration = WebhookConfiguration(
-            urls: urls, secret: try settings.optional(EnergyGuardSettings.webhookSecret))
-        if let path = try settings.optional(EnergyGuardSettings.webhookCA) {
-            do { try configuration.trust(authoritiesIn: path) } catch {
-                throw .refused("energy.webhook-ca: expected certificates in PEM format in \(path): \(error)")
-            }
-        }
-        self.init(
-            store: try EnergyStore(settings, client: client, logger: logger), configuration: configuration,
             logger: logger)
     }
 }

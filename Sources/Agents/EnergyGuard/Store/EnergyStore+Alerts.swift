@@ -286,7 +286,7 @@ extension EnergyStore {
     }
 
     /// The newest alerts, as many as are kept. All are looked at, since their keys are in the order of floors.
-    private func newestAlerts() async throws(ClientError) -> [AlertDocument] {
+    func newestAlerts() async throws(ClientError) -> [AlertDocument] {
         var newest: [AlertDocument] = []
         try await client.forEachPage(prefix: EnergyKeys.alertsPrefix) { items throws(ClientError) in
             newest += items.compactMap { item in
