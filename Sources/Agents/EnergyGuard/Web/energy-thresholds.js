@@ -74,7 +74,7 @@ export class Thresholds {
         this.#details.append(
             el("p", { class: "muted" },
                 "With minutes, a value must stay beyond its limit for at least that long. "
-                + "A phase without a limit of its own has the current and voltage limits above."),
+                + "A phase without a limit of its own has the current and voltage limits above. On a floor, an empty field follows the default."),
             el("table", {}, el("thead", {}, el("tr", {}, ...headings)), el("tbody", {}, ...rows)),
             problem);
         byId("thresholds-fields").after(this.#details);
