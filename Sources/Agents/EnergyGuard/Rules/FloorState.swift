@@ -34,7 +34,17 @@ package struct FloorState: Equatable, Codable, Sendable {
     private static let undoneRevisionsMax = 16
 
     /// The alerts that are going on, or that people were notified of shortly before.
+    private var allConditions: [AlertType: AlertCondition] {
+        get { addedConditions.map { conditions.merging($0) { $1 } } ?? conditions }
+        set {
+            let added = newValue.filter { !$0.key.isReleased }
+            conditions = added.isEmpty ? newValue : newValue.filter(\.key.isReleased)
+            addedConditions = added.isEmpty ? nil : added
+        }
+    }
     private var conditions: [AlertType: AlertCondition] = [:]
+    /// Stored apart, because release 0.1.0 ignores an unknown member but not an unknown type in `conditions`.
+    private var addedConditions: [AlertType: AlertCondition]?
 
     /// A floor of which nothing is known.
     package init() {}
@@ -44,15 +54,15 @@ package struct FloorState: Equatable, Codable, Sendable {
 
     /// The state of one alert type.
     package subscript(type: AlertType) -> AlertCondition {
-        get { conditions[type] ?? AlertCondition() }
-        set { conditions[type] = newValue }
+        get { addedConditions?[type] ?? conditions[type] ?? AlertCondition() }
+        set { allConditions[type] = newValue }
     }
 
     /// The alerts with anything to remember.
-    package var alertTypes: [AlertType] { AlertType.allCases.filter { conditions[$0] != nil } }
+    package var alertTypes: [AlertType] { AlertType.allCases.filter(allConditions.keys.contains) }
 
     /// Whether people are to be notified of something as soon as a silence or a window ends.
-    package var hasWaitingAlerts: Bool { conditions.values.contains { $0.isWaiting } }
+    package var hasWaitingAlerts: Bool { allConditions.values.contains { $0.isWaiting } }
 
     /// Advances the register to the newest reading, which counts at `atMs`. Returns the energy since the previous reading, or nil
     /// for the first reading and for a value in doubt.
@@ -87,8 +97,8 @@ package struct FloorState: Equatable, Codable, Sendable {
 
     /// Forgets conditions that have nothing to remember.
     mutating func tidy(atMs: Int64, settings: NotificationSettings) {
-        guard !conditions.isEmpty else { return }
-        conditions = conditions.filter { !$0.value.isIdle(atMs: atMs, settings: settings) }
+        guard !allConditions.isEmpty else { return }
+        allConditions = allConditions.filter { !$0.value.isIdle(atMs: atMs, settings: settings) }
     }
 
     /// When a floor must be looked at although it has not reported.
