@@ -6,53 +6,25 @@ import Wire
 
 /// What is unusual in an office that is evaluated and learned over three months, as a detector does it.
 @Suite struct PatternTests {
-    /// 2024-02-12T00:00:00Z, a Monday. Clocks in Europe change on day 48.
-    private static let monday: Int64 = 1_707_696_000_000
     private static let intervals = [5, 15, 60]
 
-    /// The changes of alerts about patterns. The office draws 6 kW from eight to six on weekdays and 1 kW otherwise, with noise; `change`
-    /// gets the day, with its fraction, and that power.
+    /// The changes of alerts about patterns in ``LiveFloor/office(days:everyMinutes:zone:weekend:_:)``.
     private func alerts(
-        everyMinutes: Int, batchMax: Int = 1, zone: CivilZone = .utc, _ change: (_ day: Double, _ kw: Double) -> Double
+        everyMinutes: Int, days: Int = 90, batchMax: Int = 1, zone: CivilZone = .utc,
+        _ change: (_ day: Double, _ kw: Double) -> Double
     ) throws -> [AlertDocument] {
-        var settings = EnergyAgentSettings()
-        settings.rules.baseline.zone = zone
-        var memory = DetectorMemory(partition: 0, settings: settings)
-        memory.load(StoredFloor(floor: 1, version: nil))
-        var learned: LearnedBaseline?
-        var batch: [ReceivedReading] = []
-        var random = SplitMix64(seed: 1)
-        var (alerts, kwh) = ([AlertDocument](), 0.0)
-        for minute in stride(from: 0, to: 90 * 1_440, by: everyMinutes) {
-            let atMs = Self.monday + Int64(minute) * 60_000
-            let place = Baseline.Place(ms: atMs, zone: zone)
-            let isOpen = place.weekday < 5 && (16..<36).contains(place.slot)
-            let kw = change(Double(minute) / 1_440, (isOpen ? 6 : 1) * Double.random(in: 0.92...1.08, using: &random))
-            kwh += kw * Double(everyMinutes) / 60
-            if minute.isMultiple(of: 1_440), let series = learned?.series {
+        var floor = LiveFloor(zone: zone)
+        let readings = LiveFloor.office(days: 0..<days, everyMinutes: everyMinutes, zone: zone, change)
+        for first in stride(from: 0, to: readings.count, by: batchMax) {
+            if (first * everyMinutes).isMultiple(of: 1_440), let series = floor.learned?.series {
                 #expect(try EnergyJSON.decode(LearnedSeries.self, EnergyJSON.encode(series)) == series)
             }
-            let reading = Reading(piano: 1, kwh: kwh, kw: kw, amp: kw * 3, volt: 230, timestampMs: atMs)
-            batch.append(ReceivedReading(reading: reading, receivedMs: atMs, isHistory: false, offset: 0))
-            guard batch.count == batchMax else { continue }
-            var baselines = memory.missingBaselines(for: batch[...]).mapValues { _ in learned }
-            for received in batch {
-                memory.evaluate(received, rules: BuildingRules(), baselines: &baselines, nowMs: atMs)
-            }
-            batch = []
-            _ = memory.beginStore(1)
-            for delivery in memory.finishStore(1, version: .zero) {
-                if case .report(let changes, _) = delivery { alerts += changes }
-                if case .learn(let observations, _, _) = delivery {
-                    learned = LearnedBaseline.adding(observations, to: learned, settings.rules)
-                }
-                _ = memory.finishDelivery(delivery, floor: 1, baseline: learned)
-            }
+            floor.evaluate(readings[first...].prefix(batchMax))
         }
-        return alerts.filter { $0.score != nil && [.began, .resolved].contains($0.cause) }
+        return floor.alerts.filter { $0.score != nil && [.began, .resolved].contains($0.cause) }
     }
 
-    private func day(of alert: AlertDocument) -> Int { Int((alert.timestampMs - Self.monday) / 86_400_000) }
+    private func day(of alert: AlertDocument) -> Int { LiveFloor.day(of: alert) }
 
     @Test(arguments: intervals) func usualWeeksAreQuietAcrossDaylightSaving(minutes: Int) throws {
         #expect(try alerts(everyMinutes: minutes, zone: ZoneFile.zone(named: "Europe/Rome")) { $1 }.map(\.id) == [])
@@ -117,7 +89,20 @@ import Wire
         #expect(day(of: end) == 43 && (end.resolvedMs ?? .max) - end.timestampMs < 86_400_000)
     }
 
-    @Test func aFloorThatIsNotKnownIsNotJudged() throws {
-        #expect(try alerts(everyMinutes: 5) { (12..<13).contains($0) ? $1 * 9 : $1 }.allSatisfy { day(of: $0) >= 14 })
+    @Test func aFloorIsNotJudgedOnItsFirstDayAndOnlyInformsInItsFirstTwoWeeks() throws {
+        let found = try alerts(everyMinutes: 5, days: 14) {
+            (0.8..<0.85).contains($0) ? $1 * 9 : $0 >= 12 ? $1 * 30 : $1
+        }
+        #expect(found.first.map(day) == 12 && found.allSatisfy { $0.severity == .info })
+    }
+
+    @Test(arguments: [15, 60]) func aLoadThatDropsToItsSundayLevelAtNoonIsFound(minutes: Int) throws {
+        let found = try alerts(everyMinutes: minutes, days: 32) { (30.5..<31).contains($0) && $1 > 3 ? $1 / 6 : $1 }
+        #expect(found.map(day) == [30, 30])
+    }
+
+    @Test func oneCorruptReadingDoesNotBlindTheSeries() throws {
+        let found = try alerts(everyMinutes: 15, days: 46) { $0 == 20.5 ? 90_000 : $0 >= 44 ? $1 * 1.3 : $1 }
+        #expect(Set(found.map(day)) == [20, 44])
     }
 }

@@ -10,15 +10,35 @@ extension ProcessTests {
         func `the detector finds the anomalies of others' series`() async throws {
             let corpus = try #require(Self.corpus)
             let directory = try TestDirectory()
-            let scored = try await runStormo(["energy", "score", "--nab", corpus, "-o", "json"], in: directory)
+            let scored = try await runStormo(
+                ["energy", "score", "--nab", corpus, "--detections", "-o", "json"], in: directory)
             struct Report: Decodable {
+                struct Selection: Decodable, Equatable {
+                    let models: String
+                    let threshold: Double
+                }
+                struct Validation: Decodable {
+                    let scores: [String: Double]
+                    let selected: Selection
+                }
+                struct File: Decodable {
+                    struct Detection: Decodable { let verdict: String }
+                    let falseRows: Int
+                    let detections: [Detection]
+                }
                 let scores: [String: Double]
+                let settings: Selection
+                let crossValidation: Validation
+                let files: [File]
                 let rowsPerSecond: Int
             }
             let decoder = JSONDecoder()
             decoder.keyDecodingStrategy = .convertFromSnakeCase
             let report = try decoder.decode(Report.self, from: Data(scored.output.utf8))
             #expect(report.scores["standard"] ?? 0 > 70, "\(report)")
+            #expect(report.crossValidation.scores["standard"] ?? 0 > 65, "\(report.crossValidation)")
+            #expect(report.crossValidation.selected == report.settings, "the detector uses what the corpus selects")
+            #expect(report.files.allSatisfy { $0.falseRows == $0.detections.count { $0.verdict == "false" } })
             #expect(report.rowsPerSecond > 100_000)
         }
     }

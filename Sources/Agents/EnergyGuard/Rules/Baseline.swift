@@ -4,7 +4,7 @@ import Wire
 ///
 /// It learns from one observation after the other. What is not newer than the newest one learned changes nothing, so
 /// observations may come again, from anywhere, and the baseline is the same: exactly the one that a single pass
-/// over all of them gives, to the last bit.
+/// over all of them gives, to the last bit. Observations of holidays are skipped.
 package struct Baseline: Equatable, Sendable {
     /// Half hours of a day.
     package static let slotsPerDay = 48
@@ -111,6 +111,7 @@ package struct Baseline: Equatable, Sendable {
         }
 
         private mutating func add(_ observation: Observation, slot: Int) {
+            guard !observation.isHoliday else { return }
             var bucket = buckets[slot] ?? Bucket()
             for metric in Metric.allCases {
                 if let value = observation[metric] { bucket[metric].addBounded(value) }

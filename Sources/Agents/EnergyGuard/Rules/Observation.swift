@@ -21,6 +21,9 @@ package struct Observation: Equatable, Sendable {
     /// Energy used since the floor's first reading, kWh.
     package let usedKwh: Double
 
+    /// Whether the calendar marked its day when it was evaluated. Holidays are not learned.
+    package var isHoliday = false
+
     /// Differences of decimal numbers are rounded to a microwatt-hour: the rest is noise, and would be half of what is stored.
     private static let partsOfKwh = 1e9
 
@@ -75,10 +78,11 @@ package struct ObservationList: Equatable, Sendable, Codable {
     }
 
     private enum CodingKeys: String, CodingKey {
-        case series
+        case series, holidays
     }
 
     /// Writes six series: time in ms since 1970, kW, A, V, kWh since the one before, and kWh used. NaN is unknown.
+    /// `holidays` lists the positions of observations on holidays; release 0.1.0 ignores it, and learns them.
     package func encode(to encoder: any Encoder) throws {
         let series: [[Double]] = [
             observations.map { Double($0.timestampMs) }, observations.map { $0.kw ?? .nan },
@@ -87,17 +91,22 @@ package struct ObservationList: Equatable, Sendable, Codable {
         ]
         var container = encoder.container(keyedBy: CodingKeys.self)
         try container.encode(PackedSeries(series), forKey: .series)
+        let holidays = observations.indices.filter { observations[$0].isHoliday }
+        if !holidays.isEmpty { try container.encode(holidays, forKey: .holidays) }
     }
 
     /// Reads them; what is no observation is refused.
     package init(from decoder: any Decoder) throws {
-        observations = try Self.rows(from: decoder).map { numbers in
-            guard let observation = Observation(numbers) else {
+        let container = try? decoder.container(keyedBy: CodingKeys.self)
+        let holidays = Set(try container?.decodeIfPresent([Int].self, forKey: .holidays) ?? [])
+        observations = try Self.rows(from: decoder).enumerated().map { position, numbers in
+            guard var observation = Observation(numbers) else {
                 throw DecodingError.dataCorrupted(
                     DecodingError.Context(
                         codingPath: decoder.codingPath,
                         debugDescription: "expected \(Observation.numberCount) numbers of each observation"))
             }
+            observation.isHoliday = holidays.contains(position)
             return observation
         }
     }

@@ -23,12 +23,15 @@ struct LearnedBaseline: Equatable, Sendable {
         // The buckets of another time zone are other half hours.
         if learned.baseline.zoneName != zone.name {
             learned.baseline = Baseline(zoneName: zone.name, throughMs: learned.baseline.throughMs)
+            learned.series = LearnedSeries()
         }
         for observation in observations where learned.baseline.learn(observation, zone: zone) {
-            let place = Baseline.Place(ms: observation.timestampMs, zone: zone)
-            learned.series.learn(observation, halfHour: place.index, settings: settings.patterns)
+            learned.series.learn(observation, zone: zone, settings: settings.patterns)
         }
-        for observation in past { learned.baseline.learn(past: observation, zone: zone) }
+        for observation in past {
+            learned.baseline.learn(past: observation, zone: zone)
+            learned.series.learn(past: observation, zone: zone)
+        }
         return learned
     }
 
@@ -59,7 +62,9 @@ struct LearnedBaseline: Equatable, Sendable {
 extension LearnedBaseline: Codable {
     enum CodingKeys: String, CodingKey {
         case partition, offset, meter, consumption
-        case series = "power_series"
+        /// Each version of the series has its own member. An older detector then starts a new series, instead of refusing the document.
+        case series = "power_series_2"
+        case releasedSeries = "power_series"
         case sinceMs = "since_ms"
         case throughMs = "through_ms"
         case zone = "time_zone"
@@ -80,7 +85,8 @@ extension LearnedBaseline: Codable {
 
     init(from decoder: any Decoder) throws {
         let container = try decoder.container(keyedBy: CodingKeys.self)
-        series = try container.decodeIfPresent(LearnedSeries.self, forKey: .series) ?? LearnedSeries()
+        let seriesKey = container.contains(.series) ? CodingKeys.series : .releasedSeries
+        series = try container.decodeIfPresent(LearnedSeries.self, forKey: seriesKey) ?? LearnedSeries()
         releasedMeter = try container.decodeIfPresent([Double].self, forKey: .meter)
         releasedQuarters = try container.decodeIfPresent(ReleasedConsumption.Quarters.self, forKey: .consumption)
         baseline = Baseline(

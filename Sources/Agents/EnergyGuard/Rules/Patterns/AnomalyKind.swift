@@ -2,7 +2,7 @@
 package enum AnomalyKind: String, CaseIterable, Codable, Sendable {
     /// One reading is far from the mean of its half hour of the week.
     case outlier
-    /// The value has changed more than it ever does within such a time.
+    /// The value has left its range, or has changed faster than before.
     case jump
     /// The value stays above or below that of the same time on previous days or weeks.
     case levelShift = "level_shift"

@@ -12,16 +12,21 @@ package struct CorpusScore: Equatable, Sendable {
         /// Cost of a window without a detection.
         package var falseNegative: Double
 
+        /// The profile by which detectors are compared.
+        package static let standard = Profile(name: "standard", falsePositive: 0.11, falseNegative: 1)
+
         /// The three profiles of the benchmark.
         package static let all = [
-            Profile(name: "standard", falsePositive: 0.11, falseNegative: 1),
+            standard,
             Profile(name: "reward_low_FP_rate", falsePositive: 0.22, falseNegative: 1),
             Profile(name: "reward_low_FN_rate", falsePositive: 0.11, falseNegative: 2),
         ]
     }
 
-    private let profile: Profile
-    private var sum = 0.0
+    /// What errors cost.
+    package let profile: Profile
+    /// The sum over all files, before it is normalised.
+    package private(set) var points = 0.0
     private var windows = 0
 
     /// A score of nothing yet.
@@ -50,7 +55,7 @@ package struct CorpusScore: Equatable, Sendable {
                 profile.falsePositive
                 * (before.map { Self.weight(Double(row - $0.upperBound) / Double(max(1, $0.count - 1))) } ?? -1)
         }
-        sum += points
+        self.points += points
         windows += labelled.count
         return points
     }
@@ -59,7 +64,7 @@ package struct CorpusScore: Equatable, Sendable {
     /// labelled window.
     package var normalised: Double? {
         let most = Double(windows) * (1 + profile.falseNegative)
-        return windows == 0 ? nil : 100 * (sum + Double(windows) * profile.falseNegative) / most
+        return windows == 0 ? nil : 100 * (points + Double(windows) * profile.falseNegative) / most
     }
 
     private static func weight(_ place: Double) -> Double { place > 3 ? -1 : 2 / (1 + exp(5 * place)) - 1 }

@@ -2,13 +2,11 @@ import Wire
 
 /// What is usual on one floor around the present, and whether a reading is.
 ///
-/// Of the baseline it holds the half hours near by and those of a Sunday: an office on a holiday is as empty. A value that is usual in any
-/// of them is usual: people come half an hour earlier or later.
+/// Of the baseline it holds the half hours near by and those of a Sunday: a value that is usual in any of them is no outlier.
+/// People come half an hour earlier or later, and ``IdleDay`` reports a day that is as quiet as a Sunday.
 package struct FloorPatterns: Equatable, Sendable {
     /// Half hours ahead that are held: the baseline is read again before they are over.
     private static let ahead = 4
-    /// Smaller differences are none, in the unit of any metric.
-    private static let leastSpread = 1e-3
 
     private var buckets: [Int: Baseline.Bucket] = [:]
     private let first: Baseline.Place
@@ -44,52 +42,65 @@ package struct FloorPatterns: Equatable, Sendable {
         _ observation: Observation, energyMs: Int64?, settings: EnergySettings
     ) -> [(AlertType, AlertCondition.Judgement)] {
         let place = Baseline.Place(ms: observation.timestampMs, zone: settings.baseline.zone)
-        series.learn(observation, halfHour: place.index, settings: settings.patterns)
-        // Before every weekday has come twice, a weekend would be an alert.
-        guard let sinceMs, observation.timestampMs - sinceMs >= settings.patterns.learningMs else { return [] }
-        var judgements: [(AlertType, AlertCondition.Judgement)] = []
-        var isPowerUnusual = false
-        for metric in Metric.allCases {
-            guard let value = observation[metric],
-                metric != .dkwh || isLearned(energyMs, at: place, observation.timestampMs, settings.patterns)
+        series.learn(observation, zone: settings.baseline.zone, settings: settings.patterns)
+        // Before every weekday has come twice, the baseline would take a weekend for an outlier.
+        let isKnown = sinceMs.map { observation.timestampMs - $0 >= settings.patterns.learningMs } ?? false
+        let outlier = isKnown ? judge(.kw, of: observation, at: place, settings.patterns) : nil
+        let power = judgePower(observation, outlier: outlier, at: place, isBaselineKnown: isKnown, settings)
+        var judgements: [(AlertType, AlertCondition.Judgement)] = [
+            (.patternOutlierKw, power), (.idleDay, series.idleFinding.map { .beyond($0) } ?? .cleared),
+        ]
+        guard isKnown else { return judgements }
+        for metric in [Metric.amp, .volt, .dkwh] {
+            guard metric != .dkwh || isLearned(energyMs, at: place, observation.timestampMs, settings.patterns),
+                let judgement = judge(metric, of: observation, at: place, settings.patterns)
             else { continue }
-            var judgement = judge(value, metric, at: place, observation.timestampMs, settings.patterns)
-            if metric == .kw {
-                if !judgement.isBeyond, let finding = series.finding {
-                    judgement = isNews(finding, settings) ? .beyond(finding) : .undecided
-                }
-                isPowerUnusual = judgement.isBeyond
-            } else if metric != .volt, isPowerUnusual, case .beyond = judgement {
-                // Current and energy follow from power: one event is one alert.
-                judgement = .undecided
-            }
-            judgements.append((.outlier(of: metric), judgement))
+            // Current and energy follow from power: one event is one alert.
+            let isRepetition = metric != .volt && (power.isBeyond || outlier?.isBeyond == true) && judgement.isBeyond
+            judgements.append((.outlier(of: metric), isRepetition ? .undecided : judgement))
         }
         return judgements
     }
 
-    /// Whether a finding of the series is recent, and the calendar does not explain it. The series knows nothing of holidays, nor that
-    /// the first day of work after them is an ordinary one.
-    private func isNews(_ finding: Alert.Finding, _ settings: EnergySettings) -> Bool {
-        guard let atMs = finding.readings?.last?.timestampMs else { return false }
-        let place = Baseline.Place(ms: atMs, zone: settings.baseline.zone)
-        guard let own = buckets[place.index]?[.kw] else { return false }
-        let distance = abs(finding.value - own.mean)
-        switch finding.anomaly {
-        case .drift: return true
-        case .flatLine:
-            guard let sunday = buckets[place.onSunday.index]?[.kw] else { return true }
-            return abs(finding.value - sunday.mean) + sunday.standardDeviation > Self.leastSpread
-        case .levelShift:
-            guard finding.expected?.contains(finding.value) == false, distance > own.standardDeviation else {
-                return false
-            }
-        case .jump, .variability, .outlier, nil:
-            guard distance > 3 * own.standardDeviation else { return false }
+    /// Power is unusual by the baseline or by the series, and usual again once both agree.
+    private func judgePower(
+        _ observation: Observation, outlier: AlertCondition.Judgement?, at place: Baseline.Place, isBaselineKnown: Bool,
+        _ settings: EnergySettings
+    ) -> AlertCondition.Judgement {
+        // The baseline is slow to follow a lasting change, and its neighbouring half hours soon learn an outlier. So the last weeks
+        // must confirm both the beginning and the end.
+        let isCommon = observation.kw.flatMap { series.isCommon($0, at: place, settings: settings.patterns) }
+        if let outlier, outlier.isBeyond, isCommon != true { return outlier }
+        guard var finding = series.finding else {
+            let isOver = outlier == nil || outlier == .cleared && (isCommon != false || observation.isHoliday)
+            return isOver ? .cleared : .undecided
         }
-        guard distance > settings.patterns.loadSpread * abs(own.mean) else { return false }
-        return !Self.places(like: place, isLow: finding.value < own.mean).contains { other in
-            buckets[other.index].map { abs(finding.value - $0[.kw].mean) < distance / 2 } ?? false
+        if !isBaselineKnown { finding.severity = .info }
+        return isExplained(finding, settings) ? .undecided : .beyond(finding)
+    }
+
+    /// Whether the baseline expects what has surprised the series, which remembers only a few weeks: people who come half an hour
+    /// early, a day as quiet as a Sunday, or the first day of work after a long closure.
+    private func isExplained(_ finding: Alert.Finding, _ settings: EnergySettings) -> Bool {
+        guard let atMs = finding.readings?.last?.timestampMs, let expected = finding.expected else { return false }
+        let place = Baseline.Place(ms: atMs, zone: settings.baseline.zone)
+        func power(at place: Baseline.Place) -> RunningStatistics? {
+            buckets[place.index].flatMap { $0[.kw].count > 0 ? $0[.kw] : nil }
+        }
+        switch finding.anomaly {
+        case .drift:
+            return false
+        case .flatLine:
+            guard let sunday = power(at: place.onSunday) else { return false }
+            return abs(finding.value - sunday.mean) + sunday.standardDeviation <= settings.patterns.leastSpread
+        case .jump, .levelShift, .variability, .outlier, nil:
+            let deviation = finding.value - (expected.lowerBound + expected.upperBound) / 2
+            func isNear(_ value: Double?) -> Bool {
+                value.map { abs(finding.value - $0) < abs(deviation) / 2 } ?? false
+            }
+            // A load that has just dropped to its Sunday level has failed; one that never rose has a day off.
+            let staysLow = deviation < 0 && isNear(finding.readings?.first?.value)
+            return ([place] + Self.places(like: place, isLow: staysLow)).contains { isNear(power(at: $0)?.mean) }
         }
     }
 
@@ -109,16 +120,21 @@ package struct FloorPatterns: Equatable, Sendable {
         return (0.5...2).contains(Double(energyMs) / learnedMs)
     }
 
+    /// Compares a value with the baseline; nil if either is missing.
     private func judge(
-        _ value: Double, _ metric: Metric, at place: Baseline.Place, _ atMs: Int64, _ settings: PatternSettings
-    ) -> AlertCondition.Judgement {
-        guard let usual = usual(metric, at: place, atMs, settings) else { return .undecided }
+        _ metric: Metric, of observation: Observation, at place: Baseline.Place, _ settings: PatternSettings
+    ) -> AlertCondition.Judgement? {
+        let atMs = observation.timestampMs
+        guard let value = observation[metric], let usual = usual(metric, at: place, atMs, settings) else { return nil }
+        // On a holiday any part of the building may be closed.
+        if observation.isHoliday, metric != .volt, value < usual.mean { return .cleared }
         let near = Self.places(like: place, isLow: value < usual.mean)
         let others = near.compactMap { self.usual(metric, at: $0, atMs, settings) }
         let distance = ([usual] + others).map { abs(value - $0.mean) / $0.spread }.min() ?? 0
-        let score = distance * settings.alertScore / settings.deviations
+        let deviations = metric == .volt ? settings.deviations : max(settings.deviations, series.toleratedDeviations)
+        let score = distance * settings.alertScore / deviations
         if score < settings.alertScore { return score < settings.alertScore / 2 ? .cleared : .undecided }
-        let width = usual.spread * settings.deviations
+        let width = usual.spread * deviations
         let reading = Alert.Evidence(timestampMs: atMs, value: value)
         return .beyond(
             Alert.Finding(
@@ -136,7 +152,8 @@ package struct FloorPatterns: Equatable, Sendable {
         // The readings of one half hour are alike: how much the weeks differ is known from as many weeks.
         let weeks = max(2, Double(atMs - sinceMs) / Double(7 * CivilTime.dayMs))
         let least = metric == .volt ? settings.voltageSpread : settings.loadSpread
-        let spread = max(statistics.standardDeviation * (1 + 2 / weeks), least * abs(statistics.mean), Self.leastSpread)
+        let spread = max(
+            statistics.standardDeviation * (1 + 2 / weeks), least * abs(statistics.mean), settings.leastSpread)
         return (statistics.mean, spread)
     }
 }

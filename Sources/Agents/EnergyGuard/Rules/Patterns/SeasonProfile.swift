@@ -1,50 +1,84 @@
 import JSON
 
-/// What a series usually is at each half hour of the day and, once it is known, of the week.
-///
-/// Of the week it keeps the last three. A value between them is usual, so the week after a holiday is not compared with the holiday.
+/// The mean of a series in each half hour of its last three weeks.
 struct SeasonProfile: Equatable, Sendable {
-    private static let day = Baseline.slotsPerDay
-    private static let weeks = 3
-    /// The weight of the newest day among the earlier ones.
-    private static let newest: Float = 0.3
-    /// Marks a half hour that has not come yet. Unlike NaN it equals itself.
+    static let weeks = 3
+    /// Single values stray from the mean of their half hour by this share of the profile's range.
+    private static let routineShare = 0.1
+    /// Marks a half hour without a value. Unlike NaN it equals itself.
     private static let unknown = Float.infinity
 
-    private var daily = Array(repeating: Float(0), count: day)
-    private var dailyCount = Array(repeating: Float(0), count: day)
     /// Means by half hour of the week, and within it the newest first.
-    private var weekly = Array(repeating: unknown, count: Baseline.bucketCount * weeks)
+    private var means = Array(repeating: unknown, count: Baseline.bucketCount * weeks)
     private var sum = 0.0
     private var values = 0.0
-    /// The half hour of the week of the last value; nil before the first.
-    private(set) var halfHour: Int?
+    /// The half hour of the week that `sum` belongs to; nil before the first value.
+    private var halfHour: Int?
 
-    /// Takes in a value. Returns the usual value nearest to it, once its half hour has come on two days or in two weeks.
-    mutating func handle(_ value: Double, halfHour place: Int) -> (usual: Double, isWeekly: Bool)? {
-        if place != halfHour {
-            if let halfHour { learn(Float(sum / values), halfHour: halfHour) }
-            (halfHour, sum, values) = (place, 0, 0)
+    /// Adds a value. It shows in the means once another half hour has begun.
+    mutating func learn(_ value: Double, at place: Baseline.Place) {
+        if place.index != halfHour {
+            if let first = halfHour.map({ $0 * Self.weeks }) {
+                for week in (1..<Self.weeks).reversed() { means[first + week] = means[first + week - 1] }
+                means[first] = Float(sum / values)
+            }
+            (halfHour, sum, values) = (place.index, 0, 0)
         }
         sum += value
         values += 1
-        let first = place * Self.weeks
-        guard weekly[first + 1] != Self.unknown else {
-            return dailyCount[place % Self.day] >= 2 ? (Double(daily[place % Self.day]), false) : nil
-        }
-        var (low, high) = (weekly[first], weekly[first])
-        for mean in weekly[first..<first + Self.weeks] where mean != Self.unknown {
-            (low, high) = (min(low, mean), max(high, mean))
-        }
-        return (min(max(value, Double(low)), Double(high)), true)
     }
 
-    private mutating func learn(_ mean: Float, halfHour: Int) {
-        let (slot, first) = (halfHour % Self.day, halfHour * Self.weeks)
-        dailyCount[slot] += 1
-        daily[slot] += max(Self.newest, 1 / dailyCount[slot]) * (mean - daily[slot])
-        for week in (1..<Self.weeks).reversed() { weekly[first + week] = weekly[first + week - 1] }
-        weekly[first] = mean
+    /// Lets a value from before the series began stand for its half hour, unless that is known.
+    mutating func fill(_ value: Double, at place: Baseline.Place, weeksAgo: Int) {
+        let index = place.index * Self.weeks + weeksAgo
+        if (0..<Self.weeks).contains(weeksAgo), means[index] == Self.unknown { means[index] = Float(value) }
+    }
+
+    /// The known means of a half hour of the day on some weekdays, the newest week first.
+    func means(slot: Int, weekdays: some Sequence<Int>) -> [Double] {
+        var known: [Double] = []
+        known.reserveCapacity(7 * Self.weeks)
+        for week in 0..<Self.weeks {
+            for weekday in weekdays {
+                let mean = means[(weekday * Baseline.slotsPerDay + slot) * Self.weeks + week]
+                if mean != Self.unknown { known.append(Double(mean)) }
+            }
+        }
+        return known
+    }
+
+    /// The known means of a half hour on similar days: Monday to Friday, or Saturday and Sunday.
+    func similarDays(at place: Baseline.Place) -> [Double] {
+        means(slot: place.slot, weekdays: place.weekday < 5 ? 0..<5 : 5..<7)
+    }
+
+    /// Whether the series has a strong rhythm, and similar days had about this value at about this time. A first weekend may have any
+    /// load between the lowest one and that of a working day.
+    func isRoutine(_ value: Double, at place: Baseline.Place) -> Bool {
+        let known = means.filter { $0 != Self.unknown }.map { Double($0) }.sorted()
+        guard let lowest = known.first, let highest = known.last else { return false }
+        // A rhythm dwells near both ends of its range, while noise and spikes only touch them.
+        let tail = known.count * 15 / 100
+        guard known[known.count - 1 - tail] - known[tail] > (highest - lowest) / 2 else { return false }
+        let near = (-1...1).map(place.advanced)
+        var usual = near.flatMap(similarDays)
+        if place.weekday >= 5, means(slot: place.slot, weekdays: [place.weekday]).isEmpty {
+            usual += near.flatMap { means(slot: $0.slot, weekdays: 0..<5) } + [lowest]
+        }
+        guard let low = usual.min(), let high = usual.max() else { return false }
+        let margin = (highest - lowest) * Self.routineShare
+        return (low - margin...high + margin).contains(value)
+    }
+
+    /// The mean of each known day of a weekday. A day that lacks many half hours of the others is left out.
+    func dailyMeans(weekday: Int) -> [Double] {
+        var days = Array(repeating: RunningStatistics(), count: Self.weeks)
+        let length = Baseline.slotsPerDay * Self.weeks
+        for index in weekday * length..<(weekday + 1) * length where means[index] != Self.unknown {
+            days[index % Self.weeks].add(Double(means[index]))
+        }
+        let fullest = days.reduce(1) { max($0, $1.count) }
+        return days.filter { 4 * $0.count >= 3 * fullest }.map(\.mean)
     }
 }
 
@@ -56,7 +90,7 @@ extension SeasonProfile: Codable {
 
     func encode(to encoder: any Encoder) throws {
         var container = encoder.container(keyedBy: CodingKeys.self)
-        try container.encode(PackedNumbers(daily + dailyCount + weekly), forKey: .usual)
+        try container.encode(PackedNumbers(means), forKey: .usual)
         try container.encodeIfPresent(halfHour, forKey: .halfHour)
         try container.encode(sum, forKey: .sum)
         try container.encode(values, forKey: .values)
@@ -68,14 +102,21 @@ extension SeasonProfile: Codable {
         halfHour = try container.decodeIfPresent(Int.self, forKey: .halfHour)
         sum = try container.decode(Double.self, forKey: .sum)
         values = try container.decode(Double.self, forKey: .values)
-        guard usual.count == 2 * Self.day + weekly.count, usual.prefix(2 * Self.day).allSatisfy({ $0.isFinite }),
+        // Release 0.1.0 stored two numbers for each half hour of a day before the weeks.
+        guard [means.count, means.count + 2 * Baseline.slotsPerDay].contains(usual.count),
             usual.allSatisfy({ $0 > -.infinity }), (0..<Baseline.bucketCount).contains(halfHour ?? 0)
         else {
             throw DecodingError.dataCorruptedError(
-                forKey: .usual, in: container, debugDescription: "expected the half hours of a day and three weeks")
+                forKey: .usual, in: container, debugDescription: "expected the half hours of three weeks")
         }
-        daily = Array(usual[..<Self.day])
-        dailyCount = Array(usual[Self.day..<2 * Self.day])
-        weekly = Array(usual[(2 * Self.day)...])
+        means = Array(usual.suffix(means.count))
+    }
+}
+
+extension Collection<Double> {
+    /// The middle value, or the mean of the middle two; nil without values.
+    var median: Double? {
+        let sorted = sorted()
+        return isEmpty ? nil : (sorted[(count - 1) / 2] + sorted[count / 2]) / 2
     }
 }

@@ -1,178 +1,226 @@
 import Glibc
 
-/// Watches one series for what no table of usual values shows: jumps, level shifts, slow drift, flat lines, a new rhythm.
+/// Scores each step of a series by two models, neither of which assumes a unit, a distribution or a sampling interval.
 ///
-/// It is causal and takes constant time and memory for each value. It compares the mean over short times with that over longer ones,
-/// how much the values change from one to the next, and each value with its time of day and week. Every comparison is
-/// scored against its own past (``DeviationTail``, ``DeviationPeak``); the rarest one counts.
-package struct SeriesModel: Equatable, Sendable {
-    /// What the model says about a value.
-    package struct Surprise: Equatable, Sendable {
-        /// An estimate of the negative decimal logarithm of the share of values that deviate as far.
-        package var score: Double
-        /// The comparison with the highest score.
-        package var kind: AnomalyKind
-        /// The value that was compared; of a drift the mean of a day.
-        package var value: Double
+/// ``ShapeMemory`` measures how far the recent course lies from every course that the series has had. An ``Envelope`` for each
+/// ``Feature`` measures how far that exceeds its own extremes. The score is the mean of both, so a moderate surprise needs both models
+/// to agree. The model is causal, and takes constant time and memory for each step.
+struct SeriesModel: Equatable, Sendable {
+    /// What the model says about a step.
+    struct Surprise: Equatable, Sendable {
+        /// On the scale of ``PatternSettings/alertScore``.
+        var score: Double
+        var kind: AnomalyKind
+        /// The step's value; of a drift, the mean of a day.
+        var value: Double
         /// Where values were expected. A flat line or a change of variability may lie within it.
-        package var expected: ClosedRange<Double>
+        var expected: ClosedRange<Double>
     }
 
-    /// Two means of one quantity, over a short and a longer time, and how far apart they have been.
-    private struct Comparison: Equatable {
-        var short = 0.0
-        var long = 0.0
-        var tail = DeviationTail()
-        var peak = DeviationPeak()
+    /// A quantity with an envelope. The raw value is its position in stored documents.
+    private enum Feature: Int, CaseIterable {
+        /// The value, and the parts of its ``Shape``.
+        case value, spike, rise, trend, level, roughness
+        /// The distance from the same time of similar days, its mean, and the mean distance from the same time of earlier weeks.
+        case daily, dailyMean, weeklyMean
 
-        mutating func score(_ deviation: Double, floor: Double, steps: Double) -> Double {
-            let score = max(tail.score(deviation, floor: floor), peak.score(deviation, floor: floor, delay: steps))
-            // An anomaly that widens the range lifts the floor above the tail's quantile, and would seem to last for days.
-            return abs(deviation) > floor ? score : 0
+        var kind: AnomalyKind {
+            switch self {
+            case .value, .spike, .rise: .jump
+            case .roughness: .variability
+            case .trend, .level, .daily, .dailyMean, .weeklyMean: .levelShift
+            }
         }
+
+        /// Differences below this share of the series' range are noise. Three weeks show little of how weeks differ.
+        var noiseShare: Double { self == .weeklyMean ? 0.1 : 0.02 }
+
+        /// Steps that its envelope learns before it scores. A seasonal one must see every time of day.
+        var learningSteps: Double { rawValue >= Feature.daily.rawValue ? 288 : 100 }
     }
 
-    /// The score of what happens once in some thousand values. Rules that estimate no probability give it where they apply.
-    static let rareScore = 3.5
+    /// A feature of one step, and the value of the series at which the feature would be zero.
+    private typealias Measurement = (feature: Feature, amount: Double, origin: Double)
 
-    /// Values in the short means of the level; the longer ones are five times as long.
-    private static let levelSteps = [3.0, 12, 48]
-    /// Values in the short means of the changes; the longer ones are ten times as long.
-    private static let changeSteps = [12.0, 48]
-    /// Values in the mean that single values are compared with.
-    private static let spikeSteps = 5.0
-    /// Values in the mean distance from the time of day.
-    private static let seasonSteps = 6.0
-    /// Changes of the level below this share of the range are noise.
-    private static let leastLevel = 0.005
-    /// Differences from the last weeks below this share of the range are noise.
-    private static let leastWeekly = 0.1
+    /// Steps in the moving means.
+    private static let (fastSteps, mediumSteps, slowSteps, seasonSteps) = (4.0, 16.0, 64.0, 6.0)
+    /// Shapes that differ by less than this share of the range are alike.
+    private static let shapeNoiseShare = 0.04
+    /// A third of an envelope's width beyond it weighs as much as one radius beyond the known shapes.
+    private static let envelopeWeight = 3.0
+    /// A value counts as at most this many ranges beyond the range, so that one corrupt reading does not blind the model for months.
+    private static let rangesBeyondMax = 3.0
+    /// Similar days whose median is expected.
+    private static let similarDaysMax = 5
 
     private var count = 0.0
-    private var (lowest, highest) = (0.0, 0.0)
     private var previous = 0.0
-    private var recentMean = 0.0
-    private var spikes = DeviationPeak()
-    private var levels = Array(repeating: Comparison(), count: levelSteps.count)
-    private var changes = Array(repeating: Comparison(), count: changeSteps.count)
-    /// By time of day and by time of week: weekends make the first deviations much larger than the second.
-    private var seasons = [Comparison(), Comparison()]
+    private var (fast, medium, slow, meanChange) = (0.0, 0.0, 0.0, 0.0)
+    private var (dailyMean, weeklyMean) = (0.0, 0.0)
+    private var envelopes = Array(repeating: Envelope(), count: Feature.allCases.count)
+    private var shapes = ShapeMemory()
     private var flatLine = FlatLine()
     private var drift = WeeklyDrift()
     private var profile = SeasonProfile()
+    private(set) var tolerance = OutlierTolerance()
+    private(set) var idleDay = IdleDay()
 
-    /// A model that has seen nothing.
-    package init() {}
+    private var values: Envelope { envelopes[Feature.value.rawValue] }
+    private var isRangeKnown: Bool { values.count >= Feature.value.learningSteps }
 
-    private var width: Double { highest - lowest }
-
-    /// Takes in a value of a half hour of the week, 0 (Monday 00:00) to 335, and says how unusual it is.
-    package mutating func handle(_ value: Double, halfHour: Int) -> Surprise {
-        if count == 0 {
-            (lowest, highest, previous, recentMean) = (value, value, value, value)
-            for index in levels.indices { (levels[index].short, levels[index].long) = (value, value) }
-        }
-        count += 1
-        (lowest, highest) = (min(lowest, value), max(highest, value))
-        var rarest = Surprise(score: 0, kind: .jump, value: value, expected: value...value)
-        let dailyDrift = compareDays(value, halfHour: halfHour)
-        compareLevels(&rarest)
-        compareChanges(&rarest)
-        compareSeasons(&rarest, halfHour: halfHour)
-        previous = value
-        guard let dailyDrift else { return rarest }
-        return Surprise(
-            score: max(rarest.score, Self.rareScore), kind: .drift, value: dailyDrift.mean,
-            expected: dailyDrift.expected)
+    /// Ends the weekday of the previous step, and begins that of the next one. Weekdays are 0 (Monday) to 6.
+    mutating func changeDay(from ended: Int, to weekday: Int) {
+        drift.endDay(weekday: ended, floor: values.width * Feature.value.noiseShare)
+        tolerance.endDay()
+        idleDay = IdleDay(weekday: weekday, profile: profile)
     }
 
-    private mutating func compareLevels(_ rarest: inout Surprise) {
-        let (value, floor) = (rarest.value, width * Self.leastLevel)
-        let spike = spikes.score(value - recentMean, floor: floor, delay: 1)
-        rarest.raise(to: spike, .jump, around: recentMean, levels[0].tail)
-        recentMean += (value - recentMean) / Self.spikeSteps
-        for (index, steps) in Self.levelSteps.enumerated() {
-            levels[index].short += (value - levels[index].short) / min(count, steps)
-            let centre = levels[index].long
-            levels[index].long += (value - centre) / min(count, steps * 5)
-            let score = levels[index].score(levels[index].short - centre, floor: floor, steps: steps)
-            rarest.raise(to: score, .jump, around: centre, levels[index].tail)
-        }
+    /// Lets the profile learn a value from before the first step.
+    mutating func learn(past value: Double, at place: Baseline.Place, weeksAgo: Int) {
+        profile.fill(value, at: place, weeksAgo: weeksAgo)
     }
 
-    private mutating func compareChanges(_ rarest: inout Surprise) {
-        let change = abs(rarest.value - previous) / max(width, 1e-12)
-        for (index, steps) in Self.changeSteps.enumerated() {
-            changes[index].short += (change - changes[index].short) / min(count, steps)
-            let ratio = log((changes[index].short + 0.002) / (changes[index].long + 0.002))
-            changes[index].long += (change - changes[index].long) / min(count, steps * 10)
-            guard count > 50 else { continue }
-            let score = changes[index].score(ratio, floor: 0.5, steps: steps)
-            rarest.raise(to: score, .variability, around: levels[0].long, levels[0].tail)
-        }
+    /// Scores a step, and learns it.
+    mutating func handle(_ value: Double, at place: Baseline.Place, settings: PatternSettings) -> Surprise {
+        let similarDays = profile.similarDays(at: place)
+        // The first working day is unlike any night or weekend before it.
+        let isFamiliar = !similarDays.isEmpty || !profile.means(slot: place.slot, weekdays: 0..<5).isEmpty
+        idleDay.add(value, at: place, profile: profile)
+        tolerance.learn(deviations: Self.deviations(of: value, from: similarDays, settings))
+        let bounded = bounded(value)
+        let width = max(values.range.upperBound, bounded) - min(values.range.lowerBound, bounded)
         // Means of equal readings differ by their rounding.
-        let length = flatLine.handle(isRepeated: change < 1e-9)
-        guard length >= 1, width > 0 else { return }
-        rarest.raise(to: Self.rareScore + log10(length), .flatLine, around: levels[0].long, levels[0].tail)
-    }
-
-    private mutating func compareSeasons(_ rarest: inout Surprise, halfHour: Int) {
-        guard let (usual, isWeekly) = profile.handle(rarest.value, halfHour: halfHour) else { return }
-        let (index, least) = isWeekly ? (1, Self.leastWeekly) : (0, Self.leastLevel)
-        seasons[index].short += (rarest.value - usual - seasons[index].short) / Self.seasonSteps
-        let score = seasons[index].score(seasons[index].short, floor: width * least, steps: Self.seasonSteps)
-        rarest.raise(to: score, .levelShift, around: usual, seasons[index].tail)
-    }
-
-    /// Must be called before the profile has seen the value.
-    private mutating func compareDays(_ value: Double, halfHour: Int) -> WeeklyDrift.Found? {
-        if let last = profile.halfHour.map({ $0 / Baseline.slotsPerDay }), last != halfHour / Baseline.slotsPerDay {
-            drift.endDay(weekday: last, floor: width * Self.leastLevel)
+        let flatness = flatLine.handle(isRepeated: abs(bounded - previous) <= 1e-9 * width)
+        let measurements = measureShape(bounded) + measureSeasons(bounded, at: place, similarDays: similarDays)
+        let novelty = shapes.learn(shape, noise: width * Self.shapeNoiseShare)
+        var surprise = Surprise(score: 0, kind: .jump, value: value, expected: values.range)
+        if let extreme = mostExtreme(of: measurements, width: width), let novelty, isFamiliar {
+            let strength = settings.models.combine(shapes: novelty - 1, extremes: extreme.excess * Self.envelopeWeight)
+            surprise.score = max(0, strength / settings.threshold * settings.alertScore)
+            (surprise.kind, surprise.expected) = (extreme.kind, extreme.expected)
+            if surprise.score >= settings.alertScore, profile.isRoutine(value, at: place) { surprise.score = 0 }
         }
+        for measured in measurements { envelopes[measured.feature.rawValue].learn(measured.amount) }
+        profile.learn(value, at: place)
         drift.add(value)
-        return drift.found
+        if let found = drift.found {
+            let score = max(surprise.score, settings.alertScore)
+            return Surprise(score: score, kind: .drift, value: found.mean, expected: found.expected)
+        }
+        if flatness >= 1, isRangeKnown, width > 0, isFamiliar, surprise.score < settings.alertScore {
+            (surprise.score, surprise.kind) = (settings.alertScore + log10(flatness), .flatLine)
+        }
+        return surprise
     }
-}
 
-extension SeriesModel.Surprise {
-    /// Takes over a comparison's score when it is higher.
-    fileprivate mutating func raise(to score: Double, _ kind: AnomalyKind, around centre: Double, _ tail: DeviationTail)
-    {
-        guard score > self.score, centre.isFinite, tail.usual >= 0 else { return }
-        (self.score, self.kind, expected) = (score, kind, centre - tail.usual...centre + tail.usual)
+    /// How many standard deviations a value lies from the same half hour of similar days; nil while too few are known.
+    func deviations(of value: Double, at place: Baseline.Place, settings: PatternSettings) -> Double? {
+        Self.deviations(of: value, from: profile.similarDays(at: place), settings)
+    }
+
+    private static func deviations(of value: Double, from days: [Double], _ settings: PatternSettings) -> Double? {
+        guard days.count >= settings.bucketCountMin else { return nil }
+        let usual = days.reduce(into: RunningStatistics()) { $0.add($1) }
+        let spread = max(usual.standardDeviation, settings.loadSpread * abs(usual.mean), settings.leastSpread)
+        return abs(value - usual.mean) / spread
+    }
+
+    private func bounded(_ value: Double) -> Double {
+        guard isRangeKnown, values.width > 0 else { return value }
+        let margin = values.width * Self.rangesBeyondMax
+        return min(max(value, values.range.lowerBound - margin), values.range.upperBound + margin)
+    }
+
+    private var shape: Shape {
+        Shape(
+            spike: Float(previous - fast), rise: Float(fast - medium), trend: Float(medium - slow), level: Float(slow),
+            roughness: Float(2 * meanChange))
+    }
+
+    private mutating func measureShape(_ value: Double) -> [Measurement] {
+        if count == 0 { previous = value }
+        count += 1
+        let fastBefore = count == 1 ? value : fast
+        fast += (value - fast) / min(count, Self.fastSteps)
+        medium += (value - medium) / min(count, Self.mediumSteps)
+        slow += (value - slow) / min(count, Self.slowSteps)
+        meanChange += (abs(value - previous) - meanChange) / min(count, Self.mediumSteps)
+        previous = value
+        return [
+            (.value, value, 0), (.spike, value - fastBefore, fastBefore), (.rise, fast - medium, medium),
+            (.trend, medium - slow, slow), (.level, slow, 0), (.roughness, meanChange, medium),
+        ]
+    }
+
+    private mutating func measureSeasons(
+        _ value: Double, at place: Baseline.Place, similarDays: [Double]
+    ) -> [Measurement] {
+        var measurements: [Measurement] = []
+        if similarDays.count >= 2, let usual = similarDays.prefix(Self.similarDaysMax).median {
+            dailyMean += (value - usual - dailyMean) / Self.seasonSteps
+            measurements += [(.daily, value - usual, usual), (.dailyMean, dailyMean, usual)]
+        }
+        let weeks = profile.means(slot: place.slot, weekdays: [place.weekday])
+        if weeks.count >= 2, let low = weeks.min(), let high = weeks.max() {
+            // Any value between those of the weeks is usual, so the week after an anomaly is not compared with the anomaly.
+            let usual = min(max(value, low), high)
+            weeklyMean += (value - usual - weeklyMean) / Self.seasonSteps
+            measurements.append((.weeklyMean, weeklyMean, usual))
+        }
+        return measurements
+    }
+
+    private func mostExtreme(
+        of measurements: [Measurement], width: Double
+    ) -> (excess: Double, kind: AnomalyKind, expected: ClosedRange<Double>)? {
+        var most: (excess: Double, kind: AnomalyKind, expected: ClosedRange<Double>)?
+        for (feature, amount, origin) in measurements {
+            let envelope = envelopes[feature.rawValue]
+            guard envelope.count >= feature.learningSteps,
+                let excess = envelope.excess(of: amount, noise: width * feature.noiseShare),
+                excess > most?.excess ?? -.infinity
+            else { continue }
+            let (low, high) = (envelope.range.lowerBound, envelope.range.upperBound)
+            most = (excess, feature.kind, origin + (feature == .roughness ? -abs(high) : low)...origin + high)
+        }
+        return most
     }
 }
 
 extension SeriesModel: Codable {
     private enum CodingKeys: String, CodingKey {
-        case numbers, profile
+        case numbers, shapes, profile
     }
 
-    /// Writes the profile, and all other numbers as one text (``PackedFields``).
-    package func encode(to encoder: any Encoder) throws {
-        var fields: [Double?] = [count, lowest, highest, previous, recentMean]
-        fields += spikes.fields + flatLine.fields + drift.fields
-        for part in levels + changes + seasons {
-            fields += [part.short, part.long] + part.tail.fields + part.peak.fields
-        }
+    func encode(to encoder: any Encoder) throws {
+        var fields: [Double?] = [count, previous, fast, medium, slow, meanChange, dailyMean, weeklyMean]
+        fields += envelopes.flatMap(\.fields) + flatLine.fields + drift.fields + tolerance.fields + idleDay.fields
         var container = encoder.container(keyedBy: CodingKeys.self)
         try PackedFields.encode(fields, to: container.superEncoder(forKey: .numbers))
+        try container.encode(shapes, forKey: .shapes)
         try container.encode(profile, forKey: .profile)
     }
 
-    /// Reads them; throws `DecodingError` when a number is missing.
-    package init(from decoder: any Decoder) throws {
+    init(from decoder: any Decoder) throws {
+        let container = try decoder.container(keyedBy: CodingKeys.self)
+        shapes = try container.decode(ShapeMemory.self, forKey: .shapes)
+        profile = try container.decode(SeasonProfile.self, forKey: .profile)
+        var fields = try PackedFields(from: container.superDecoder(forKey: .numbers))
+        (count, previous, fast) = (try fields.nextKnown(), try fields.nextKnown(), try fields.nextKnown())
+        (medium, slow, meanChange) = (try fields.nextKnown(), try fields.nextKnown(), try fields.nextKnown())
+        (dailyMean, weeklyMean) = (try fields.nextKnown(), try fields.nextKnown())
+        envelopes = try envelopes.map { _ in try Envelope(&fields) }
+        (flatLine, drift) = (try FlatLine(&fields), try WeeklyDrift(&fields))
+        (tolerance, idleDay) = (try OutlierTolerance(&fields), try IdleDay(&fields))
+    }
+
+    /// Reads the model of release 0.1.0. Its weeks, its longest flat line and its daily means remain valid; envelopes and shapes
+    /// are learned anew.
+    init(released decoder: any Decoder) throws {
         let container = try decoder.container(keyedBy: CodingKeys.self)
         profile = try container.decode(SeasonProfile.self, forKey: .profile)
         var fields = try PackedFields(from: container.superDecoder(forKey: .numbers))
-        (count, lowest, highest) = (try fields.nextKnown(), try fields.nextKnown(), try fields.nextKnown())
-        (previous, recentMean) = (try fields.nextKnown(), try fields.nextKnown())
-        (spikes, flatLine, drift) = (try DeviationPeak(&fields), try FlatLine(&fields), try WeeklyDrift(&fields))
-        func next(_: Comparison) throws -> Comparison {
-            try Comparison(
-                short: fields.nextKnown(), long: fields.nextKnown(), tail: DeviationTail(&fields),
-                peak: DeviationPeak(&fields))
-        }
-        (levels, changes, seasons) = (try levels.map(next), try changes.map(next), try seasons.map(next))
+        for _ in 0..<9 { _ = try fields.next() }
+        (flatLine, drift) = (try FlatLine(&fields), try WeeklyDrift(&fields))
     }
 }
