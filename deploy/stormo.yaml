@@ -31,3 +31,8 @@ gateway:
 
 agent:
   speed: 1
+
+# For `stormo agent mqtt` (systemctl enable --now stormo-agent@mqtt). The password goes into STORMO_ENERGY_MQTT_PASSWORD.
+# energy:
+#   mqtt-broker: mqtts://broker.example.org
+#   mqtt-user: stormo

@@ -35,6 +35,15 @@ struct MeterMessage: Equatable, Sendable {
 
         var isRegister: Bool { self == .imported || self == .exported || self == .gross }
 
+        fileprivate var title: String {
+            switch self {
+            case .imported, .gross: "energy"
+            case .exported: "exported energy"
+            case .returnedPower: "exported power"
+            case .power, .current, .voltage: rawValue
+            }
+        }
+
         fileprivate func range(_ limits: ReadingLimits) -> (values: ClosedRange<Double>, unit: String) {
             switch self {
             case .imported, .exported, .gross: (limits.kwh, "kWh")
@@ -124,7 +133,7 @@ struct MeterMessage: Equatable, Sendable {
     mutating func add(_ quantity: Quantity, part: Int = 0, _ json: JSONValue?, per divisor: Double = 1) {
         guard let json, json != .null else { return }
         guard let number = json.measurement else {
-            problem = "\(quantity.rawValue): expected a number, found \(json.kind)"
+            problem = "\(quantity.title): expected a number, found \(json.kind)"
             return
         }
         add(quantity, part: part, number: number / divisor)
@@ -135,7 +144,7 @@ struct MeterMessage: Equatable, Sendable {
         let (range, unit) = quantity.range(ReadingLimits())
         guard range.contains(number) else {
             problem =
-                "\(quantity.rawValue): expected \(range.lowerBound) to \(range.upperBound) \(unit), found \(number)"
+                "\(quantity.title): expected \(range.lowerBound) to \(range.upperBound) \(unit), found \(number)"
             return
         }
         values.append(Value(quantity: quantity, part: part, number: number))

@@ -36,14 +36,30 @@ extension Schema {
         func totalOrPhases(_ range: ClosedRange<Double>) -> Schema {
             either([number(range), list(number(range).orNull, 1...Reading.phasesMax)]).orNull
         }
-        let english: [Member] = [
-            .required("floor", floor(rules), "The floor."), .required("timestamp", moment),
-            .optional("kwh", number(limits.register).orNull, "The register of imported energy, kilowatt-hours."),
-            .optional("kw", totalOrPhases(limits.kw), "Power, kilowatts: the total, or one value per phase."),
-            .optional("amps", totalOrPhases(limits.amp), "Current, amperes: one value, or one per phase."),
-            .optional("volts", totalOrPhases(limits.volt), "Voltage, volts: one value, or one per phase."),
+        let fields: [(name: String, italian: String, schema: Schema, note: String)] = [
+            ("floor", "piano", floor(rules).orNull, "The floor; required under one of its names."),
+            ("kwh", "sensore1_kwh", number(limits.register).orNull, "The register of imported energy, kilowatt-hours."),
+            ("kw", "sensore2_kw", totalOrPhases(limits.kw), "Power, kilowatts: the total, or one value per phase."),
+            ("amps", "sensore3_corrente", totalOrPhases(limits.amp), "Current, amperes: one value, or one per phase."),
+            ("volts", "sensore3_tensione", totalOrPhases(limits.volt), "Voltage, volts: one value, or one per phase."),
         ]
-        return either([reading(rules), object(english + readingDetails(limits)).named("EnglishReading")])
+        let phase = closed([
+            .optional("kw", number(limits.kw)), .optional("amps", number(limits.amp)),
+            .optional("volts", number(limits.volt)),
+        ])
+        let time = Member.required("timestamp", moment, "Not before 2000, and not in the future.")
+        let english: [Member] = fields.map { .optional($0.name, $0.schema, $0.note) }
+        let aliases: [Member] = fields.map { .optional($0.italian, $0.schema, "Another name of `\($0.name)`.") }
+        let details: [Member] = [
+            .optional("exported_kwh", number(limits.kwh), "The register of exported energy, kilowatt-hours."),
+            .optional("phases", list(phase, 0...Reading.phasesMax), "The values of each phase, from L1 on."),
+        ]
+        return either([
+            closed(english + details + [time] + aliases).named("NewReading").described(
+                "A reading with at least one value."),
+            object(fields.map { .required($0.italian, $0.schema) } + [time])
+                .described("A reading with all Italian fields, which may have unknown fields too."),
+        ])
     }
 
     private static func readingValues(_ limits: ReadingLimits) -> [(name: String, schema: Schema)] {

@@ -1,7 +1,7 @@
 // The meters that MQTT agents have heard, and the floors that they report for.
 
 import { el, setText } from "./dom.js";
-import { age, number } from "./format.js";
+import { age, duration, number } from "./format.js";
 import { call, get, serverNow, session } from "./api.js";
 
 const REFRESH_MS = 5_000;
@@ -16,7 +16,7 @@ function problemOf({ problem, values, last_seen: lastSeen }) {
     if (problem) return `Last message: ${problem}.`;
     const lagMs = values ? Date.parse(lastSeen) - Date.parse(values.timestamp) : 0;
     return lagMs > CLOCK_TOLERANCE_MS
-        ? `Its last reading was ${number(lagMs / 60_000)} minutes old on arrival. If that lasts, check the device's clock and time zone.`
+        ? `Its last reading was ${duration(lagMs)} old on arrival. If that lasts, check the device's clock and time zone.`
         : "";
 }
 
@@ -115,7 +115,7 @@ export function mount(element) {
         const count = found.length > shown.length || wanted ? `${shown.length} of ${number(devices.length)} devices are shown. ` : "";
         setText(note, devices.length === 0
             ? "Tasmota, Shelly, Zigbee2MQTT and DSMR meters appear here with their first message."
-            : `${count}A device's readings are stored once it has a floor.`);
+            : `${count}A device's readings are stored once it has a floor.${session.mayOperate ? "" : " Sign in as an operator to assign one."}`);
     }
 
     async function load() {
