@@ -98,7 +98,7 @@ cxx-headers: packages
 # jemalloc goes in as an object: Swift hides the symbols of archives, and the C library must find the same malloc as the program.
 static-libraries: packages cxx-headers
 	@mkdir -p $(STATIC)
-	@for names in sqlite3:sqlite3 lz4:liblz4 crypto:libcrypto; do library=$${names%:*}; \
+	@for names in sqlite3:sqlite3 lz4:liblz4 crypto:libcrypto expat:expat minizip:minizip z:zlib; do library=$${names%:*}; \
 	  for directory in /usr/lib/$$(uname -m)-linux-gnu /usr/lib64 /usr/lib; do \
 	    [ -e $$directory/lib$$library.a ] || continue; \
 	    ln -sf $$directory/lib$$library.a $(STATIC)/; \
@@ -107,6 +107,9 @@ static-libraries: packages cxx-headers
 	@archive=/usr/lib/$$(uname -m)-linux-gnu/libjemalloc_pic.a; [ -e $$archive ] || exit 0; \
 	  ld -r --whole-archive $$archive -o $(STATIC)/jemalloc.o && echo 'INPUT("$(STATIC)/jemalloc.o")' > $(STATIC)/libjemalloc.a && \
 	  printf 'Name: jemalloc\nDescription: jemalloc\nVersion: 0\nLibs: -L%s -ljemalloc\nCflags:\n' $(STATIC) > $(STATIC)/jemalloc.pc
+
+# Workbooks and XML files are read with these.
+PACKAGES += libexpat1-dev libminizip-dev zlib1g-dev
 
 # The package carries the licences of ICU and LibYAML, which Foundation and Yams include without them.
 PACKAGES += libicu-dev libyaml-0-2

@@ -69,7 +69,7 @@ func targets(of application: Application) -> [Target] {
         arguments, logging,
     ]
     let own: [Target.Dependency] = [
-        "Gateway", "CSV", "Telemetry", "WireTransport", httpTypes, lifecycle,
+        "Gateway", "CSV", "Tables", "Telemetry", "WireTransport", httpTypes, lifecycle,
     ]
     return [
         library("\(name)Rules", "Agents/\(name)/Rules", ["Wire", "JSON"]),
@@ -147,6 +147,12 @@ let package = Package(
 
         // CSV: tables as spreadsheets write them, for the applications' files.
         library("CSV", "CSV"),
+
+        // Tables: CSV, workbooks, JSON and XML of any size, and what their columns hold.
+        .systemLibrary(name: "CExpat", path: "Sources/CExpat", pkgConfig: "expat", providers: [.apt(["libexpat1-dev"])]),
+        .systemLibrary(
+            name: "CMinizip", path: "Sources/CMinizip", pkgConfig: "minizip", providers: [.apt(["libminizip-dev"])]),
+        library("Tables", "Tables", ["CSV", "JSON", "Wire", "CExpat", "CMinizip"]),
 
         // Telemetry: what processes count, as Prometheus reads it.
         library("Telemetry", "Telemetry", ["Wire"]),
@@ -227,6 +233,7 @@ let package = Package(
         tests("WireTests", ["Wire"]),
         tests("QueueCoreTests", ["QueueCore", "Wire"]),
         tests("CSVTests", ["CSV"]),
+        tests("TablesTests", ["Tables", "CSV", "CMinizip"]),
         tests("WireTransportTests", ["WireTransport", "Certificates", "Wire", "TestKit", nioCore, nioPosix]),
         tests(
             "StormoClientTests",

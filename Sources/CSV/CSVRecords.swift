@@ -2,7 +2,7 @@
 ///
 /// A quote opens a field only at the field's start, so `5" pipe` is plain text. A field may span lines only if its closing
 /// quote is followed by a separator or a line end. Otherwise one stray quote would swallow the rows below it.
-struct CSVRecords: Sequence, IteratorProtocol {
+package struct CSVRecords: Sequence, IteratorProtocol {
     /// Where a record begins.
     struct Position {
         /// Offset in the UTF-8 text.
@@ -11,33 +11,63 @@ struct CSVRecords: Sequence, IteratorProtocol {
         var line = 1
     }
 
-    /// One row of the file.
-    struct Record {
+    /// One row of a table.
+    package struct Record: Sendable {
         /// The line on which the record begins, from 1.
-        let line: Int
+        package let line: Int
         /// The fields, without their quotes and surrounding white space.
-        var fields: [Substring] = []
+        package var fields: [String]
         /// Whether a field begins with a quote that is never closed.
-        var hasUnclosedQuote = false
+        package var hasUnclosedQuote = false
+        /// False if the text ends without a line end after this record.
+        package var isTerminated = true
+
+        /// Creates a well-formed record.
+        package init(line: Int, fields: [String] = []) {
+            self.line = line
+            self.fields = fields
+        }
+
+        /// Why the fields cannot be trusted under a header of that many columns; nil for a good record.
+        package func problem(columns: Int) -> String? {
+            if hasUnclosedQuote { return "it has a quote that is not closed" }
+            let surplus = fields.count > columns ? fields[columns...].count { !$0.isEmpty } : 0
+            return surplus == 0 ? nil : "it has \(surplus) more than the \(columns) columns of the header"
+        }
     }
 
+    /// The separators that spreadsheets and exports use.
+    package static let separators = Array(",;\t|".utf8)
     private static let quote = UInt8(ascii: "\"")
 
-    private let text: [UInt8]
+    private var text: [UInt8]
     private let separator: UInt8
     private var position: Position
 
-    /// Reads valid UTF-8 from the start of a line.
+    /// Reads the output of a ``TextDecoder`` from the start of a line.
     init(_ text: [UInt8], separator: UInt8, from position: Position) {
         self.text = text
         self.separator = separator
         self.position = position
     }
 
+    /// Reads the output of a ``TextDecoder``, which ``append(_:)`` may continue.
+    package init(_ text: [UInt8] = [], separator: UInt8) { self.init(text, separator: separator, from: Position()) }
+
+    /// The bytes that have not been read. A caller that streams keeps this above the length of the longest record.
+    package var bytesAhead: Int { text.count - position.offset }
+
+    /// Adds text at the end, and drops the text that has been read.
+    package mutating func append(_ more: [UInt8]) {
+        text.removeFirst(position.offset)
+        position.offset = 0
+        text += more
+    }
+
     /// The first lines of `text` that are not blank, regardless of quotes.
-    static func firstLines(of text: [UInt8], count: Int) -> [(start: Position, text: Substring)] {
+    static func firstLines(of text: [UInt8], count: Int) -> [(start: Position, text: String)] {
         var reader = CSVRecords(text, separator: 0x0A, from: Position())
-        var lines: [(start: Position, text: Substring)] = []
+        var lines: [(start: Position, text: String)] = []
         while lines.count < count, reader.position.offset < text.count {
             let start = reader.position
             let line = trimmed(reader.readUnquoted())
@@ -47,14 +77,17 @@ struct CSVRecords: Sequence, IteratorProtocol {
         return lines
     }
 
-    mutating func next() -> Record? {
+    /// Reads the next record; nil at the end of the text.
+    package mutating func next() -> Record? {
         guard position.offset < text.count else { return nil }
         var record = Record(line: position.line)
+        record.fields.reserveCapacity(8)
         while true {
             readField(into: &record)
             guard position.offset < text.count, text[position.offset] == separator else { break }
             position.offset += 1
         }
+        record.isTerminated = position.offset < text.count
         skipLineEnd()
         return record
     }
@@ -123,10 +156,14 @@ struct CSVRecords: Sequence, IteratorProtocol {
         return offset
     }
 
-    private static func trimmed(_ bytes: ArraySlice<UInt8>) -> Substring {
-        var text = Substring(String(decoding: bytes, as: UTF8.self))
+    private static func trimmed(_ bytes: ArraySlice<UInt8>) -> String {
+        let whole = TextDecoder.string(bytes)
+        guard let first = bytes.first, let last = bytes.last,
+            !(0x21...0x7E).contains(first) || !(0x21...0x7E).contains(last)
+        else { return whole }
+        var text = whole[...]
         while text.first?.isWhitespace == true { text.removeFirst() }
         while text.last?.isWhitespace == true { text.removeLast() }
-        return text
+        return String(text)
     }
 }

@@ -57,6 +57,7 @@ Architecture: $architecture
 Maintainer: Stormo developers <stormo@localhost>
 Installed-Size: $size
 Depends: libc6 (>= $glibc), libgcc-s1, libstdc++6, passwd, ca-certificates, tzdata
+Recommends: libmosquitto1
 Section: database
 Priority: optional
 Description: replicated key-value store and message log

@@ -13,6 +13,8 @@ DEBIAN_PACKAGES = {
     "LZ4": "liblz4-dev",
     "OpenSSL": "libssl-dev",
     "jemalloc": "libjemalloc-dev",
+    "Expat": "libexpat1-dev",
+    "zlib and MiniZip": "zlib1g-dev",
     "ICU (part of Swift's Foundation)": "libicu-dev",
     "LibYAML (part of Yams)": "libyaml-0-2",
     "Leaflet": "libjs-leaflet",

@@ -1,0 +1,59 @@
+import CSV
+
+/// A CSV file of any size, whose separator is found from its first rows.
+package struct DelimitedText: RowSource {
+    private let source: ByteSource
+    private let delimiter: UInt8
+
+    /// Chooses the separator that leaves the most text in cells that are numbers or dates, and then the one that makes more cells.
+    package init(_ source: ByteSource) throws(FileProblem) {
+        self.source = source
+        var decoder = TextDecoder()
+        let head = decoder.decode(try source.read(at: 0, length: 1 << 15))
+        func score(_ separator: UInt8) -> (typedBytes: Int, cells: Int) {
+            guard head.contains(separator) else { return (0, 0) }
+            let fields = CSVRecords(head, separator: separator).prefix(TableLimits.headRows).flatMap(\.fields)
+            return (fields.filter { CellKind($0) != .text }.reduce(0) { $0 + $1.utf8.count }, fields.count)
+        }
+        delimiter = CSVRecords.separators.map { ($0, score($0)) }.max { $0.1 < $1.1 }?.0 ?? UInt8(ascii: ",")
+    }
+
+    package var separator: UInt8? { delimiter }
+
+    package var format: String {
+        let names: [Unicode.Scalar: String] = [",": "commas", ";": "semicolons", "\t": "tabs"]
+        return "text separated by \(names[Unicode.Scalar(delimiter)] ?? "bars")"
+    }
+
+    /// Reads the records.
+    package func scan(progress: ByteSource.Progress, _ body: (TableRow) throws -> Bool) throws {
+        var records = CSVRecords(separator: delimiter)
+        var decoder = TextDecoder()
+        var wantsMore = true
+        func drain(keeping reserve: Int) throws {
+            while wantsMore, records.bytesAhead > reserve, var record = records.next() {
+                guard record.isTerminated || reserve == 0, record.fields.count <= TableLimits.columns else {
+                    throw FileProblem(
+                        "line \(record.line) is longer than \(TableLimits.rowBytes >> 20) MiB or \(TableLimits.columns) columns"
+                    )
+                }
+                for index in record.fields.indices where record.fields[index].utf8.first == UInt8(ascii: "=") {
+                    record.fields[index] = Self.withoutFormula(record.fields[index])
+                }
+                let row = TableRow(record)
+                if !row.isBlank { wantsMore = try body(row) }
+            }
+        }
+        try source.scan(progress: progress) { chunk in
+            records.append(decoder.decode(chunk))
+            try drain(keeping: TableLimits.rowBytes)
+            return wantsMore
+        }
+        try drain(keeping: 0)
+    }
+
+    /// Exports write `="0123"` so that a spreadsheet keeps the text as it is.
+    private static func withoutFormula(_ text: String) -> String {
+        text.hasPrefix("=\"") && text.hasSuffix("\"") ? String(text.dropFirst(2).dropLast()) : text
+    }
+}

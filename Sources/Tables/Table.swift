@@ -1,0 +1,90 @@
+package import CSV
+
+/// A table of any size whose columns are not known in advance. Creating it reads all rows once, to learn what each column holds.
+package struct Table: Sendable {
+    private let source: any RowSource
+    private let header: TableHeader?
+
+    /// The columns, named or not.
+    package private(set) var columns: [TableColumn]
+    /// The number of rows below the header.
+    package private(set) var rowCount = 0
+    /// The first of those rows.
+    package private(set) var sample: [TableRow] = []
+
+    /// The format in a few words.
+    package var format: String { source.format }
+    /// The byte between the fields of a text file.
+    package var separator: UInt8? { source.separator }
+    /// The cells above the header that are not empty, row by row.
+    package var preamble: [[String]] { header?.preamble.map { $0.record.fields.filter { !$0.isEmpty } } ?? [] }
+
+    /// Finds the header and profiles the columns. `marks` decides where the numbers themselves do not.
+    package init(_ source: any RowSource, marks: NumberText.Marks? = nil, progress: ByteSource.Progress) throws {
+        self.source = source
+        let head = try source.head()
+        let header = source.names == nil ? TableHeader(head) : nil
+        self.header = header
+        let names = source.names ?? header?.names?.record.fields ?? []
+        let widths = head.dropFirst(header?.rowCount ?? 0).map(\.record.fields.count).sorted()
+        // More cells than names in a text file are the sign of unquoted decimal commas, and must not become columns.
+        let width =
+            names.isEmpty || source.separator == nil
+            ? max(names.count, widths.dropFirst(widths.count / 2).first ?? 0) : names.count
+        let noted = [header?.units].compactMap(\.self) + (header?.preamble.reversed() ?? [])
+        columns = (0..<width).map { index in
+            TableColumn(
+                index: index, name: index < names.count ? names[index] : "",
+                notes: noted.map { $0[index] }.filter { !$0.isEmpty })
+        }
+        try profile(progress: progress)
+        let verdicts = NumberEvidence.verdicts(
+            columns.map(\.evidence), isCommaSeparated: separator == UInt8(ascii: ","))
+        for (index, verdict) in verdicts.enumerated() {
+            columns[index].verdict = marks.map { NumberEvidence.Verdict(marks: $0) } ?? verdict
+        }
+    }
+
+    /// Passes the rows below the header to `body`. A header that is repeated, as in joined files, is left out.
+    package func scan(progress: ByteSource.Progress, _ body: (TableRow) throws -> Void) throws {
+        var remaining = header?.rowCount ?? 0
+        let names = header?.names?.record.fields
+        try source.scan(progress: progress) { row in
+            if remaining > 0 {
+                remaining -= 1
+            } else if row.record.fields != names {
+                try body(row)
+            }
+            return true
+        }
+    }
+
+    /// The column of this name, regardless of case and of white space around it.
+    package func column(named name: String) -> TableColumn? {
+        func words(_ text: String) -> [Substring] { text.lowercased().split(whereSeparator: \.isWhitespace) }
+        return columns.first { $0.name == name } ?? columns.first { words($0.name) == words(name) }
+    }
+
+    private mutating func profile(progress: ByteSource.Progress) throws {
+        var (columns, sample, count, narrowest) = (columns, sample, 0, Int.max)
+        try scan(progress: progress) { row in
+            let record = row.record
+            // A footer has no digit where the data has one.
+            var startsLikeData: Bool {
+                row[0].first?.isNumber == true || columns.first?.values.contains(row[0]) == true
+            }
+            if !record.isTerminated, count > 0,
+                record.hasUnclosedQuote || record.fields.count < min(narrowest, columns.count) && startsLikeData
+            {
+                throw FileProblem.truncated("line \(record.line) ends in the middle of a row")
+            }
+            count += 1
+            if record.fields.count > 1 { narrowest = min(narrowest, record.fields.count) }
+            if sample.count < min(TableLimits.headRows, 10 * TableLimits.columns / max(1, columns.count)) {
+                sample.append(row)
+            }
+            for index in 0..<min(columns.count, record.fields.count) { columns[index].add(row) }
+        }
+        (self.columns, self.sample, rowCount) = (columns, sample, count)
+    }
+}
