@@ -9,7 +9,7 @@ struct MeanPowerTests {
         var mean = MeanPower()
         let filled = mean.filled(
             readings.map { minute, kwh in
-                Reading(piano: 1, kwh: kwh, kw: 0, amp: 0, volt: 230, timestampMs: minute * 60_000)
+                Reading(piano: 1, kwh: kwh, volt: 230, timestampMs: minute * 60_000)
             })
         #expect(filled.allSatisfy { abs(($0.amp ?? .nan) - ($0.kw ?? .nan) * 1_000 / 230) < 1e-9 })
         return filled.compactMap(\.kw).map { ($0 * 100).rounded() / 100 }

@@ -9,9 +9,12 @@ package struct InputLines {
     /// What has come of the next line.
     private var rest: [UInt8] = []
     private var hasEnded = false
+    /// Bytes that the caller has read from the input already.
+    private var head: [UInt8]
 
-    /// Lines of at most so many bytes.
-    package init(_ input: StandardInput = StandardInput(), lineBytesMax: Int) {
+    /// Lines of at most so many bytes. They begin with `head`.
+    package init(_ input: StandardInput = StandardInput(), lineBytesMax: Int, after head: [UInt8] = []) {
+        self.head = head
         self.input = input
         self.lineBytesMax = lineBytesMax
     }
@@ -24,12 +27,8 @@ package struct InputLines {
             guard rest.count <= lineBytesMax else {
                 throw StandardInput.error("line \(count + 1) is longer than \(lineBytesMax) bytes")
             }
-            let input = input
-            // On a thread of its own: those of tasks are too few to let one wait for a person.
-            let read = await withCheckedContinuation { continuation in
-                DispatchQueue.global().async { continuation.resume(returning: Result { try input.next() }) }
-            }
-            let chunk = try read.get()
+            let chunk = head.isEmpty ? try await input.arriving() : head
+            head = []
             hasEnded = chunk.isEmpty
             var start = 0
             while let end = chunk[start...].firstIndex(of: 0x0A) {
@@ -45,5 +44,15 @@ package struct InputLines {
         }
         count += lines.count
         return lines.isEmpty ? nil : lines
+    }
+}
+
+extension StandardInput {
+    /// Waits for the next bytes without blocking a task's thread; empty at the end.
+    package func arriving() async throws -> [UInt8] {
+        // On a thread of its own: those of tasks are too few to let one wait for a person.
+        try await withCheckedContinuation { continuation in
+            DispatchQueue.global().async { continuation.resume(returning: Result { try next() }) }
+        }.get()
     }
 }

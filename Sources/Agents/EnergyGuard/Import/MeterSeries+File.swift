@@ -2,7 +2,7 @@ import CSV
 package import EnergyGuardRules
 
 extension MeterSeries {
-    /// Reads a file to replay. Its header selects a ``MeterFormat``, and its rows are read as `stormo energy import` reads them.
+    /// Reads a file to replay. Its header selects a ``MeterFormat``.
     package init(_ bytes: [UInt8], settings: ReplaySettings = ReplaySettings()) throws(MeterFileError) {
         guard bytes.count(where: { $0 == 0x0A }) <= settings.maxRows + 1 else {
             throw .tooManyRows(most: settings.maxRows)
@@ -11,11 +11,11 @@ extension MeterSeries {
         let table: CSVTable
         do { table = try CSVTable(bytes, headers: headers) } catch { throw .unknownFormat(error.description) }
         let format = MeterFormat.allCases[headers.firstIndex(where: table.has) ?? 0]
-        var meter = ImportedMeter(format, hasRegister: table.has(["energy_wh"]), settings: settings)
+        var meter = NamedColumns(format, hasRegister: table.has(["energy_wh"]), settings: settings)
         if format != .household {
             // Ten digits are seconds: as milliseconds they would be in the spring of 1970.
             let first = table.rows.first.flatMap { row in
-                table.columns(meter.timeColumns).first.flatMap { Int64(row[$0]) }
+                table.columns(meter.time).first.flatMap { Int64(row[$0]) }
             }
             meter.timeUnitMs = (1_000_000_000..<10_000_000_000).contains(first ?? 0) ? 1_000 : 1
         }
@@ -25,9 +25,15 @@ extension MeterSeries {
         var lines = LineReport(maxReported: settings.maxReportedLines)
         var samples: [MeterSample] = []
         for row in table.rows {
-            do throws(ImportedMeter.Problem) {
-                let earlier = samples.last.map { [0: $0.timestampMs] } ?? [:]
-                let reading = try meter.reading(row, of: table, nowMs: .max / 2, after: earlier, limits: limits)
+            do throws(NamedColumns.Problem) {
+                var reading = try meter.reading(row, of: table)
+                if format == .floors { reading.volt = settings.nominalVolt }
+                if let kw = reading.kw { reading.fill(kw: kw) }
+                // The register of a format without one is summed below.
+                reading.kwh = reading.kwh ?? 0
+                if let problem = reading.problems(nowMs: .max / 2, limits: limits).first {
+                    throw .init(description: problem.description)
+                }
                 samples.append(try MeterSample(reading, after: samples.last, format, meter, settings))
             } catch {
                 if error.isOfWholeFile {
@@ -44,19 +50,30 @@ extension MeterSeries {
     }
 }
 
-extension ImportedMeter {
+extension NamedColumns {
     fileprivate init(_ format: MeterFormat, hasRegister: Bool, settings: ReplaySettings) {
         self.init()
         zone = settings.zone
         switch format {
         case .readings:
-            break
+            voltage?.isRequired = true
         case .household:
-            (floor, time, energy) = (0, Column("date+time"), nil)
-            (power, current, voltage) = (Column("global_active_power"), Column("global_intensity"), Column("voltage"))
+            (floor, time, energy) = (0, ["date", "time"], nil)
+            (power, current, voltage) = (
+                Column("global_active_power"), Column("global_intensity", isRequired: false), Column("voltage")
+            )
         case .floors:
-            (floor, time, energy) = (0, Column("t_ms"), hasRegister ? Column("energy_wh:Wh", .energy) : nil)
-            (power, current, nominalVoltage) = (Column("power_w:W", .power), Column("current_a"), settings.nominalVolt)
+            (floor, time, energy) = (0, ["t_ms"], hasRegister ? Column("energy_wh") : nil)
+            (power, current) = (Column("power_w"), Column("current_a", isRequired: false))
+        }
+    }
+
+    fileprivate mutating func reading(_ row: CSVTable.Row, of table: CSVTable) throws(Problem) -> Reading {
+        if let problem = row.problem { throw Problem(description: problem) }
+        return try reading(nowMs: 0) { [time] name in
+            guard let column = table.names.firstIndex(of: name) else { return "" }
+            // A time of digits alone is not a number.
+            return time.contains(name) ? String(row[column]) : row.number(column).map { "\($0)" } ?? String(row[column])
         }
     }
 }
@@ -64,9 +81,9 @@ extension ImportedMeter {
 extension MeterSample {
     /// Completes a row with the register or the voltage that its format lacks.
     fileprivate init(
-        _ reading: Reading, after last: MeterSample?, _ format: MeterFormat, _ meter: ImportedMeter,
+        _ reading: Reading, after last: MeterSample?, _ format: MeterFormat, _ meter: NamedColumns,
         _ settings: ReplaySettings
-    ) throws(ImportedMeter.Problem) {
+    ) throws(NamedColumns.Problem) {
         guard let sample = MeterSample(reading, namesFloor: format == .readings) else {
             throw .init(description: "the register is missing, negative or not a number")
         }

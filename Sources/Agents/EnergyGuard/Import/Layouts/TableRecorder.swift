@@ -1,0 +1,268 @@
+import CSV
+import EnergyGuardRules
+import Tables
+
+/// Reads the rows of a table into a ``Recording``.
+struct TableRecorder {
+    /// The rows of one meter that have the same labels.
+    private struct Group {
+        /// One for each column of values.
+        var channels: [Int]
+        var clocks: [Int: WallClock] = [:]
+    }
+
+    private let table: Table
+    private let options: MeterFileOptions
+    private let times: TimeLayout
+    private let layout: ValueLayout
+    /// The conditions of `--select`. One without a column may be met in any.
+    private let conditions: [(column: Int?, value: String)]
+    private var recording = Recording()
+    private var groups: [Group] = []
+    private var groupsByLabels: [[String]: Int] = [:]
+    private var dayAbove: DateText.Day?
+    /// Lines without a digit where the time is. They are a footer unless data follows.
+    private var footer: [(line: Int, text: String)] = []
+    private var selected = 0
+
+    static func record(_ table: Table, options: MeterFileOptions, progress: ByteSource.Progress) throws -> Recording {
+        var recorder = try Self(table, options: options)
+        try table.scan(progress: progress) { try recorder.add($0) }
+        return try recorder.finish()
+    }
+
+    private init(_ table: Table, options: MeterFileOptions) throws {
+        guard table.rowCount > 0 else { throw MeterFileRefusal("the file has no rows of data") }
+        (self.table, self.options) = (table, options)
+        var findings = Findings(understood: ["The file is \(table.format), with \(table.rowCount) rows."])
+        for column in table.columns {
+            guard let given = options.decimal, let proven = column.evidence.proven, proven != given,
+                ChannelMeaning([column.name]).quantity != nil
+            else { continue }
+            throw MeterFileRefusal(
+                "the numbers of \(column.name.cited) have a decimal \(proven.rawValue): leave out --decimal")
+        }
+        times = try TimeLayout(table, options: options, findings: &findings)
+        layout = try ValueLayout(table, times: times, options: options)
+        guard !layout.values.isEmpty else {
+            throw MeterFileRefusal(
+                "no column holds electrical energy or power; the columns are \(table.columns.map(\.name).cited): name one with --energy, --usage or --power"
+            )
+        }
+        conditions = options.selections.map { condition in
+            let parts = condition.split(separator: "=", maxSplits: 1).map(String.init)
+            return parts.count == 2
+                ? table.column(named: parts[0]).map { ($0.index, parts[1]) } ?? (nil, condition) : (nil, condition)
+        }
+        recording.findings = findings
+        recording.stamps = times.end == nil ? times.start.role : nil
+        recording.selectors = layout.others.flatMap { column in
+            column.values.prefix(4).map { options.choice(selecting: "\(column.name)=\($0)") }
+        }
+    }
+
+    private mutating func add(_ row: TableRow) throws {
+        let line = row.record.line
+        let surplus = times.slots?.columns.last?.index == table.columns.count - 1 ? 12 : 0
+        if let problem = row.problem
+            ?? row.record.problem(columns: table.separator == nil ? .max : table.columns.count + surplus)
+        {
+            return recording.findings.skip(line: line, problem)
+        }
+        guard
+            conditions.allSatisfy({ column, value in
+                column.map { row[$0] == value } ?? row.record.fields.contains(value)
+            })
+        else { return }
+        selected += 1
+        guard let time = times.read(row, dayAbove: dayAbove) else { return try addWithoutTime(row) }
+        dayAbove = time.day
+        for (line, text) in footer { recording.findings.skip(line: line, Self.notATime(text)) }
+        footer = []
+        let number = layout.floor.map { $0.measurement(in: row).flatMap { Int(exactly: $0.value) } } ?? options.floor
+        guard let floor = number else {
+            return recording.findings.skip(
+                line: line, "the floor is not a whole number: \(row[layout.floor?.index ?? 0].cited)")
+        }
+        let group = try group(of: row)
+        if let slots = times.slots {
+            try addDay(row, slots, time, channel: groups[group].channels[0], floor: floor)
+        } else {
+            try addValues(row, time, group: group, floor: floor)
+        }
+    }
+
+    private mutating func addWithoutTime(_ row: TableRow) throws {
+        let text = times.start.columns.map { row[$0.index] }.filter { !$0.isEmpty }.joined(separator: " ")
+        guard
+            !Words(row.record.fields.prefix(4).joined(separator: " ")).has(MeterVocabulary.total)
+                || text.first?.isNumber == true
+        else { return }
+        guard text.first?.isNumber == true || footer.count >= TableLimits.headRows else {
+            return footer.append((row.record.line, text))
+        }
+        guard row.record.isTerminated else {
+            throw FileProblem.truncated("line \(row.record.line) ends in the middle of its time")
+        }
+        recording.findings.skip(line: row.record.line, Self.notATime(text))
+    }
+
+    private mutating func addValues(_ row: TableRow, _ time: RowTime, group: Int, floor: Int) throws {
+        let line = row.record.line
+        let values = layout.values.map { value(of: $0.column, in: row) }
+        guard let ms = place(time, group: group, floor: floor, hasValues: values.contains { $0 ?? 0 != 0 }) else {
+            return try rejectSkippedTime(line: line, hasValues: values.contains { $0 ?? 0 != 0 })
+        }
+        recording.span = min(ms, recording.span?.lowerBound ?? ms)...max(ms, recording.span?.upperBound ?? ms)
+        let lengthMs = time.slot?.lengthMs ?? times.lengthMs(of: time, startMs: ms)
+        guard lengthMs ?? 1 > 0 else {
+            return recording.findings.skip(line: line, "the interval ends before it starts")
+        }
+        if values.contains(nil), let reason = reasonToSkip(row, values, channels: groups[group].channels) {
+            return recording.findings.skip(line: line, reason)
+        }
+        for (index, channel) in groups[group].channels.enumerated() {
+            guard let value = values[index] else {
+                let first = recording.channels[channel].blanks ?? (0, line, row[layout.values[index].column.index])
+                recording.channels[channel].blanks = (first.count + 1, first.line, first.text)
+                continue
+            }
+            try recording.append(value, channel: channel, floor: floor, ms: ms, lengthMs: lengthMs, line: line)
+        }
+    }
+
+    /// A row without energy and power is an error if a number is malformed or the user named the columns. Otherwise it is a gap.
+    private func reasonToSkip(_ row: TableRow, _ values: [Double?], channels: [Int]) -> String? {
+        let loads = channels.indices.filter { recording.channels[channels[$0]].meaning.mayBeLoad }
+        guard loads.allSatisfy({ values[$0] == nil }) else { return nil }
+        let columns = loads.map { layout.values[$0].column }
+        guard
+            let column = columns.first(where: { row[$0.index].contains(where: \.isNumber) })
+                ?? (options.namesColumns ? columns.first : nil)
+        else { return nil }
+        return row[column.index].isEmpty
+            ? "\(column.name.cited) is missing" : "\(column.name.cited) is not a number: \(row[column.index].cited)"
+    }
+
+    private mutating func addDay(_ row: TableRow, _ slots: DaySlots, _ time: RowTime, channel: Int, floor: Int) throws {
+        var values = slots.columns.map { value(of: $0, in: row) }
+        if let last = slots.columns.last, last.index == table.columns.count - 1 {
+            values += row.record.fields.indices.dropFirst(table.columns.count).prefix(12).map {
+                last.measurement(in: row, at: $0)?.value
+            }
+        }
+        for (value, startMs) in zip(values, slots.starts(of: values, midnightLocalMs: time.localMs, zone: times.zone)) {
+            guard let value else { continue }
+            guard let startMs else {
+                try rejectSkippedTime(line: row.record.line, hasValues: value != 0)
+                continue
+            }
+            try recording.append(
+                value, channel: channel, floor: floor, ms: startMs, lengthMs: slots.stepMs, line: row.record.line)
+        }
+    }
+
+    /// The number in a cell. One with a unit of its own, as `950 W` among kilowatts, is converted to the column's first.
+    private func value(of column: TableColumn, in row: TableRow) -> Double? {
+        guard let (value, symbol) = column.measurement(in: row) else { return nil }
+        guard !symbol.isEmpty, symbol != column.unit else { return value }
+        guard let own = MeterUnit(symbol: symbol), let usual = column.unit.flatMap(MeterUnit.init(symbol:)),
+            own.quantity == usual.quantity
+        else { return nil }
+        return value / own.divisor * usual.divisor
+    }
+
+    private mutating func place(_ time: RowTime, group: Int, floor: Int, hasValues: Bool) -> Int64? {
+        if let offset = time.offsetSeconds { return time.localMs - Int64(offset) * 1_000 }
+        if let slot = time.slot { return times.zone.moments(localMs: time.localMs).first.map { $0 + slot.elapsedMs } }
+        // Exports with a fixed number of rows a day fill the skipped hour with zeros.
+        guard hasValues || !times.zone.moments(localMs: time.localMs).isEmpty else { return nil }
+        let unused = WallClock(isNewestFirst: times.isNewestFirst)
+        let placement = groups[group].clocks[floor, default: unused].place(time.localMs, in: times.zone)
+        if let correction = placement?.correction {
+            for channel in groups[group].channels {
+                recording.moveLast(channel: channel, floor: floor, from: correction.fromMs, to: correction.toMs)
+            }
+        }
+        return placement?.ms
+    }
+
+    private mutating func rejectSkippedTime(line: Int, hasValues: Bool) throws {
+        guard hasValues else { return }
+        let reason = "it has a value at a time that its day does not have in \(times.zone.name)"
+        guard !options.namesColumns else { return recording.findings.skip(line: line, reason) }
+        let hours =
+            [0, 182].map { times.zone.offsetSeconds(atMs: 1_767_225_600_000 + $0 * 86_400_000) / 3_600 }.min() ?? 0
+        // The names of these zones have the opposite sign.
+        let standard =
+            hours == 0
+            ? []
+            : [
+                MeterFileRefusal.Choice(
+                    .timeZone, "Etc/GMT\(hours > 0 ? "-" : "+")\(abs(hours))", "standard time all year")
+            ]
+        throw MeterFileRefusal(
+            "line \(line): \(reason), so the file's clock ignores summer time", standard + [.init(.timeZone, "UTC", "")]
+        )
+    }
+
+    private mutating func group(of row: TableRow) throws -> Int {
+        if layout.labels.isEmpty, layout.meters.isEmpty, !groups.isEmpty { return 0 }
+        let key = (layout.labels + layout.meters).map { row[$0.index] }
+        if let known = groupsByLabels[key] { return known }
+        let labels = Array(key.prefix(layout.labels.count))
+        let names = zip(layout.meters, key.dropFirst(labels.count))
+        // A name that all rows share tells no meters apart, but may still say what is measured.
+        let meter = names.first { $0.0.values.count > 1 }?.1 ?? ""
+        let description =
+            names.map(\.1).first { $0.contains(where: \.isLetter) && $0.count(where: \.isNumber) <= 2 } ?? ""
+        let channels = try layout.values.map { values in
+            try recording.add(
+                Channel(
+                    column: times.slots == nil ? values.column.name : nil, labels: labels.filter { !$0.isEmpty },
+                    meter: meter,
+                    meaning: layout.meaning(of: values, labels: labels, meter: description), flag: values.flag,
+                    unclearNumber: unclearNumber(in: values.column)))
+        }
+        groupsByLabels[key] = groups.count
+        groups.append(Group(channels: channels))
+        return groups.count - 1
+    }
+
+    /// A comma between semicolons, and a point between commas, is the decimal mark of every program that writes such files.
+    private func unclearNumber(in column: TableColumn) -> String? {
+        guard let example = column.verdict.unclearExample else { return nil }
+        return table.separator == UInt8(ascii: example.contains(",") ? ";" : ",")
+            || table.separator == nil && !example.contains(",") ? nil : example
+    }
+
+    private mutating func finish() throws -> Recording {
+        if !conditions.isEmpty, selected == 0 {
+            throw MeterFileRefusal("no row has \(options.selections.cited), which --select asks for")
+        }
+        if let first = recording.findings.firstSkipped, 2 * recording.findings.skipped > table.rowCount,
+            !options.namesColumns
+        {
+            throw MeterFileRefusal(
+                "\(recording.findings.skipped) of \(table.rowCount) rows cannot be read, such as \(first)")
+        }
+        if let first = footer.first {
+            recording.findings.understood.append(
+                "The lines from \(first.line) on have no time, and are taken as a footer.")
+        }
+        if let flags = layout.others.first(where: { $0.values.contains { Words($0).has(MeterVocabulary.estimated) } }) {
+            recording.findings.warnings.append(
+                "\(flags.name.cited) marks some values as estimated. They count like the others.")
+        }
+        if let slots = times.slots {
+            recording.findings.understood.append(
+                "Each row is a day, with a column for each interval from \(slots.columns[0].name.cited) on.")
+        }
+        recording.finish()
+        return recording
+    }
+
+    private static func notATime(_ text: String) -> String {
+        text.isEmpty ? "the time is missing" : "\(text.cited) is not a date and time"
+    }
+}

@@ -1,0 +1,135 @@
+import EnergyGuardRules
+package import Tables
+
+/// A file of a meter or a utility, read and understood.
+///
+/// Each format is read into a ``Recording`` of series. A ``MeterPlan`` decides what the series are, or refuses, and ``MeterReadings``
+/// follows the plan. Reading blocks the thread, takes linear time and bounded memory, and stores nothing.
+package struct MeterFile: Sendable {
+    /// The share of the work at the end of reading the rows, and at the end of planning.
+    private static let (recorded, planned) = (0.7, 0.8)
+    /// Each sheet of a workbook is tried, up to this many.
+    private static let sheetsMax = 40
+
+    package let summary: MeterFileSummary
+    private let start: MeterReadings
+
+    /// Reads the whole file. `progress` receives a share from 0 to 1, and returns false to cancel.
+    package init(
+        _ source: ByteSource, options: MeterFileOptions, nowMs: Int64, progress: (Double) -> Bool = { _ in true }
+    ) throws(MeterFileRefusal) {
+        func report(_ share: Double) throws { guard progress(share) else { throw CancellationError() } }
+        do { self = try Self.read(source, options, nowMs: nowMs, progress: report) } catch {
+            throw error is CancellationError
+                ? MeterFileRefusal("the import was cancelled") : MeterFileRefusal(wrapping: error)
+        }
+    }
+
+    /// The readings from the first on.
+    package func readings() -> MeterReadings { start }
+
+    private init(_ recording: Recording, _ options: MeterFileOptions, nowMs: Int64, progress: ByteSource.Progress)
+        throws
+    {
+        var findings = recording.findings
+        let plan = try MeterPlan(recording, options: options, findings: &findings) {
+            try progress(Self.recorded + $0 * (Self.planned - Self.recorded))
+        }
+        start = MeterReadings(recording, plan: plan, findings: findings, nowMs: nowMs)
+        summary = try MeterFileSummary(start, conversion: plan.conversion) { reading in
+            try progress(Self.planned + (1 - Self.planned) * recording.share(before: reading))
+        }
+    }
+
+    private static func read(
+        _ source: ByteSource, _ options: MeterFileOptions, nowMs: Int64, progress: ByteSource.Progress
+    ) throws -> Self {
+        let format = try FileFormat(of: source)
+        func report(_ share: Double) throws { try progress(share * recorded) }
+        guard format == .zip else {
+            guard options[.sheet] == nil else {
+                throw MeterFileRefusal("the file is not a workbook: leave out --sheet")
+            }
+            return try Self(
+                record(source, format, options, nowMs: nowMs, progress: report), options, nowMs: nowMs,
+                progress: progress)
+        }
+        let all = try Workbook(source).sheets
+        let sheets = all.filter { options[.sheet] ?? $0.name == $0.name }
+        let choices = all.map { MeterFileRefusal.Choice(.sheet, $0.name, "") }
+        guard (1...sheetsMax).contains(sheets.count) else {
+            throw MeterFileRefusal("the workbook has \(all.count) sheets, \(all.map(\.name).cited)", choices)
+        }
+        // Sheets of notes and totals have no series. A sheet that is only ambiguous is still a candidate.
+        var found: [(name: String, rows: Int, result: Result<Self, MeterFileRefusal>)] = []
+        for sheet in sheets {
+            let rows = try sheet.head().count
+            do {
+                found.append(
+                    (
+                        sheet.name, rows,
+                        .success(
+                            try Self(
+                                record(sheet, options, progress: report), options, nowMs: nowMs, progress: progress))
+                    ))
+            } catch let refusal as MeterFileRefusal { found.append((sheet.name, rows, .failure(refusal))) }
+            let plausible = found.filter { (try? $0.result.get()) != nil }
+            guard plausible.count > 1 else { continue }
+            throw MeterFileRefusal("several sheets have readings, such as \(plausible.map(\.name).cited)", choices)
+        }
+        let longest = found.max { $0.rows < $1.rows } ?? found[0]
+        guard let read = found.first(where: { (try? $0.result.get()) != nil }) else { return try longest.result.get() }
+        guard read.rows >= longest.rows else {
+            throw MeterFileRefusal(
+                "sheet \(read.name.cited) has readings, but the longer sheet \(longest.name.cited) is not understood",
+                choices)
+        }
+        return try read.result.get()
+    }
+
+    private static func record(
+        _ source: ByteSource, _ format: FileFormat, _ options: MeterFileOptions, nowMs: Int64,
+        progress: ByteSource.Progress
+    ) throws -> Recording {
+        if format == .xml {
+            return try GreenButtonRecorder.record(source, floor: floor(ofFixedFormat: options), progress: progress)
+                .selecting(options)
+        }
+        let lines = TextLines(source)
+        if !options.namesColumns, options[.floorColumn] == nil, CaptureRecorder.recognizes(lines) {
+            let floor = try floor(ofFixedFormat: options)
+            if let recording = try CaptureRecorder.record(
+                lines, floor: floor, zone: options.zone, nowMs: nowMs, progress: progress)
+            {
+                return try recording.selecting(options)
+            }
+            guard format == .json else {
+                throw MeterFileRefusal(
+                    "the messages have no times: capture them with mosquitto_sub -F '%I %t %p', or pipe them in as they arrive"
+                )
+            }
+        }
+        guard format == .json else { return try record(DelimitedText(source), options, progress: progress) }
+        let rows = try JSONRows(JSONDocuments(source)) { try progress($0 / 3) }
+        return try record(rows, options) { try progress((1 + 2 * $0) / 3) }
+    }
+
+    private static func record(_ rows: some RowSource, _ options: MeterFileOptions, progress: ByteSource.Progress)
+        throws -> Recording
+    {
+        if NEM12Recorder.recognizes(try rows.head()) {
+            return try NEM12Recorder.record(rows, floor: floor(ofFixedFormat: options), progress: progress).selecting(
+                options)
+        }
+        let table = try Table(rows, marks: options.decimal) { try progress($0 / 2) }
+        return try TableRecorder.record(table, options: options) { try progress((1 + $0) / 2) }
+    }
+
+    private static func floor(ofFixedFormat options: MeterFileOptions) throws(MeterFileRefusal) -> Int {
+        guard !options.namesColumns else {
+            throw MeterFileRefusal("the file's format defines its fields: leave out the flags that name columns")
+        }
+        guard let floor = options.floor else { throw .withoutFloor }
+        return floor
+    }
+}

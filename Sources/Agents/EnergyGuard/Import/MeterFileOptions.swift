@@ -1,0 +1,109 @@
+import CSV
+package import EnergyGuardRules
+import Settings
+
+/// What the user says about a file. Everything that is left out is inferred.
+package struct MeterFileOptions: Sendable {
+    /// The flags of `stormo energy import`, which are also the query parameters of an upload.
+    package enum Name: String, CaseIterable, Sendable {
+        case floor
+        case timeZone = "time-zone"
+        case floorColumn = "floor-column"
+        case time, energy, usage, power
+        case meanPower = "mean-power"
+        case export, current, voltage
+        case nominalVoltage = "nominal-voltage"
+        case unit, every, stamps
+        case monthFirst = "month-first"
+        case dayFirst = "day-first"
+        case decimal, select, sheet
+    }
+
+    /// What the time of a row marks.
+    package enum Stamps: String, CaseIterable, Sendable {
+        case start
+        case end
+    }
+
+    /// The names of all options.
+    package static let names = Name.allCases.map(\.rawValue)
+    /// The options that name columns of values, and what those measure.
+    static let quantities: KeyValuePairs<Name, MeterUnit.Quantity> = [
+        .energy: .energy, .usage: .energy, .power: .power, .meanPower: .power, .export: .energy, .current: .current,
+        .voltage: .voltage,
+    ]
+
+    /// The floor of all readings.
+    package var floor: Int?
+    /// The zone of the building's days, and of times that do not state theirs.
+    package var zone = CivilZone.utc
+    private(set) var nominalVoltage: Double?
+    private(set) var unit: MeterUnit?
+    private(set) var everyMs: Int64?
+    private(set) var stamps: Stamps?
+    private(set) var isMonthFirst: Bool?
+    private(set) var decimal: NumberText.Marks?
+    private var given: [Name: String] = [:]
+
+    /// Reads the options from flags or query parameters. `zone` applies unless `time-zone` is given.
+    package init(zone: CivilZone = .utc, _ value: (String) -> String? = { _ in nil }) throws(MeterFileRefusal) {
+        for name in Name.allCases { given[name] = value(name.rawValue) }
+        for name in [Name.monthFirst, .dayFirst] where try parse(name, "true or false", { Bool($0) }) == false {
+            given[name] = nil
+        }
+        for (one, other) in [(Name.usage, Name.energy), (.power, .meanPower), (.monthFirst, .dayFirst)]
+        where column(one) != nil && column(other) != nil {
+            throw .usage("--\(one.rawValue) and --\(other.rawValue) contradict each other: give one of them")
+        }
+        if let empty = Name.allCases.first(where: { given[$0] == "" }) {
+            throw .usage("--\(empty.rawValue) needs a value")
+        }
+        if excludes(.energy), excludes(.power), column(.usage) ?? column(.meanPower) == nil {
+            throw .usage("--energy and --power cannot both be none: a meter shows at least one of them")
+        }
+        do { self.zone = try given[.timeZone].map(ZoneFile.zone(named:)) ?? zone } catch {
+            throw MeterFileRefusal(wrapping: error)
+        }
+        floor = try parse(.floor, "a whole number") { Int($0) }
+        nominalVoltage = try parse(.nominalVoltage, "a voltage, as in 230") {
+            Double($0).flatMap { $0.isFinite ? $0 : nil }
+        }
+        unit = try parse(.unit, "kWh, Wh, MWh, kW, W or MW") {
+            MeterUnit(symbol: $0).flatMap { $0.quantity.isLoad ? $0 : nil }
+        }
+        stamps = try parse(.stamps, "start or end") { Stamps(rawValue: $0) }
+        decimal = try parse(.decimal, "point or comma") { NumberText.Marks(rawValue: $0) }
+        everyMs = try parse(.every, "from 1s to 31d, as in 15m or 1h") { text in
+            Quantity.durationMs(text, unit: "s").flatMap { (1_000...31 * 86_400_000).contains($0) ? Int64($0) : nil }
+        }
+        isMonthFirst = given[.monthFirst] != nil ? true : given[.dayFirst] != nil ? false : nil
+    }
+
+    /// The text of an option.
+    subscript(_ name: Name) -> String? { given[name] }
+
+    /// The column that an option names; nil if it is not given, or is `none`.
+    func column(_ name: Name) -> String? { excludes(name) ? nil : given[name] }
+
+    /// Whether an option is `none`.
+    func excludes(_ name: Name) -> Bool { given[name] == "none" }
+
+    /// Whether the user names columns. The defaults that release 0.1.0 had then stand where inference would refuse.
+    var namesColumns: Bool { given[.time] != nil || Self.quantities.contains { column($0.key) != nil } }
+
+    /// The conditions of `select`, all of which a row must meet.
+    var selections: [String] { given[.select]?.split(separator: ";").map(String.init) ?? [] }
+
+    /// A choice that adds a condition to `select`.
+    func choice(selecting condition: String, _ meaning: String = "") -> MeterFileRefusal.Choice {
+        .init(.select, (selections + [condition]).joined(separator: ";"), meaning)
+    }
+
+    private func parse<Value>(_ name: Name, _ expected: String, _ read: (String) -> Value?) throws(MeterFileRefusal)
+        -> Value?
+    {
+        guard let text = given[name] else { return nil }
+        guard let value = read(text) else { throw .usage("--\(name.rawValue) is \(expected); found \(text.cited)") }
+        return value
+    }
+}

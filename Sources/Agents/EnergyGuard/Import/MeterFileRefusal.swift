@@ -1,0 +1,57 @@
+/// Why a file is not imported, with the options that would decide.
+package struct MeterFileRefusal: Error, Encodable, Equatable, Sendable, CustomStringConvertible {
+    /// One way to read the file.
+    package struct Choice: Encodable, Equatable, Sendable {
+        /// One of ``MeterFileOptions/names``.
+        package var option: String
+        /// `true` for an option without a value.
+        package var value: String
+        /// What the file then says.
+        package var meaning: String
+
+        init(_ option: MeterFileOptions.Name, _ value: String = "true", _ meaning: String) {
+            (self.option, self.value, self.meaning) = (option.rawValue, value, meaning)
+        }
+
+        /// The flag as a shell takes it.
+        fileprivate var flag: String {
+            guard value != "true" else { return "--\(option)" }
+            let isPlain = value.allSatisfy { $0.isLetter || $0.isNumber || "._-+:/=".contains($0) }
+            let word =
+                isPlain
+                ? value
+                : "'" + value.split(separator: "'", omittingEmptySubsequences: false).joined(separator: "'\\''") + "'"
+            return "--\(option)\(value.hasPrefix("-") ? "=" : " ")\(word)"
+        }
+    }
+
+    private enum CodingKeys: CodingKey {
+        case reason, choices
+    }
+
+    private static let choicesMax = 12
+
+    package let reason: String
+    package let choices: [Choice]
+    /// Whether an option is malformed, whatever the file holds.
+    package var isUsageError = false
+
+    init(_ reason: String, _ choices: [Choice] = []) {
+        self.reason = reason
+        self.choices = Array(choices.prefix(Self.choicesMax))
+    }
+
+    /// Takes over the message of a lower layer.
+    init(wrapping error: any Error) { self = error as? Self ?? Self("\(error)") }
+
+    static func usage(_ reason: String) -> Self {
+        var refusal = Self(reason)
+        refusal.isUsageError = true
+        return refusal
+    }
+
+    package var description: String {
+        let ways = choices.map { $0.meaning.isEmpty ? $0.flag : "\($0.flag) (\($0.meaning))" }
+        return ways.isEmpty ? reason : "\(reason): give \(ways.joined(separator: " or "))"
+    }
+}

@@ -1,0 +1,118 @@
+import EnergyGuardRules
+import Wire
+
+/// What was understood of a file: the preview of the command and of the page.
+package struct MeterFileSummary: Encodable, Sendable {
+    /// The energy of one day in the building's zone.
+    package struct Day: Encodable, Sendable {
+        private enum CodingKeys: String, CodingKey {
+            case date, kwh
+            case exportedKwh = "exported_kwh"
+        }
+
+        /// As in `2026-11-16`.
+        package var date: String
+        package var kwh: Double
+        /// Nil if the file has no export.
+        package var exportedKwh: Double?
+    }
+
+    /// The readings of one floor.
+    package struct Floor: Encodable, Sendable {
+        private enum CodingKeys: String, CodingKey {
+            case floor, readings, from, to, kwh, days
+            case isSummed = "is_summed"
+            case exportedKwh = "exported_kwh"
+        }
+
+        package var floor: Int
+        package var readings = 0
+        /// The time of the first reading.
+        package var fromMs: Int64
+        /// The time of the last reading.
+        package var toMs: Int64
+        /// Whether the readings' registers count from 0, because the file has none.
+        package var isSummed: Bool
+        /// Whether the register is the integral of samples of power.
+        package var isFromPower: Bool
+        package var kwh = 0.0
+        /// Nil if the file has no export.
+        package var exportedKwh: Double?
+        package var days: [Day] = []
+
+        /// Writes the times in RFC 3339.
+        package func encode(to encoder: any Encoder) throws {
+            var container = encoder.container(keyedBy: CodingKeys.self)
+            try container.encode(floor, forKey: .floor)
+            try container.encode(readings, forKey: .readings)
+            try container.encode(EnergyTime.text(fromMs), forKey: .from)
+            try container.encode(EnergyTime.text(toMs), forKey: .to)
+            try container.encode(isSummed, forKey: .isSummed)
+            try container.encode(kwh, forKey: .kwh)
+            try container.encodeIfPresent(exportedKwh, forKey: .exportedKwh)
+            try container.encode(days, forKey: .days)
+        }
+    }
+
+    private enum CodingKeys: String, CodingKey {
+        case understood, warnings, floors, skipped
+        case withoutRegister = "without_register"
+    }
+
+    /// Sentences, which quote the file.
+    package var understood: [String] = []
+    /// Assumptions, and the first skipped lines.
+    package var warnings: [String] = []
+    package var floors: [Floor] = []
+    /// The lines that are not readings.
+    package var skipped = 0
+    /// The readings whose register is missing or shows an error code.
+    package var withoutRegister = 0
+}
+
+extension MeterFileSummary {
+    /// Converts all rows once. `progress` receives the time of the latest reading.
+    init(_ readings: MeterReadings, conversion: ReadingBuilder.Conversion, progress: (Reading) throws -> Void) throws {
+        var readings = readings
+        var batch = try readings.next()
+        while let first = batch?.first {
+            var floor = Floor(
+                floor: first.piano, fromMs: first.timestampMs, toMs: first.timestampMs, isSummed: conversion.isSummed,
+                isFromPower: conversion.form == .instantPower)
+            var (drawn, exported) = (DailyEnergy(zone: conversion.zone), DailyEnergy(zone: conversion.zone))
+            while let some = batch, let last = some.last, last.piano == floor.floor {
+                for reading in some {
+                    if let kwh = reading.registerKwh { drawn.add(kwh: kwh, kw: reading.kw, atMs: reading.timestampMs) }
+                    if let kwh = reading.exportedKwh {
+                        exported.add(kwh: kwh, kw: reading.kw, atMs: reading.timestampMs)
+                    }
+                }
+                (floor.readings, floor.toMs) = (floor.readings + some.count, last.timestampMs)
+                try progress(last)
+                batch = try readings.next()
+            }
+            floor.setDays(drawn: drawn.finish(), exported: exported.finish())
+            floors.append(floor)
+        }
+        (understood, warnings) = (readings.findings.understood, readings.findings.warnings)
+        (skipped, withoutRegister) = (readings.findings.skipped, readings.withoutRegister)
+        if readings.gaps > 0 { warnings.append(conversion.warning(gaps: readings.gaps)) }
+        guard floors.isEmpty else { return }
+        throw MeterFileRefusal(
+            "no row is a valid reading" + (readings.findings.firstSkipped.map { ", such as \($0)" } ?? ""))
+    }
+}
+
+extension MeterFileSummary.Floor {
+    fileprivate mutating func setDays(drawn: [Int64: Double], exported: [Int64: Double]) {
+        func rounded(_ kwh: Double) -> Double { (kwh * 1e3).rounded() / 1e3 }
+        let sorted = drawn.sorted { $0.key < $1.key }
+        days = sorted.map { day, kwh in
+            MeterFileSummary.Day(
+                date: String(EnergyTime.text(day * CivilTime.dayMs).prefix(10)), kwh: rounded(kwh),
+                exportedKwh: exported[day].map(rounded))
+        }
+        kwh = rounded(sorted.reduce(0) { $0 + $1.value })
+        exportedKwh = exported.isEmpty ? nil : rounded(exported.values.sorted().reduce(0, +))
+    }
+}

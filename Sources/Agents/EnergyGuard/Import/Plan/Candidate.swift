@@ -1,0 +1,44 @@
+/// A channel that has values, with what they show.
+struct Candidate {
+    let index: Int
+    let channel: Channel
+    let traits: SeriesTraits
+
+    var meaning: ChannelMeaning { channel.meaning }
+    var name: String { channel.name.isEmpty ? "the values" : channel.name.cited }
+    /// The unit that a flag or the file states.
+    var statedUnit: MeterUnit? { channel.flag?.unit ?? meaning.unit }
+
+    /// What the values of an energy channel are; nil where two readings are plausible. Values weigh more than words.
+    var energyForm: ChannelMeaning.Form? {
+        if meaning.isFormDefined { return meaning.form }
+        switch traits.shape {
+        case .rising: return .register
+        case .risingDaily: return .dailyCounter
+        // A register that runs backwards while the site exports also goes up and down, but by little.
+        case .varying: return meaning.form == .register && traits.relativeChange < 0.05 ? nil : .usage
+        case .unclear:
+            if traits.neverFalls, traits.relativeChange < (meaning.form == .usage ? 0.005 : 0.05) { return .register }
+            if meaning.form == .register || meaning.form == .dailyCounter {
+                return traits.neverFalls || traits.relativeChange == 0 ? .register : nil
+            }
+            let barelyMoves = traits.relativeChange > 0 && traits.relativeChange < 0.001
+            return (meaning.form == .usage || !traits.lengthsMs.isEmpty) && !barelyMoves ? .usage : nil
+        }
+    }
+
+    /// The mean power in the unit of the values.
+    var meanRate: Double { traits.meanRate(as: meaning.quantity == .power ? .meanPower : energyForm ?? .usage) }
+}
+
+extension [Candidate] {
+    /// The channels in a sentence.
+    var names: String { count > 8 ? map(\.channel.name).cited : map(\.name).joined(separator: " + ") }
+
+    /// The value of a flag that names these columns; nil where they are not columns.
+    var flagValue: String? {
+        var columns: [String] = []
+        for column in compactMap(\.channel.column) where !columns.contains(column) { columns.append(column) }
+        return columns.isEmpty ? nil : columns.joined(separator: "+")
+    }
+}

@@ -1,0 +1,120 @@
+import EnergyGuardRules
+import Settings
+import Wire
+
+/// Decides how long the intervals of a file are, and whether its times are their starts or their ends.
+struct IntervalRule {
+    let main: [Candidate]
+    let recording: Recording
+    let options: MeterFileOptions
+
+    private var traits: SeriesTraits { main.max { $0.traits.count < $1.traits.count }?.traits ?? main[0].traits }
+    private var statesLengths: Bool { !traits.lengthsMs.isEmpty }
+
+    /// Whether a power is the mean of an interval, and not a sample.
+    var powerIsMean: Bool {
+        if options.column(.meanPower) != nil || statesLengths || options.stamps != nil || options.everyMs != nil {
+            return true
+        }
+        guard main[0].meaning.form != .instantPower, traits.isRegular, let stepMs = traits.stepMs else { return false }
+        if recording.stamps != nil || main[0].meaning.form == .meanPower { return true }
+        // A load profile fills whole days or hours. Under `--power`, release 0.1.0 took samples, and short steps still are.
+        return stepMs >= (main[0].channel.flag == nil ? 60_000 : 900_000) && stampsByPattern(stepMs: stepMs) != nil
+    }
+
+    func intervals(findings: inout Findings) throws(MeterFileRefusal) -> IntervalCutter.Rule {
+        if statesLengths { return try stated(&findings) }
+        guard let stepMs = options.everyMs ?? traits.stepMs else {
+            throw MeterFileRefusal("a single row does not show how long its interval is: give --every, as in 15m or 1h")
+        }
+        if let usualMs = traits.stepMs, traits.count > 3, traits.isRegular { try checkEvery(against: usualMs) }
+        guard traits.isRegular || options.everyMs != nil || main[0].channel.flag != nil else {
+            throw MeterFileRefusal(
+                "the rows of \(main.names) are not evenly spaced, and may be of several meters",
+                recording.selectors + [.init(.usage, main.flagValue ?? "", "each row is the energy of one interval")])
+        }
+        if let given = options.stamps, let written = recording.stamps, given != written {
+            throw MeterFileRefusal(
+                "the header says that times are the \(written.rawValue) of their interval: leave out --stamps")
+        }
+        if let period = calendarPeriod(stepMs: stepMs) {
+            findings.understood.append("Each row is one \(period.rawValue).")
+            return IntervalCutter.Rule(
+                length: .calendar(period),
+                stamps: options.stamps ?? recording.stamps ?? (traits.stampsLastMoments ? .end : .start))
+        }
+        let known = options.stamps ?? recording.stamps ?? stampsByPattern(stepMs: stepMs)
+        let length = Quantity.durationText(UInt64(stepMs))
+        if known == nil {
+            guard stepMs < 900_000 || main[0].channel.flag != nil else {
+                throw MeterFileRefusal(
+                    "nothing shows whether a time is the start or the end of its \(length)",
+                    [.init(.stamps, "start", ""), .init(.stamps, "end", "")])
+            }
+            findings.warnings.append(
+                "Nothing shows whether times are starts or ends of intervals. They are taken as starts; --stamps end says otherwise."
+            )
+        }
+        let why = options.stamps ?? recording.stamps == nil && known != nil ? ", as the first and last rows show" : ""
+        findings.understood.append(
+            "Intervals last \(length), and a row's time is the \((known ?? .start).rawValue) of its interval\(why).")
+        return IntervalCutter.Rule(
+            length: options.everyMs == nil ? .usually(stepMs) : .fixed(stepMs), stamps: known ?? .start)
+    }
+
+    private func stated(_ findings: inout Findings) throws(MeterFileRefusal) -> IntervalCutter.Rule {
+        let lengthMs = traits.lengthsMs.min() ?? 0
+        try checkEvery(against: lengthMs)
+        guard options.stamps != .end else {
+            throw MeterFileRefusal("the file states where each interval starts and ends: leave out --stamps")
+        }
+        let lengths = traits.lengthsMs.sorted().map { Quantity.durationText(UInt64($0)) }
+        findings.understood.append(
+            "Intervals last \(lengths.count > 3 ? "as long as each row says" : lengths.joined(separator: " or ")).")
+        return IntervalCutter.Rule(length: .usually(lengthMs), stamps: .start)
+    }
+
+    private func checkEvery(against usualMs: Int64) throws(MeterFileRefusal) {
+        guard let everyMs = options.everyMs, abs(everyMs - usualMs) * 8 > usualMs else { return }
+        throw MeterFileRefusal("the file's intervals last \(Quantity.durationText(UInt64(usualMs))): leave out --every")
+    }
+
+    private var span: ClosedRange<Int64>? {
+        (recording.span ?? traits.span).map {
+            traits.stampsLastMoments
+                ? SeriesTraits.roundedUp($0.lowerBound)...SeriesTraits.roundedUp($0.upperBound) : $0
+        }
+    }
+
+    /// Days may have 23 hours, and months 28 days.
+    private func calendarPeriod(stepMs: Int64) -> ConsumptionPeriod? {
+        let (hourMs, dayMs) = (Int64(3_600_000), CivilTime.dayMs)
+        let period: ConsumptionPeriod? =
+            (23 * hourMs...25 * hourMs).contains(stepMs)
+            ? .day : (28 * dayMs - hourMs...31 * dayMs + hourMs).contains(stepMs) ? .month : nil
+        guard let period, let span else { return nil }
+        return [span.lowerBound, span.upperBound].allSatisfy { period.start(of: $0, zone: options.zone) == $0 }
+            ? period : nil
+    }
+
+    /// Exports cover whole days, or at least whole hours. Start times then begin on such a border, and end times finish on one.
+    private func stampsByPattern(stepMs: Int64) -> MeterFileOptions.Stamps? {
+        guard let span else { return nil }
+        if traits.stampsLastMoments { return .end }
+        for (zone, periodMs) in [(options.zone, CivilTime.dayMs), (.utc, CivilTime.dayMs), (options.zone, 3_600_000)] {
+            func isBorder(_ ms: Int64) -> Bool { zone.localMs(atMs: ms) % periodMs == 0 }
+            let (first, last) = (span.lowerBound, span.upperBound)
+            let startsLate = isBorder(first - stepMs) || isBorder(first - (traits.firstStepMs ?? stepMs))
+            guard stepMs < periodMs else { return stepMs >= CivilTime.dayMs ? .start : nil }
+            let (forStart, forEnd) = ([isBorder(first), isBorder(last + stepMs)], [startsLate, isBorder(last)])
+            // One border alone may be chance, unless it is the midnight of a file that covers a day.
+            let isOneEnough =
+                zone == options.zone && periodMs == CivilTime.dayMs
+                && (last - first + stepMs >= periodMs || isBorder(first))
+            if forStart == [true, true] || forEnd == [true, true] { return forStart[0] ? .start : .end }
+            if isOneEnough, forStart[0] || forEnd[0] { return forStart[0] ? .start : .end }
+            if isOneEnough, forStart[1] || forEnd[1] { return forStart[1] ? .start : .end }
+        }
+        return nil
+    }
+}

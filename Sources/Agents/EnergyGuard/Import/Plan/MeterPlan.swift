@@ -1,0 +1,238 @@
+import EnergyGuardRules
+import Tables
+
+/// How the channels of a recording become readings. Making a plan either decides everything or refuses.
+struct MeterPlan: Sendable {
+    /// A channel and the value of a reading that it adds to.
+    struct Input: Sendable {
+        enum Target: Sendable {
+            case energy, exportedEnergy, power, exportedPower, current, voltage
+        }
+
+        let channel: Int
+        let target: Target
+        let divisor: Double
+        /// Nil for the total.
+        var phase: Int?
+    }
+
+    private(set) var inputs: [Input] = []
+    private(set) var conversion: ReadingBuilder.Conversion
+    /// Whether times such as `00:14:59` are moved to the next minute.
+    private(set) var roundsTimesUp = false
+    /// Whether a reading without its register is a fault of the file.
+    private(set) var expectsRegister = false
+
+    init(_ recording: Recording, options: MeterFileOptions, findings: inout Findings, progress: ByteSource.Progress)
+        throws
+    {
+        let candidates = try Self.candidates(in: recording, options: options, progress: progress)
+        if candidates.isEmpty, let first = findings.firstSkipped {
+            throw MeterFileRefusal("no row can be read, such as \(first)")
+        }
+        let hasStamps =
+            recording.stamps ?? options.stamps != nil || candidates.contains { !$0.traits.lengthsMs.isEmpty }
+        let roles = try ChannelRoles(candidates, hasStamps: hasStamps, options: options)
+        let rule = IntervalRule(main: roles.main, recording: recording, options: options)
+        try Self.checkTimesAreUnique(roles.used, isExact: false, recording, options)
+        let form =
+            roles.energy.isEmpty
+            ? (roles.power.isEmpty ? nil : rule.powerIsMean ? .meanPower : .instantPower)
+            : try Self.energyForm(of: roles.energy)
+        let units = try UnitRule(roles: roles, form: form, options: options).defaults(findings: &findings)
+        conversion = ReadingBuilder.Conversion(form: form, nominalVoltage: options.nominalVoltage, zone: options.zone)
+        findings.understood.append(Self.sentence(roles.main, form: form, unit: units.energy ?? units.power))
+        if form == .usage || form == .meanPower {
+            try Self.checkTimesAreUnique(roles.main, isExact: true, recording, options)
+            try Self.checkLengthsAgree(roles.main + roles.exportedEnergy + roles.exportedPower)
+            conversion.intervals = try rule.intervals(findings: &findings)
+            conversion.isSigned = roles.main.contains { $0.traits.isSigned }
+        } else if options.everyMs != nil || options.stamps != nil {
+            throw MeterFileRefusal.usage(
+                "--every and --stamps describe intervals, but \(roles.main.names) is a register")
+        }
+        if let first = roles.main.first, first.channel.flag == nil, first.traits.positives == 0, first.traits.isSigned {
+            throw MeterFileRefusal(
+                "all values of \(first.name) are negative, so they may be either consumption or export")
+        }
+        conversion.exports =
+            !(roles.energy.isEmpty ? roles.exportedPower : roles.exportedEnergy).isEmpty || conversion.isSigned
+        roundsTimesUp =
+            roles.main.first?.traits.stampsLastMoments == true && (conversion.intervals != nil || form == .dailyCounter)
+        expectsRegister =
+            form == .register
+            && (roles.energy[0].channel.flag != nil || roles.energy[0].channel.column == "sensore1_kwh")
+        try addInputs(roles, units: units)
+        Self.describe(roles, hasPower: units.power != nil, isSigned: conversion.isSigned, findings: &findings)
+    }
+
+    private static func candidates(in recording: Recording, options: MeterFileOptions, progress: ByteSource.Progress)
+        throws -> [Candidate]
+    {
+        try recording.channels.enumerated().compactMap { index, channel in
+            try progress(Double(index) / Double(recording.channels.count))
+            var channel = channel
+            if channel.flag == nil, channel.meaning.unit == nil, channel.meaning.mayBeLoad,
+                options.unit?.quantity == .power
+            {
+                channel.meaning.quantity = .power
+            }
+            let traits = try SeriesTraits(channel: index, in: recording, zone: options.zone)
+            return traits.count == 0 ? nil : Candidate(index: index, channel: channel, traits: traits)
+        }
+    }
+
+    private static func energyForm(of parts: [Candidate]) throws(MeterFileRefusal) -> ChannelMeaning.Form {
+        let column = parts.flagValue ?? ""
+        let (asRegister, asUsage) = (
+            MeterFileRefusal.Choice(.energy, column, "a register"),
+            MeterFileRefusal.Choice(.usage, column, "energy per interval")
+        )
+        // A part that never moves, such as an unused tariff, shows nothing.
+        let moving = parts.filter { $0.traits.relativeChange > 0 }
+        let forms = Set((moving.isEmpty ? parts : moving).compactMap(\.energyForm))
+        switch parts[0].channel.flag?.name {
+        case .usage:
+            guard
+                !moving.contains(where: {
+                    $0.traits.shape == .rising || $0.traits.shape == .risingDaily && $0.meaning.form == .dailyCounter
+                })
+            else {
+                throw MeterFileRefusal(
+                    "\(parts.names) only rises, so it is not the energy of each interval as --usage says", [asRegister])
+            }
+            return .usage
+        case .energy:
+            guard
+                forms != [.usage]
+                    || !moving.contains(where: { $0.traits.shape == .varying && $0.traits.relativeChange < 1.5 })
+            else {
+                throw MeterFileRefusal(
+                    "\(parts.names) goes up and down, so it is not a register as --energy says", [asUsage])
+            }
+            return forms == [.dailyCounter] ? .dailyCounter : .register
+        default:
+            if forms.count == 1, let form = forms.first { return form }
+            if forms == [.register, .dailyCounter] { return .dailyCounter }
+            throw MeterFileRefusal(
+                "\(parts.names) may be a register, or the energy of each interval",
+                column.isEmpty ? [] : [asRegister, asUsage])
+        }
+    }
+
+    /// A few samples may share a time. Intervals may not, because their energy would count twice or not at all.
+    private static func checkTimesAreUnique(
+        _ used: [Candidate], isExact: Bool, _ recording: Recording, _ options: MeterFileOptions
+    ) throws(MeterFileRefusal) {
+        for candidate in used {
+            let conflicts = candidate.traits.conflicts
+            let isTolerated =
+                conflicts.count < 2 || 10 * conflicts.count <= candidate.traits.count
+                || candidate.channel.flag != nil && recording.selectors.isEmpty
+            guard conflicts.count > 0, isExact || !isTolerated else { continue }
+            let reason =
+                "lines \(conflicts.lines[0]) and \(conflicts.lines[1]) have the same time and different values of \(candidate.name)"
+            guard recording.selectors.isEmpty || conflicts.count <= 12 && 10 * conflicts.count <= candidate.traits.count
+            else {
+                throw MeterFileRefusal(reason, recording.selectors)
+            }
+            throw MeterFileRefusal(
+                "\(reason): check --time-zone (now \(options.zone.name)) and --time, or choose rows with --select")
+        }
+    }
+
+    private static func checkLengthsAgree(_ parts: [Candidate]) throws(MeterFileRefusal) {
+        let lengths = parts.map(\.traits.lengthsMs)
+        guard
+            let odd = parts.first(where: {
+                $0.traits.lengthsMs.isDisjoint(with: lengths[0]) && !lengths[0].isEmpty
+                    && $0.channel.meter == parts[0].channel.meter
+            })
+        else { return }
+        throw MeterFileRefusal(
+            "\(parts[0].name) and \(odd.name) have intervals of different lengths: choose one with --select, or give --export none"
+        )
+    }
+
+    private mutating func addInputs(_ roles: ChannelRoles, units: (energy: MeterUnit?, power: MeterUnit?))
+        throws(MeterFileRefusal)
+    {
+        func add(
+            _ parts: [Candidate], _ target: Input.Target, _ unit: MeterUnit?,
+            phase: (Int, Candidate) -> Int? = { _, _ in nil }
+        ) {
+            guard let unit else { return }
+            inputs += parts.enumerated().map {
+                Input(channel: $1.index, target: target, divisor: ($1.statedUnit ?? unit).divisor, phase: phase($0, $1))
+            }
+        }
+        add(roles.energy, .energy, units.energy)
+        add(roles.exportedEnergy, .exportedEnergy, units.energy)
+        add(roles.power, .power, units.power)
+        add(roles.exportedPower, .exportedPower, units.power)
+        let isPowerByPhase =
+            roles.power.count > 1 && Set(roles.power.compactMap(\.meaning.phase)).count == roles.power.count
+        add(isPowerByPhase ? roles.power : roles.phasePower, .power, units.power) { $1.meaning.phase }
+        for (parts, target, quantity) in [
+            (roles.current, Input.Target.current, MeterUnit.Quantity.current), (roles.voltage, .voltage, .voltage),
+        ] {
+            let isSum = parts.count > 1 && parts[0].channel.flag != nil
+            guard !isSum || parts.count <= Reading.phasesMax || target == .current else {
+                throw .usage("--voltage names one column, or one for each of three phases")
+            }
+            // Release 0.1.0 added the currents that a flag names.
+            if isSum, target == .current { add(parts, target, quantity.baseUnit) }
+            guard parts.count <= Reading.phasesMax || !isSum else { continue }
+            add(parts, target, quantity.baseUnit) { isSum ? $0 : parts.count == 1 ? nil : $1.meaning.phase }
+        }
+    }
+
+    private static func sentence(_ main: [Candidate], form: ChannelMeaning.Form?, unit: MeterUnit?) -> String {
+        guard let form, let unit else { return "The file has neither energy nor power, so it adds no consumption." }
+        let kind =
+            switch form {
+            case .register: "a register"
+            case .dailyCounter: "a counter that starts again each day"
+            case .usage: "the energy of each interval"
+            case .meanPower: "the mean power of each interval"
+            case .instantPower: "samples of the power"
+            }
+        return "Consumption is from \(main.names): \(kind), in \(unit.symbol)."
+    }
+
+    private static func describe(_ roles: ChannelRoles, hasPower: Bool, isSigned: Bool, findings: inout Findings) {
+        let power = roles.energy.isEmpty || !hasPower ? [] : roles.power
+        let lists = [
+            ("Export", roles.exportedEnergy + roles.exportedPower), ("Power", power), ("Current", roles.current),
+            ("Voltage", roles.voltage),
+        ]
+        for (title, parts) in lists where !parts.isEmpty {
+            findings.understood.append("\(title) is from \(parts.map(\.channel.name).cited).")
+        }
+        if isSigned { findings.understood.append("Negative values are export.") }
+        let unused = roles.unused + (hasPower ? [] : roles.power)
+        if !unused.isEmpty { findings.understood.append("Not used: \(unused.map(\.channel.name).cited).") }
+        let meters = Set(roles.used.map(\.channel.meter))
+        if let other = unused.first(where: { $0.meaning.mayBeLoad && !meters.contains($0.channel.meter) }) {
+            findings.warnings.append(
+                "The file has other meters too, such as \(other.channel.meter.cited); --select chooses one.")
+        }
+        for part in roles.main {
+            if let blanks = part.channel.blanks,
+                !part.meaning.isPart || !blanks.text.isEmpty || part.meaning.phase != nil
+            {
+                findings.warnings.append(
+                    "\(part.name) has no number in \(blanks.count) rows, first in line \(blanks.line): \(blanks.text.cited)."
+                )
+            }
+            if part.traits.repeats > 0 {
+                findings.warnings.append("\(part.traits.repeats) rows of \(part.name) repeat others, and count once.")
+            }
+            if part.traits.conflicts.count > 0 {
+                findings.warnings.append(
+                    "\(part.traits.conflicts.count) rows of \(part.name) have the time of another, such as line \(part.traits.conflicts.lines[1])."
+                )
+            }
+        }
+    }
+}

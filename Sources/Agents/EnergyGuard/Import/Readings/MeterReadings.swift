@@ -1,0 +1,68 @@
+package import EnergyGuardRules
+import Tables
+
+/// The readings of a file: floor after floor, and each floor's in strictly ascending time.
+package struct MeterReadings: Sendable {
+    private static let batchMax = 1_000
+
+    private let recording: Recording
+    private let plan: MeterPlan
+    private let nowMs: Int64
+    private var floors: ArraySlice<Int>
+    private var rows: MeterRows?
+    private var builder: ReadingBuilder
+    private var meanPower: MeanPower?
+    private var waiting: ArraySlice<Reading> = []
+
+    /// The lines that were skipped so far, with those of reading the file.
+    private(set) var findings: Findings
+    private(set) var gaps = 0
+    private(set) var withoutRegister = 0
+
+    init(_ recording: Recording, plan: MeterPlan, findings: Findings, nowMs: Int64) {
+        (self.recording, self.plan, self.findings, self.nowMs) = (recording, plan, findings, nowMs)
+        floors = recording.floors[...]
+        builder = ReadingBuilder(plan.conversion)
+    }
+
+    /// Returns up to 1,000 valid readings of one floor; nil at the end. It throws only if the temporary file cannot be read.
+    package mutating func next() throws(MeterFileRefusal) -> [Reading]? {
+        while waiting.isEmpty, rows != nil || !floors.isEmpty {
+            do { try convertRows() } catch { throw MeterFileRefusal(wrapping: error) }
+        }
+        defer { waiting = waiting.dropFirst(Self.batchMax) }
+        return waiting.isEmpty ? nil : Array(waiting.prefix(Self.batchMax))
+    }
+
+    private mutating func convertRows() throws(FileProblem) {
+        if rows == nil, let floor = floors.popFirst() {
+            rows = try MeterRows(floor: floor, of: recording, plan: plan)
+            builder = ReadingBuilder(plan.conversion)
+            let hasPower = plan.inputs.contains { $0.target == .power }
+            meanPower = !hasPower && plan.conversion.form != nil && plan.conversion.intervals == nil ? MeanPower() : nil
+        }
+        var output = ReadingBuilder.Output()
+        while rows != nil, output.readings.count + output.problems.count < Self.batchMax {
+            if var row = try rows?.next() {
+                checkRegister(&row)
+                builder.add(row, nowMs: nowMs, to: &output)
+            } else {
+                builder.flush(nowMs: nowMs, to: &output)
+                rows = nil
+            }
+        }
+        for problem in output.problems { findings.skip(line: problem.line, problem.reason) }
+        gaps += output.gaps
+        waiting = (meanPower?.filled(output.readings) ?? output.readings)[...]
+    }
+
+    /// A missing register becomes the error code -1, which processes of release 0.1.0 understand too.
+    private mutating func checkRegister(_ row: inout MeterRow) {
+        guard plan.conversion.form == .register,
+            row.reading.hasRegisterError || plan.expectsRegister && row.reading.kwh == nil
+        else { return }
+        row.reading.kwh = row.reading.kwh ?? -1
+        withoutRegister += 1
+        if withoutRegister <= Findings.namedMax { findings.warnings.append(Findings.withoutRegister(line: row.line)) }
+    }
+}

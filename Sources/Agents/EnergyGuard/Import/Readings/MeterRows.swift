@@ -1,0 +1,105 @@
+import EnergyGuardRules
+import Tables
+
+/// The values of one floor at one time, in the units of a reading. Its energy may still be that of an interval.
+struct MeterRow: Sendable {
+    var reading: Reading
+    /// Power that is fed in, where the file has it apart from the power that is drawn.
+    var exportedKw: Double?
+    /// The length of the interval that starts at the row's time, if the file states it.
+    var lengthMs: Int64?
+    var line: Int
+
+    var ms: Int64 { reading.timestampMs }
+}
+
+/// Joins the series of one floor by time.
+struct MeterRows: Sendable {
+    private struct Source: Sendable {
+        let input: MeterPlan.Input
+        var cursor: SeriesCursor
+        var head: SeriesPoint?
+        var lastValue: Double?
+    }
+
+    private let floor: Int
+    private let plan: MeterPlan
+    private var sources: [Source] = []
+    private var lastMs = Int64.min
+
+    init(floor: Int, of recording: Recording, plan: MeterPlan) throws(FileProblem) {
+        (self.floor, self.plan) = (floor, plan)
+        for input in plan.inputs {
+            guard var cursor = recording.cursor(channel: input.channel, floor: floor) else { continue }
+            let head = try cursor.next()
+            sources.append(Source(input: input, cursor: cursor, head: head))
+        }
+    }
+
+    /// Returns the rows in strictly ascending time. A second row of one time follows a millisecond later.
+    mutating func next() throws(FileProblem) -> MeterRow? {
+        var earliest: Int64?
+        for index in sources.indices { if let ms = sources[index].head?.ms, ms < earliest ?? .max { earliest = ms } }
+        guard let ms = earliest else { return nil }
+        lastMs = max(lastMs + 1, plan.roundsTimesUp ? SeriesTraits.roundedUp(ms) : ms)
+        var row = MeterRow(reading: Reading(piano: floor, timestampMs: lastMs), line: 0)
+        for index in sources.indices {
+            guard let point = sources[index].head, point.ms == ms else { continue }
+            repeat {
+                sources[index].head = try sources[index].cursor.next()
+            } while sources[index].head?.ms == ms
+                && (sources[index].head?.value == point.value || plan.conversion.intervals != nil)
+            let value = point.value / sources[index].input.divisor
+            sources[index].lastValue = value
+            (row.lengthMs, row.line) = (row.lengthMs ?? point.lengthMs, Int(point.line))
+            Self.add(value, for: sources[index].input, to: &row)
+        }
+        if plan.conversion.form != .usage {
+            if row.reading.kwh != nil { row.reading.kwh = register(.energy) }
+            if row.reading.exportedKwh != nil {
+                row.reading.exportedKwh = register(.exportedEnergy).flatMap { $0 < 0 ? nil : $0 }
+            }
+        }
+        // A register beside an interval is read at its end.
+        if plan.conversion.intervals == nil { row.reading.timestampMs += row.lengthMs ?? 0 }
+        let sums = row.reading
+        row.reading = Reading(
+            piano: floor, kwh: sums.kwh, exportedKwh: sums.exportedKwh, kw: sums.kw, amp: sums.amp, volt: sums.volt,
+            phases: sums.phases,
+            timestampMs: sums.timestampMs)
+        return row
+    }
+
+    /// The sum of the latest value of each part, which may report at different times; nil until all have. An error code passes through.
+    private func register(_ target: MeterPlan.Input.Target) -> Double? {
+        var sum = 0.0
+        for index in sources.indices where sources[index].input.target == target {
+            guard let value = sources[index].lastValue else { return nil }
+            guard value >= 0 else { return value }
+            sum = sum == 0 ? value : ReadingBuilder.rounded(sum + value)
+        }
+        return sum
+    }
+
+    private static func add(_ value: Double, for input: MeterPlan.Input, to row: inout MeterRow) {
+        func add(to sum: inout Double?, _ value: Double = value) {
+            sum = sum.map { ReadingBuilder.rounded($0 + value) } ?? value
+        }
+        if let phase = input.phase {
+            while row.reading.phases.count <= phase { row.reading.phases.append(Reading.Phase()) }
+            let keyPath: WritableKeyPath<Reading.Phase, Double?> =
+                input.target == .power ? \.kw : input.target == .current ? \.amp : \.volt
+            row.reading.phases[phase][keyPath: keyPath] = value
+            return
+        }
+        switch input.target {
+        case .energy: add(to: &row.reading.kwh)
+        // Some files write export as negative numbers.
+        case .exportedEnergy: add(to: &row.reading.exportedKwh, abs(value))
+        case .exportedPower: add(to: &row.exportedKw, abs(value))
+        case .power: add(to: &row.reading.kw)
+        case .current: add(to: &row.reading.amp)
+        case .voltage: add(to: &row.reading.volt)
+        }
+    }
+}

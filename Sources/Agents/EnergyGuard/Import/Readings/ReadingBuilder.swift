@@ -1,0 +1,170 @@
+import EnergyGuardRules
+
+/// Turns the rows of one floor, in the order of time, into readings with a register.
+struct ReadingBuilder: Sendable {
+    /// What the rows hold.
+    struct Conversion: Sendable {
+        /// Nil for rows without energy and power.
+        var form: ChannelMeaning.Form?
+        var nominalVoltage: Double?
+        var zone: CivilZone
+        /// Set for energy and mean power of intervals.
+        var intervals: IntervalCutter.Rule?
+        /// Whether a negative interval is export. Otherwise it is an error code.
+        var isSigned = false
+        /// Whether summed readings have a register of exported energy.
+        var exports = false
+
+        /// Whether the builder makes the register.
+        var isSummed: Bool { form != nil && form != .register }
+
+        func warning(gaps: Int) -> String {
+            let what = intervals == nil ? "gaps of over an hour have no samples" : "intervals have no row"
+            return "\(gaps) \(what): they count as if nothing had been used."
+        }
+    }
+
+    /// What has come of the rows.
+    struct Output: Sendable {
+        var readings: [Reading] = []
+        /// Rows that are not readings.
+        var problems: [(line: Int, reason: String)] = []
+        /// Intervals without a row, and longer times between samples of power. The register stands still in them.
+        var gaps = 0
+    }
+
+    /// Samples of power that are further apart say nothing about the time between them.
+    private static let sampleGapMs: Int64 = 3_600_000
+
+    private let conversion: Conversion
+    private let limits = ReadingLimits()
+    private var cutter: IntervalCutter?
+    private var kwh: Double
+    private var exportedKwh: Double
+    private var last: Reading?
+    /// The last values of the counters that start again each day.
+    private var counters: (kwh: Double?, exportedKwh: Double?)
+
+    /// A summed register continues that of `newest`.
+    init(_ conversion: Conversion, after newest: Reading? = nil) {
+        self.conversion = conversion
+        cutter = conversion.intervals.map { IntervalCutter($0, zone: conversion.zone) }
+        (kwh, exportedKwh, last) = (newest?.registerKwh ?? 0, newest?.exportedKwh ?? 0, newest)
+    }
+
+    /// The time of the newest reading.
+    var lastMs: Int64? { last?.timestampMs }
+
+    /// Rounds to a milliwatt-hour, so that a sum has no more digits than its terms.
+    static func rounded(_ value: Double) -> Double { abs(value) < 1e12 ? (value * 1e6).rounded() / 1e6 : value }
+
+    mutating func add(_ row: MeterRow, nowMs: Int64, to output: inout Output) {
+        guard cutter == nil else {
+            // A row that has only a voltage, say, is not an interval.
+            guard
+                row.reading.kwh ?? row.reading.exportedKwh != nil
+                    || conversion.form == .meanPower && row.reading.kw ?? row.exportedKw != nil
+            else { return }
+            if let (row, interval) = cutter?.add(row) { addInterval(row, interval, nowMs: nowMs, to: &output) }
+            return
+        }
+        var reading = row.reading
+        if let exportedKw = row.exportedKw { reading.kw = Self.rounded((reading.kw ?? 0) - exportedKw) }
+        guard !reading.isEmpty, isValid(reading, line: row.line, nowMs: nowMs, &output) else { return }
+        if conversion.form == .instantPower { integrate(&reading, &output) }
+        if conversion.form == .dailyCounter { count(&reading, &output) }
+        emit(reading, to: &output)
+    }
+
+    /// Converts the rows that still wait for later ones.
+    mutating func flush(nowMs: Int64, to output: inout Output) {
+        while let (row, interval) = cutter?.cutNext() { addInterval(row, interval, nowMs: nowMs, to: &output) }
+    }
+
+    /// Emits a reading at the end of the interval, and one at its start if it follows no other.
+    private mutating func addInterval(_ row: MeterRow, _ interval: Range<Int64>, nowMs: Int64, to output: inout Output)
+    {
+        let hours = Double(interval.count) / 3_600_000
+        let isPower = conversion.form == .meanPower
+        let drawn = isPower ? (row.reading.kw ?? 0) * hours : row.reading.kwh ?? 0
+        let fed = isPower ? (row.exportedKw ?? 0) * hours : row.reading.exportedKwh ?? 0
+        guard drawn >= 0 || conversion.isSigned else {
+            return output.problems.append((row.line, "expected a usage of 0 kWh or more, found \(drawn)"))
+        }
+        guard interval.lowerBound >= lastMs ?? .min else {
+            return output.problems.append((row.line, "its interval overlaps the one before"))
+        }
+        var reading = row.reading
+        reading.kw = row.reading.kw.map { $0 - (row.exportedKw ?? 0) } ?? Self.rounded((drawn - fed) / hours)
+        (reading.kwh, reading.exportedKwh, reading.timestampMs) = (kwh + max(0, drawn), nil, interval.upperBound)
+        guard isValid(reading, line: row.line, nowMs: nowMs, &output) else { return }
+        if lastMs != interval.lowerBound {
+            output.gaps += lastMs.map { max(1, Int(interval.lowerBound - $0) / interval.count) } ?? 0
+            emit(withRegisters(reading, atMs: interval.lowerBound), to: &output)
+        }
+        kwh += max(0, drawn)
+        exportedKwh += fed + max(0, -drawn)
+        emit(withRegisters(reading, atMs: interval.upperBound), to: &output)
+    }
+
+    private mutating func integrate(_ reading: inout Reading, _ output: inout Output) {
+        if let last, let before = last.kw, let now = reading.kw ?? last.kw {
+            let elapsedMs = reading.timestampMs - last.timestampMs
+            let energy =
+                (1...Self.sampleGapMs).contains(elapsedMs) ? (before + now) / 2 * Double(elapsedMs) / 3_600_000 : 0
+            if elapsedMs > Self.sampleGapMs { output.gaps += 1 }
+            (kwh, exportedKwh, reading.kw) = (kwh + max(0, energy), exportedKwh + max(0, -energy), now)
+        }
+        reading = withRegisters(reading, atMs: reading.timestampMs)
+    }
+
+    /// After a reset, a counter shows what was used since midnight. At any other time, a 0 is a fault.
+    private mutating func count(_ reading: inout Reading, _ output: inout Output) {
+        let mayRestart =
+            lastMs.map { SeriesTraits.spansMidnight(from: $0, to: reading.timestampMs, zone: conversion.zone) } ?? true
+        let midnightMs = ConsumptionPeriod.day.start(of: reading.timestampMs, zone: conversion.zone)
+        if let last, last.timestampMs < midnightMs, midnightMs < reading.timestampMs,
+            reading.kwh ?? .infinity < counters.kwh ?? 0
+        {
+            emit(withRegisters(last, atMs: midnightMs), to: &output)
+        }
+        func step(to value: Double?, from counter: inout Double?) -> Double {
+            guard let value, value > 0 || value == 0 && mayRestart else { return 0 }
+            defer { counter = value }
+            return counter.map { value >= $0 ? value - $0 : value } ?? 0
+        }
+        kwh += step(to: reading.kwh, from: &counters.kwh)
+        exportedKwh += step(to: reading.exportedKwh, from: &counters.exportedKwh)
+        reading = withRegisters(reading, atMs: reading.timestampMs)
+    }
+
+    private func withRegisters(_ reading: Reading, atMs ms: Int64) -> Reading {
+        var reading = reading
+        (reading.kwh, reading.exportedKwh, reading.timestampMs) = (
+            Self.rounded(kwh), conversion.exports ? Self.rounded(exportedKwh) : nil, ms
+        )
+        return reading
+    }
+
+    private func isValid(_ reading: Reading, line: Int, nowMs: Int64, _ output: inout Output) -> Bool {
+        let problems = reading.problems(nowMs: nowMs, limits: limits)
+        if !problems.isEmpty { output.problems.append((line, problems.map(\.description).joined(separator: "; "))) }
+        return problems.isEmpty
+    }
+
+    private mutating func emit(_ reading: Reading, to output: inout Output) {
+        var reading = reading
+        reading.volt = reading.volt ?? conversion.nominalVoltage
+        if let kw = reading.kw { reading.fill(kw: kw) }
+        last = reading
+        output.readings.append(reading)
+    }
+}
+
+extension Reading {
+    /// Sets the power, and derives the current of a meter that has a voltage but no current.
+    mutating func fill(kw: Double) {
+        self.kw = kw
+        if amp == nil, let volt, phases.isEmpty { amp = volt > 0 ? kw * 1_000 / volt : 0 }
+    }
+}

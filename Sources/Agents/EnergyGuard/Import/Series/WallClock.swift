@@ -1,0 +1,87 @@
+import EnergyGuardRules
+import Wire
+
+/// Turns the local times of one meter's rows into moments. In the hour that comes twice, the order of the rows decides.
+struct WallClock: Sendable {
+    /// The moment of a row.
+    struct Placement: Equatable {
+        var ms: Int64
+        /// The row before turns out to belong at another moment.
+        var correction: Correction?
+    }
+
+    struct Correction: Equatable {
+        var fromMs: Int64
+        var toMs: Int64
+    }
+
+    private let isNewestFirst: Bool
+    private var last: (localMs: Int64, ms: Int64)?
+    /// Whether the rows have begun the repeated hour again.
+    private var isInSecondPass = false
+    /// Whether a time of the repeated hour has come twice.
+    private var hasRepeated = false
+    /// The offset of a local day near which clocks do not change.
+    private var steady: (day: Int64, offsetMs: Int64)?
+
+    init(isNewestFirst: Bool) { self.isNewestFirst = isNewestFirst }
+
+    /// Returns nil for a time that the clocks skipped.
+    mutating func place(_ shownMs: Int64, in zone: CivilZone) -> Placement? {
+        var localMs = shownMs
+        // Some files end a day with 00:00 of the same date.
+        if !isNewestFirst, let last, localMs % CivilTime.dayMs == 0,
+            (22 * 3_600_000..<CivilTime.dayMs).contains(last.localMs - localMs)
+        {
+            localMs += CivilTime.dayMs
+        }
+        let placement =
+            steadyOffsetMs(at: localMs, in: zone).map { Placement(ms: localMs - $0) }
+            ?? placeNearChange(localMs, in: zone)
+        if let placement { last = (localMs, placement.ms) }
+        return placement
+    }
+
+    private mutating func steadyOffsetMs(at localMs: Int64, in zone: CivilZone) -> Int64? {
+        let day = CivilTime.floorDivide(localMs, CivilTime.dayMs)
+        if let steady, steady.day == day { return steady.offsetMs }
+        let offset = zone.offsetSeconds(atMs: (day - 1) * CivilTime.dayMs)
+        guard offset == zone.offsetSeconds(atMs: (day + 2) * CivilTime.dayMs) else { return nil }
+        (steady, isInSecondPass, hasRepeated) = ((day, Int64(offset) * 1_000), false, false)
+        return steady?.offsetMs
+    }
+
+    /// An interval that ends at the change may be stamped by the clock before it: 02:00 in spring, and a first 03:00 in autumn.
+    private mutating func placeNearChange(_ localMs: Int64, in zone: CivilZone) -> Placement? {
+        let moments = zone.moments(localMs: localMs)
+        let byEarlierClock = zone.moments(localMs: localMs - 1).map { $0 + 1 }
+        guard let ms = moments.first ?? byEarlierClock.first else { return nil }
+        // How far the rows have advanced in their own direction; nil after a leap.
+        let advanceMs = last.map { (localMs - $0.localMs) * (isNewestFirst ? -1 : 1) }.flatMap {
+            abs($0) <= 3_600_000 ? $0 : nil
+        }
+        if moments.count == 2 {
+            let turnsBack = advanceMs ?? 0 < 0
+            let correction = turnsBack ? correctionOfLast(in: zone) : nil
+            isInSecondPass = isInSecondPass || turnsBack
+            let isRepeat = isInSecondPass || advanceMs == 0
+            hasRepeated = hasRepeated || isRepeat
+            return Placement(ms: moments[isRepeat == isNewestFirst ? 0 : 1], correction: correction)
+        }
+        if byEarlierClock.count == 2, advanceMs ?? 1 <= 0, !hasRepeated {
+            defer { (isInSecondPass, hasRepeated) = (true, true) }
+            return isNewestFirst
+                ? Placement(ms: byEarlierClock[0]) : Placement(ms: ms, correction: correctionOfLast(in: zone))
+        }
+        if byEarlierClock.count < 2 { (isInSecondPass, hasRepeated) = (false, false) }
+        // Rows at both 02:00 and 03:00 in spring come from a clock that does not change.
+        return ms == last?.ms && localMs != last?.localMs ? nil : Placement(ms: ms)
+    }
+
+    private func correctionOfLast(in zone: CivilZone) -> Correction? {
+        guard !isNewestFirst, let last, zone.moments(localMs: last.localMs).count == 1,
+            let earlierMs = zone.moments(localMs: last.localMs - 1).first
+        else { return nil }
+        return Correction(fromMs: last.ms, toMs: earlierMs + 1)
+    }
+}
