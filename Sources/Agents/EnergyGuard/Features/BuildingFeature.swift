@@ -1,6 +1,7 @@
 import ApplicationKit
 import ArgumentParser
 import EnergyGuardRules
+import Gateway
 import Logging
 import ServiceLifecycle
 import Settings
@@ -14,8 +15,12 @@ enum BuildingFeature: EnergyFeature {
         EnergyGuardSettings.floors.definition, EnergyGuardSettings.interval.definition,
         EnergyGuardSettings.anomalyRate.definition, EnergyGuardSettings.replay.definition,
         EnergyGuardSettings.stamps.definition, EnergyGuardSettings.replaySpeed.definition,
-        EnergyGuardSettings.thenLive.definition,
+        EnergyGuardSettings.thenLive.definition, EnergyGuardSettings.sampleBuilding.definition,
     ]
+
+    static func extend(_ addition: inout GatewayExtension, _ context: EnergyGateway) {
+        addition.routes += BuildingRoutes(gateway: context.gateway, energy: context.energy).routes
+    }
 }
 
 /// `stormo agent sensor-sim`.
@@ -52,6 +57,10 @@ extension EnergyGuardSettings {
     static let thenLive = Setting.toggle(
         .energy, "then-live",
         "Go on with synthetic meters on the same floors when a meter file has ended.")
+    static let sampleBuilding = Setting.toggle(
+        .energy, "sample-building",
+        "Simulate a whole building in place of single floors: a main meter, floors, a sub-meter and solar panels, with the last two "
+            + "months, a meter tree and a tariff. A meter file to replay takes precedence.")
 }
 
 extension SensorSimulator {
@@ -77,6 +86,12 @@ extension SensorSimulator {
             if !settings.isGiven(EnergyGuardSettings.floors.definition), series.format == .readings {
                 configuration.floors = []
             }
+        } else if try settings.value(EnergyGuardSettings.sampleBuilding) {
+            configuration.source = .building
+            configuration.floors = []
+            configuration.goesOnLive = true
+            // Its working hours must match the tariff's bands, which follow the building's clocks.
+            shared.rules.simulator.zone = shared.rules.baseline.zone
         }
         self.init(
             store: EnergyStore(client: client, settings: shared, logger: logger), configuration: configuration,

@@ -46,6 +46,8 @@ package final class SensorSimulator: Service, Sendable {
     /// Time between two readings of a floor when a file has ended, ms, and the share of them with an anomaly.
     private static let liveIntervalMs: Int64 = 5_000
     private static let liveAnomalyRate = 0.01
+    /// How much of the sample building's past the detector sees, ms: pattern alerts need two weeks.
+    private static let publishedPastMs = 15 * CivilTime.dayMs
     /// How often a replay that waits for room in the buffer looks again, ms.
     private static let handOverMs: Int64 = 5
 
@@ -117,6 +119,17 @@ package final class SensorSimulator: Service, Sendable {
                 speed: speed, stamps: stamps, settings: store.settings.rules.replay)
             report(series, replay, newestMs: newestMs)
             return .replay(replay)
+        case .building:
+            var building = SampleBuilding(
+                latest: latest.compactMap { $0?.reading }, nowMs: nowMs, settings: store.settings.rules.simulator)
+            // All of the past is stored as consumption at once. Only its end is also published, which takes much longer.
+            let early = building.quarterlyReadings(untilMs: nowMs - Self.publishedPastMs)
+            var ahead = building
+            let past = early + ahead.quarterlyReadings(untilMs: nowMs)
+            try await untilReachable(pausesMs: store.settings.pausesMs, logger) { () throws(ClientError) in
+                try await self.store.storeSampleBuilding(past: past)
+            }
+            return .building(building)
         }
     }
 

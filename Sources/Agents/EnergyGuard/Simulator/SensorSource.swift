@@ -7,11 +7,16 @@ package enum SensorSource: Sendable {
     case synthetic
     /// A meter file: ``MeterReplay`` says how it is given to the floors.
     case replay(MeterSeries, speed: Double, stamps: ReplayStamps)
+    /// The meters of ``SampleBuilding``.
+    case building
 
-    /// The floors that a file of readings names.
+    /// The floors that the source itself names.
     var floors: [Int] {
-        guard case .replay(let series, _, _) = self else { return [] }
-        return Set(series.samples.compactMap(\.piano)).sorted()
+        switch self {
+        case .synthetic: []
+        case .replay(let series, _, _): Set(series.samples.compactMap(\.piano)).sorted()
+        case .building: SampleSite.names.map(\.floor)
+        }
     }
 
     /// Reads a meter file for a replay. The error says what is wrong with the file; single bad lines are in
@@ -44,12 +49,14 @@ package struct MeterFileUnreadable: Error, CustomStringConvertible {
 enum RunningSource: Sendable {
     case synthetic(MeterSimulator<SystemRandomNumberGenerator>)
     case replay(MeterReplay)
+    case building(SampleBuilding)
 
     /// When the next reading is due, ms since 1970; nil when there will be none any more.
     var nextDueMs: Int64? {
         switch self {
         case .synthetic(let simulator): simulator.nextDueMs
         case .replay(let replay): replay.nextDueMs
+        case .building(let building): building.nextDueMs
         }
     }
 
@@ -58,7 +65,7 @@ enum RunningSource: Sendable {
     var waitsForRoom: Bool {
         switch self {
         case .synthetic: false
-        case .replay: true
+        case .replay, .building: true
         }
     }
 
@@ -71,6 +78,10 @@ enum RunningSource: Sendable {
         case .replay(var replay):
             let readings = replay.handle(nowMs: nowMs)
             self = .replay(replay)
+            return readings
+        case .building(var building):
+            let readings = building.handle(nowMs: nowMs)
+            self = .building(building)
             return readings
         }
     }

@@ -1,0 +1,48 @@
+import EnergyGuardRules
+import Gateway
+import HTTPTypes
+import Logging
+import StormoClient
+import Wire
+
+extension UnreadableDocument: ProblemConvertible {
+    var problem: Problem { .conflict("damaged_document", "the stored document \(key) cannot be read: \(cause)") }
+}
+
+/// `GET` and `PUT` of a ``BuildingDocument``, with its version as the entity tag.
+struct BuildingDocumentRoutes<Document: BuildingDocument> {
+    let gateway: GatewayContext
+    let energy: EnergyStore
+
+    /// The entity tag while no document is stored.
+    private static var unsetVersion: String { "default" }
+
+    func routes(at path: String, read: Operation, replace: Operation) -> [Route] {
+        [
+            Route(.get, path, .client, read, touches: .all(.read, .floor), self.read),
+            Route(.put, path, .admin, replace, touches: .closed, self.replace),
+        ]
+    }
+
+    private func read(_ call: Call) async throws -> Response {
+        let stored = try await energy.document(Document.self)
+        let tag = stored.version?.description ?? Self.unsetVersion
+        let headers: HTTPFields = [.eTag: EntityTag.quoted(tag)]
+        if let header = call.header(.ifNoneMatch), EntityTag.isNamed(tag, in: header) {
+            return Response(status: .notModified, headers: headers)
+        }
+        return .json(stored.value.encoded(), headers: headers)
+    }
+
+    private func replace(_ call: Call) async throws -> Response {
+        let document = try Document(json: call.json, limits: energy.settings.rules.reading)
+        let wanted = try WriteCondition(call)
+        let condition = wanted == .version(Self.unsetVersion) ? .absent : wanted
+        let answer = try await condition.apply(to: Document.key, gateway) { condition throws(ClientError) in
+            try await energy.store(document, if: condition)
+        }
+        call.logger.notice("\(Document.key) changed", metadata: ["by": "\(call.identity.name)"])
+        return .json(
+            document.encoded(), headers: answer.version.map { [.eTag: EntityTag.quoted($0.description)] } ?? [:])
+    }
+}

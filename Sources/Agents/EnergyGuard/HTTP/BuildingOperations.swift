@@ -1,0 +1,196 @@
+import EnergyGuardRules
+import Gateway
+import HTTPTypes
+
+extension Operation.Group {
+    fileprivate static let building = Operation.Group(
+        name: "Building",
+        note:
+            "The meter tree, the tariff, and reports on the whole building. A meter is identified by its floor number.")
+}
+
+extension Schema {
+    private static let label = text(1...FloorDocument.nameBytesMax)
+
+    private static func parent(_ rules: EnergySettings) -> Member {
+        .optional("parent", either([floor(rules), label]), "A meter's number or a group's name. Default: the root.")
+    }
+
+    fileprivate static func meterTree(_ rules: EnergySettings) -> Schema {
+        let meter = closed([
+            .required("floor", floor(rules)), parent(rules),
+            .optional("reversed", flag, "True if the meter counts generated energy as drawn."),
+        ])
+        let group = closed([.required("group", label, "The name of a sum without a meter."), parent(rules)])
+        return closed([
+            .optional("name", label, "The name of the site or building."),
+            .optional("main", floor(rules), "The meter at the grid connection. Without it, the root is a sum."),
+            .optional(
+                "nodes", list(either([meter, group]), 0...MeterTree.entriesMax),
+                "A meter that is not listed is directly under the root."),
+        ]).named("MeterTree")
+    }
+
+    fileprivate static var tariff: Schema {
+        let (price, charge) = (number(TariffDocument.prices), number(TariffDocument.charges))
+        let clock = text(matching: "^(([01]?[0-9]|2[0-3]):(00|15|30|45)|24:00)$")
+        let band = closed([
+            .required("name", label), .required("price", price, "Per kWh."),
+            .optional("from", clock, "Default: 00:00."),
+            .optional("to", clock, "Default: 24:00. A band that does not end after its start continues past midnight."),
+            .optional("days", list(words(Tariff.weekdayNames), 1...7), "Default: all."),
+            .optional("months", list(whole(1...12), 1...12), "Default: all."),
+        ])
+        let tariff = closed([
+            .required("currency", text(matching: "^[A-Z]{3}$")),
+            .required("price", price, "Per kWh outside all bands."),
+            .optional("bands", list(band, 0...Tariff.bandsMax), "Times with another price. They must not overlap."),
+            .optional("export_price", price, "The credit per kWh exported."),
+            .optional("standing_per_day", charge), .optional("standing_per_month", charge),
+            .optional("demand_price", charge, "Per kW of each month's highest quarter of an hour."),
+        ]).named("Tariff")
+        return either([tariff, closed([])])
+    }
+
+    fileprivate static func node(_ rules: EnergySettings) -> [Member] {
+        [
+            .optional("floor", floor(rules), "Present for a meter."), .optional("group", text, "Present for a group."),
+            parent(rules), .required("name", text.orNull), .required("depth", count, "Levels under the first node."),
+        ]
+    }
+
+    fileprivate static let span: [Member] = [.required("from", moment), .required("to", moment)]
+
+    fileprivate static func report(_ rules: EnergySettings) -> Schema {
+        let total: [Member] = [
+            .required("kwh", number.orNull, "Null if unknown."), .optional("exported_kwh", number),
+            .required("complete", flag, "False if energy may be missing."),
+        ]
+        let periods = Member.optional("periods", list(object(total)), "One total for each of the report's periods.")
+        let line = object([
+            .required("kind", words(Bill.Line.Kind.self)), .optional("band", text), .required("quantity", number),
+            .required("price", number), .optional("at", moment, "The start of the month's highest quarter."),
+            .optional("share", number, "The share of the month that the range covers."), .required("amount", number),
+        ])
+        let peak = object([.required("kw", number), .required("at", moment), .required("complete", flag)])
+        let cost = object([.required("total", number), .required("complete", flag), .optional("lines", list(line))])
+        let figures: [Member] =
+            total + [
+                .required("base_load_kw", number.orNull, "The power that the load exceeds 95 % of the time."),
+                .required("peak", peak.orNull, "The highest quarter of an hour."),
+                .required("cost", cost.orNull, "Null without a tariff or without data."),
+                .required("rest", object(total + [periods]).orNull, "The net energy that no sub-meter accounts for."),
+                .required("missing", list(floor(rules)), "The meters that have no data at all in the range."),
+            ]
+        let comparison: [Member] = [
+            .required("change", number.orNull, "The relative change against the same part of the previous period."),
+            .required("previous", object(figures)), periods,
+        ]
+        return object(
+            span + [
+                .required("time_zone", text), .required("ongoing", flag, "True until an hour after the range's end."),
+                .required("previous", object(span + [.required("compared_until", moment)])),
+                .required("currency", text.orNull), .required("by", words(ConsumptionPeriod.self)),
+                .required("periods", list(object(span))),
+                .required("nodes", list(object(node(rules) + figures + comparison)), "Each node before its children."),
+            ]
+        ).named("BuildingReport")
+    }
+}
+
+extension Operation {
+    private static func part(_ rules: EnergySettings) -> [Parameter] {
+        [
+            .query("floor", .floor(rules), "Only this meter and those under it."),
+            .query("group", .text, "Only this group of the meter tree."),
+        ]
+    }
+
+    private static func range(byDefault: String) -> [Parameter] {
+        let dateOrTime = Schema.either([.text(matching: "^[0-9]{4}-[0-9]{2}-[0-9]{2}$"), .time])
+        return [
+            .query("from", dateOrTime, "A time, or a date in the building's zone. Default: the start of the month."),
+            .query("to", dateOrTime, "The end, which is not included. Default: the end of the month of `from`."),
+            .query("by", .words(ConsumptionPeriod.self), "The period. Default: \(byDefault)."),
+        ]
+    }
+
+    private static let damaged = Answer.problem(
+        .conflict, "damaged_document", "the stored tree or tariff cannot be read")
+
+    private static let partProblems: [Answer] = [
+        damaged,
+        .problem(.notFound, "meter_not_found", "the building has no such meter or group"),
+        .problem(.conflict, "too_many_meters", "the part has more than \(BuildingPart.metersMax) meters"),
+    ]
+
+    static func readBuilding(_ rules: EnergySettings) -> Operation {
+        let data = Schema.Member.required(
+            "data", Schema.object(Schema.span).orNull, "The time for which a meter has data.")
+        let building = Schema.object([
+            .required("name", .text.orNull), .required("time_zone", .text), .required("now", .moment),
+            .required("nodes", .list(.object(Schema.node(rules) + [data])), "Each node before its children."),
+        ])
+        return Operation(
+            "readBuilding", .building, "Lists all meters in the order of the meter tree.", parameters: part(rules),
+            answers: [.json(building)] + partProblems)
+    }
+
+    static func readBuildingReport(_ rules: EnergySettings) -> Operation {
+        Operation(
+            "readBuildingReport", .building,
+            "Returns energy, base load, peak and cost of every meter, for a range and for the period before it.",
+            details:
+                "The first node has `periods`, and so do its children if there are at most \(BuildingRoutes.chartedChildrenMax).",
+            parameters: part(rules) + range(byDefault: "one that suits the range"),
+            answers: [.json(.report(rules))] + partProblems)
+    }
+
+    static func exportBuildingConsumption(_ rules: EnergySettings) -> Operation {
+        Operation(
+            "exportBuildingConsumption", .building, "Returns the consumption of all meters as one CSV file.",
+            parameters: part(rules) + range(byDefault: "`day`"),
+            answers: [.text("text/csv", "one line per meter and period")] + partProblems)
+    }
+
+    static func readMeterTree(_ rules: EnergySettings) -> Operation {
+        read("readMeterTree", "Returns the meter tree.", .meterTree(rules))
+    }
+
+    static func setMeterTree(_ rules: EnergySettings) -> Operation {
+        replace(
+            "setMeterTree", "Replaces the meter tree. A tree with a cycle is refused.", .meterTree(rules),
+            example: #"{"name":"Head office","main":100,"nodes":[{"floor":31,"parent":3}]}"#)
+    }
+
+    static var readTariff: Operation {
+        read("readTariff", "Returns the tariff, or an empty object if there is none.", .tariff)
+    }
+
+    static var setTariff: Operation {
+        replace(
+            "setTariff", "Replaces the tariff, also for the past. An empty object removes it.", .tariff,
+            example:
+                #"{"currency":"EUR","price":0.22,"bands":[{"name":"Night","price":0.17,"from":"23:00","to":"07:00"}],"demand_price":6.5}"#
+        )
+    }
+
+    private static func read(_ id: String, _ summary: String, _ schema: Schema) -> Operation {
+        Operation(
+            id, .building, summary, parameters: [.ifChanged],
+            answers: [
+                .json(schema, headers: ["ETag"]),
+                .empty("the version is unchanged", status: .notModified, headers: ["ETag"]),
+                damaged,
+            ])
+    }
+
+    private static func replace(_ id: String, _ summary: String, _ schema: Schema, example: String) -> Operation {
+        Operation(
+            id, .building, summary, parameters: [.ifMatch, .ifNoneMatch], body: schema.example(example),
+            answers: [
+                .json(schema, headers: ["ETag"]),
+                .problem(.preconditionFailed, "precondition_failed", "the stored document has another version"),
+            ])
+    }
+}

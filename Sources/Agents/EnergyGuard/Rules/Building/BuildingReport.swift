@@ -1,0 +1,110 @@
+/// Computes the figures of a node of the meter tree and of every node under it.
+///
+/// The caller passes the nodes of a ``MeterTree/walk(from:floors:)`` in reverse, so that each follows all nodes under it. The report
+/// then holds only one sum of quarters per level of the tree, however many meters there are.
+package struct BuildingReport: Sendable {
+    /// The figures of one node over one range.
+    package struct Figures: Equatable, Sendable {
+        package var total: LoadProfile.Total
+        package var peak: LoadProfile.Peak?
+        /// Nil without at least two hours of readings that are at most an hour apart.
+        package var baseLoadKw: Double?
+        /// Nil without a tariff or without data.
+        package var bill: Bill?
+        /// The net energy of a meter that its sub-meters do not account for; nil for a node that lacks one of the two.
+        package var rest: LoadProfile.Total?
+        /// The meters without any data that make `total` or `rest` incomplete.
+        package var missingFloors: [Int]
+    }
+
+    /// The result for one node.
+    package struct Row: Equatable, Sendable {
+        package var visit: MeterTree.Visit
+        package var current: Figures
+        package var previous: Figures
+        /// The relative change of drawn energy over the same part of both periods; nil unless both parts are complete.
+        package var change: Double?
+        /// The node's energy in each period; empty below the depth that was asked for.
+        package var periods: [LoadProfile.Total] = []
+        /// The rest in each period, where the node has both `periods` and a rest.
+        package var restPeriods: [LoadProfile.Total] = []
+    }
+
+    private struct Sum {
+        var current = LoadProfile()
+        var previous = LoadProfile()
+        /// Whether any meter in or under the sum has exported energy.
+        var generates = false
+    }
+
+    private let range: ReportRange
+    private let tariff: Tariff?
+    private let supply: MeterTree.Node
+    private let periods: [Range<Int64>]
+    private let periodsDepth: Int
+    /// By depth, the sum of the nodes whose parent has not been added yet.
+    private var sums: [Int: Sum] = [:]
+
+    /// `supply` is the node that pays standing and demand charges. Nodes down to `periodsDepth` get their energy in each of `periods`.
+    package init(
+        range: ReportRange, tariff: Tariff?, supply: MeterTree.Node, periods: [Range<Int64>], periodsDepth: Int
+    ) {
+        (self.range, self.tariff, self.supply) = (range, tariff, supply)
+        (self.periods, self.periodsDepth) = (periods, periodsDepth)
+    }
+
+    /// Adds the next node and returns its row. `quarters` are the meter's in both periods; they are ignored for a sum.
+    package mutating func add(_ visit: MeterTree.Visit, quarters: MeterQuarters) -> Row {
+        let below = sums.removeValue(forKey: visit.depth + 1)
+        var own = below ?? Sum()
+        if let floor = visit.node.floor {
+            let (drawn, exported) =
+                visit.isReversed ? (quarters.exported, quarters.drawn) : (quarters.drawn, quarters.exported)
+            own.current = LoadProfile(floor: floor, drawn: drawn, exported: exported, in: range.current)
+            own.previous = LoadProfile(floor: floor, drawn: drawn, exported: exported, in: range.previous)
+            own.generates = own.generates || exported.contains { $0.kwh > 0 }
+        }
+        var sum = sums.removeValue(forKey: visit.depth) ?? Sum()
+        sum.current.add(own.current)
+        sum.previous.add(own.previous)
+        sum.generates = sum.generates || own.generates
+        sums[visit.depth] = sum
+
+        let parts = visit.node.floor == nil ? nil : below
+        let rest = parts.map { own.current.rest(after: $0.current) }
+        let previousRest = parts.map { own.previous.rest(after: $0.previous) }
+        func figures(_ profile: LoadProfile, rest: LoadProfile?, in period: Range<Int64>, elapsed: Range<Int64>)
+            -> Figures
+        {
+            let dueMs = range.due.upperBound
+            return Figures(
+                total: profile.total(in: period, dueMs: dueMs), peak: profile.peak(in: period, dueMs: dueMs),
+                baseLoadKw: profile.baseLoadKw(atNight: own.generates, zone: range.zone),
+                bill: tariff.flatMap {
+                    Bill(
+                        profile, tariff: $0, in: period, elapsed: elapsed, dueMs: dueMs, zone: range.zone,
+                        isSupply: visit.node == supply)
+                }, rest: rest?.total(in: period, dueMs: dueMs),
+                missingFloors: (profile.missingFloors + (rest?.missingFloors ?? [])).sorted())
+        }
+        var row = Row(
+            visit: visit, current: figures(own.current, rest: rest, in: range.current, elapsed: range.elapsed),
+            previous: figures(own.previous, rest: previousRest, in: range.previous, elapsed: range.previous),
+            change: change(of: own))
+        if visit.depth <= periodsDepth {
+            // A period that has not ended is incomplete, so nothing is excused as late here.
+            row.periods = periods.map { own.current.total(in: $0, dueMs: .max) }
+            row.restPeriods = rest.map { rest in periods.map { rest.total(in: $0, dueMs: .max) } } ?? []
+        }
+        return row
+    }
+
+    private func change(of sum: Sum) -> Double? {
+        let now = sum.current.total(in: range.due, dueMs: .max)
+        let then = sum.previous.total(in: range.previousDue, dueMs: .max)
+        guard now.isComplete, then.isComplete, let kwh = now.kwh, let previousKwh = then.kwh, previousKwh > 0 else {
+            return nil
+        }
+        return kwh / previousKwh - 1
+    }
+}

@@ -1,0 +1,148 @@
+import Wire
+
+/// The energy that a meter, or a sum of meters, drew and exported in each quarter of an hour of one range.
+package struct LoadProfile: Equatable, Sendable {
+    /// The energy of a range.
+    package struct Total: Equatable, Sendable {
+        /// Drawn energy; nil if none of it is known.
+        package var kwh: Double?
+        /// Nil if no export was measured.
+        package var exportedKwh: Double?
+        /// False if energy may be missing, or may belong to a neighbouring range.
+        package var isComplete: Bool
+    }
+
+    /// The quarter in which the most energy was drawn.
+    package struct Peak: Equatable, Sendable {
+        /// The quarter's mean power.
+        package var kw: Double
+        /// The quarter's start, in milliseconds since 1970.
+        package var atMs: Int64
+        /// False if quarters are missing or interpolated between readings further apart, so that the true peak may be higher.
+        package var isComplete: Bool
+    }
+
+    /// Readings this far apart still resolve a quarter of an hour; the extra minute allows for jitter.
+    private static let resolvingGapMs = QuarterEnergy.lengthMs + 60_000
+    /// The share of quarters that lie under the base load, so that a short outage does not set it.
+    private static let baseLoadShare = 0.05
+    /// The fewest quarters from which a base load is derived.
+    private static let baseLoadQuartersMin = 8
+
+    /// Ascending, without the quarters of which nothing is known.
+    private(set) var drawn: [QuarterEnergy] = []
+    private(set) var exported: [QuarterEnergy] = []
+    /// The meters of the sum that have no data at all in the range.
+    package private(set) var missingFloors: [Int] = []
+
+    /// Creates the sum of no meters.
+    init() {}
+
+    /// Takes a meter's quarters within a range.
+    init(floor: Int, drawn: [QuarterEnergy], exported: [QuarterEnergy], in range: Range<Int64>) {
+        (self.drawn, self.exported) = (Array(drawn.within(range)), Array(exported.within(range)))
+        if self.drawn.isEmpty, self.exported.isEmpty { missingFloors = [floor] }
+    }
+
+    /// Adds another meter or sum. A quarter that only one of the two knows becomes partial.
+    mutating func add(_ other: LoadProfile) {
+        drawn = drawn.adding(other.drawn)
+        exported = exported.adding(other.exported)
+        missingFloors += other.missingFloors
+    }
+
+    /// Returns the net energy that this meter measured and the meters under it did not, for the quarters that both know.
+    ///
+    /// The result's drawn energy is negative where the sub-meters show more. It includes sub-meters that have no data at all.
+    func rest(after parts: LoadProfile) -> LoadProfile {
+        var rest = LoadProfile()
+        rest.missingFloors = parts.missingFloors
+        guard missingFloors.isEmpty else { return rest }
+        rest.drawn = drawn.adding(exported, sign: -1).adding(parts.drawn, sign: -1).adding(parts.exported)
+            .filter { !$0.isPartial }
+        return rest
+    }
+
+    /// Sums up a range. Completeness is judged up to `dueMs`, after which readings may still be on their way.
+    func total(in range: Range<Int64>, dueMs: Int64) -> Total {
+        func sum(_ quarters: [QuarterEnergy], _ range: Range<Int64>) -> Consumption {
+            Consumption(summing: quarters.within(range), fromMs: range.lowerBound, toMs: range.upperBound)
+        }
+        let (kwh, exportedKwh) = (sum(drawn, range).kwh, sum(exported, range).kwh)
+        let due = (.min..<dueMs).clamped(to: range)
+        // A generator's meter may have no register of drawn energy.
+        let isCovered = due.isEmpty || sum(drawn.isEmpty ? exported : drawn, due).isComplete
+        return Total(
+            kwh: kwh, exportedKwh: exportedKwh,
+            isComplete: missingFloors.isEmpty && (kwh ?? exportedKwh) != nil && isCovered)
+    }
+
+    /// Finds the highest quarter of a range; of equal ones, the first.
+    func peak(in range: Range<Int64>, dueMs: Int64) -> Peak? {
+        guard let highest = drawn.within(range).max(by: { $0.kwh < $1.kwh - 1e-9 }) else { return nil }
+        let due = drawn.within((.min..<dueMs).clamped(to: range))
+        return Peak(
+            kw: highest.kw, atMs: highest.startMs,
+            isComplete: total(in: range, dueMs: dueMs).isComplete
+                && due.allSatisfy { $0.isResolved(byGapMs: Self.resolvingGapMs) })
+    }
+
+    /// Returns the power that the load stays above for 95 % of the measured time, in kW.
+    ///
+    /// Solar generation hides load from the meter, so `atNight` restricts the result to the hours from 22:00 to 04:00.
+    func baseLoadKw(atNight: Bool, zone: CivilZone) -> Double? {
+        let loads = drawn.filter { quarter in
+            guard quarter.isResolved(byGapMs: EnergyCurve.measuredGapMs) else { return false }
+            return !atNight
+                || !(4..<22).contains(CivilTime.weekdayAndHour(localMs: zone.localMs(atMs: quarter.startMs)).hour)
+        }
+        .map(\.kw).sorted()
+        return loads.count < Self.baseLoadQuartersMin ? nil : loads[Int(Double(loads.count) * Self.baseLoadShare)]
+    }
+}
+
+extension QuarterEnergy {
+    fileprivate var kw: Double { kwh * 3_600_000 / Double(Self.lengthMs) }
+
+    /// Whether the whole quarter is interpolated between readings that are at most `limitMs` apart.
+    func isResolved(byGapMs limitMs: Int64) -> Bool { start == .measured && end == .measured && gapMs ?? 0 <= limitMs }
+}
+
+extension QuarterEnergy.Border {
+    fileprivate func worse(_ other: Self) -> Self { self == .measured || other == .unknown ? other : self }
+}
+
+extension [QuarterEnergy] {
+    /// Returns the quarters that start within a range. The array must be ascending.
+    func within(_ range: Range<Int64>) -> ArraySlice<QuarterEnergy> {
+        func firstIndex(from ms: Int64) -> Int {
+            var (low, high) = (0, count)
+            while low < high {
+                let middle = (low + high) / 2
+                if self[middle].startMs < ms { low = middle + 1 } else { high = middle }
+            }
+            return low
+        }
+        return self[firstIndex(from: range.lowerBound)..<firstIndex(from: range.upperBound)]
+    }
+
+    /// Merges two ascending series. An empty series is no term of the sum; otherwise a quarter that one lacks is partial.
+    fileprivate func adding(_ others: [QuarterEnergy], sign: Double = 1) -> [QuarterEnergy] {
+        guard !others.isEmpty else { return self }
+        var sum: [QuarterEnergy] = []
+        sum.reserveCapacity(Swift.max(count, others.count))
+        var (own, other) = (self[...], others[...])
+        while !own.isEmpty || !other.isEmpty {
+            let startMs = Swift.min(own.first?.startMs ?? .max, other.first?.startMs ?? .max)
+            let lacking = QuarterEnergy(startMs: startMs, kwh: 0, start: .unknown, end: .unknown)
+            let term = other.first?.startMs == startMs ? other.removeFirst() : lacking
+            let neutral = isEmpty ? QuarterEnergy(startMs: startMs, kwh: 0, start: .measured, end: .measured) : lacking
+            var quarter = own.first?.startMs == startMs ? own.removeFirst() : neutral
+            quarter.kwh += sign * term.kwh
+            (quarter.start, quarter.end) = (quarter.start.worse(term.start), quarter.end.worse(term.end))
+            quarter.gapMs = Swift.max(quarter.gapMs ?? 0, term.gapMs ?? 0)
+            sum.append(quarter)
+        }
+        return sum
+    }
+}
