@@ -32,8 +32,12 @@ PAGES = {
             ("deliveries", lambda value: int(value) >= 1, "shows no delivery"),
         ],
     },
-    "energy": {
+    "building": {
         "path": "/dashboard/energy",
+        "conditions": [("building", lambda value: value == "shown", "shows no building")],
+    },
+    "energy": {
+        "path": "/dashboard/energy?view=live",
         "conditions": [
             ("connection", lambda value: value == "live", "is not live"),
             ("charts", lambda value: value == "drawn", "has no charts"),

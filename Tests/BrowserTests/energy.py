@@ -136,7 +136,7 @@ call("/readings", [reading(SILENT, minutes_ago=minutes) for minutes in [12, 11, 
 call("/readings", [reading(floor) for floor in range(EDITED, EDITED + 1_200)])
 call("/readings", reading(STOPPED, minutes_ago=300))
 with Browser(1400, 900) as browser:
-    browser.open(URL + "/dashboard/energy")
+    browser.open(URL + "/dashboard/energy?view=live")
     check_cards()
     check_thresholds()
     check_order()

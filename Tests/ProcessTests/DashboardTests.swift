@@ -34,20 +34,39 @@ extension ProcessTests {
 
         @Test(.enabled(if: hasBrowser, "no chromium: install Debian's package chromium"))
         func `the energy page finds the problems of a large building, and saves only what was edited`() async throws {
+            try await run("energy.py", apps: "energy")
+        }
+
+        @Test(.enabled(if: hasBrowser, "no chromium: install Debian's package chromium"))
+        func `the energy page opens on old data, edits the tree and the tariff, and shows the bill`() async throws {
+            try await run(
+                "building.py", apps: "none", agents: ["ingestor", "detector"],
+                environment: ["STORMO_ENERGY_TIME_ZONE": "Europe/Rome"])
+        }
+
+        /// Runs a script of `Tests/BrowserTests` against a new cluster that has the agents of `apps`, and `agents`.
+        private func run(
+            _ script: String, apps: String, agents: [String] = [], environment: [String: String] = [:]
+        ) async throws {
             let directory = try TestDirectory()
             let port = try FreePorts.take(1)[0]
-            let log = directory.newPath("up.log")
+            let (log, data) = (directory.newPath("up.log"), directory.newPath("data"))
             let up = try StormoProcess(
-                "up", ["up", "--apps", "energy", "--data", directory.newPath("data"), "--http", "\(port)"], log: log)
+                "up", ["up", "--apps", apps, "--data", data, "--http", "\(port)"], environment: environment, log: log)
             @Sendable func password() throws -> Substring? {
                 try String(contentsOfFile: log, encoding: .utf8).firstMatch(of: /sign in as admin with (\S+),/)?.1
             }
             try await eventually("the gateway is ready, and the password is shown", [up]) {
                 try await HTTPCaller(port: port).call("GET", "/ready").status == 200 && password() != nil
             }
+            let processes = try agents.map {
+                try StormoProcess(
+                    $0, ["agent", $0, "--data", data], environment: environment, log: directory.newPath("agent.log"))
+            }
+            defer { for process in processes { process.signal(SIGKILL) } }
             let arguments = ["http://127.0.0.1:\(port)", String(try #require(try password()))]
             try await runCommand(
-                ["/usr/bin/python3", "\(Self.project)/Tests/BrowserTests/energy.py"] + arguments, in: directory,
+                ["/usr/bin/python3", "\(Self.project)/Tests/BrowserTests/\(script)"] + arguments, in: directory,
                 within: 150)
             up.signal(SIGINT)
             #expect(try await up.waitForExit() == .code(0), "\(up.logTail())")

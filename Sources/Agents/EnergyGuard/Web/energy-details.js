@@ -4,6 +4,7 @@ import { byId, el, onThemeChange, setText } from "./dom.js";
 import { fixed, localTime, number } from "./format.js";
 import { call, get, serverNow, session } from "./api.js";
 import { PowerChart } from "./energy-chart.js";
+import { lastDay } from "./energy-dates.js";
 import { thresholdsOf } from "./energy-rules.js";
 
 /** Periods shown, by the name that the gateway knows them by. */
@@ -29,7 +30,7 @@ onThemeChange(() => draw?.());
 let zone = "UTC";
 
 /** Opens the dialog for a floor, whose card has its name. */
-export async function openDetails(Chart, floor, { name, isHidden, hasHistory, newestMs }, thresholds, silences) {
+export async function openDetails(Chart, floor, { name, isHidden, hasHistory, newestMs, importedUntil }, thresholds, silences) {
     const dialog = byId("floor-details");
     const power = el("div", { class: "chart" });
     const span = select("Time shown", chartHours);
@@ -75,7 +76,7 @@ export async function openDetails(Chart, floor, { name, isHidden, hasHistory, ne
         showPower();
     }
     week.append(baseline ? heatMap(baseline) : el("p", { class: "muted" }, "Nothing has been learned yet."));
-    showConsumption(use, floor, name, "day");
+    showConsumption(use, floor, name, "day", importedUntil ? lastDay({ to: importedUntil }) : "");
 }
 
 /** A drop-down list of `options`, which has each value's text. */

@@ -9,6 +9,7 @@ import { PowerChart } from "./energy-chart.js";
 import { NO_HISTORY, openDetails } from "./energy-details.js";
 import { LIMIT_URGENCY, floorsByNumber, orders, urgencyOf } from "./energy-ranking.js";
 import { alertType, breaches, energyStep, joinReadings, measures, thresholdsOf, usualPause, withoutPast } from "./energy-rules.js";
+import { link } from "./energy-view.js";
 
 /** Readings kept of a floor on the screen: the chart's length. */
 const HISTORY_MAX = 240;
@@ -36,6 +37,9 @@ export class Floors {
     #cards = new Map();
     /** Names of floors that have alerts and no card. */
     #names = new Map();
+    /** The meter tree: its main meter, and its entries by floor number or group name. */
+    #main;
+    #entries = new Map();
     #queue = new Set();
     #calls = 0;
     #isLoaded = false;
@@ -71,6 +75,21 @@ export class Floors {
         this.#names = new Map(items.map((item) => [item.piano, item]));
     }
 
+    /** Takes in the document of `GET /admin/meters`. */
+    useTree({ main, nodes }) {
+        this.#main = main;
+        this.#entries = new Map(nodes.map((entry) => [entry.floor ?? entry.group, entry]));
+    }
+
+    /** A card's part of the total power: none if the power of a visible meter above it includes it already. */
+    #ownPower(card) {
+        const above = (id) => (id === this.#main ? undefined : this.#entries.get(id)?.parent ?? this.#main);
+        for (let id = above(card.piano); id !== undefined; id = above(id)) {
+            if (this.#cards.get(id)?.node.hidden === false && this.#cards.get(id).hasPower) return 0;
+        }
+        return this.#entries.get(card.piano)?.reversed ? -card.power : card.power;
+    }
+
     /** The numbers of the floors that have a card. */
     get numbers() {
         return [...this.#cards.keys()];
@@ -81,11 +100,12 @@ export class Floors {
         this.#isLoaded = true;
         [this.#isSearch, this.#isPart] = [isSearch, hasMore && !isSearch];
         const isGrown = items.some(({ piano }) => !this.#cards.has(piano));
-        for (const { piano, latest, name, hidden, history } of items) {
+        for (const { piano, latest, name, hidden, history, imported } of items) {
             const card = this.card(piano);
             card.setLatest(latest ?? null);
             card.setName(name, hidden === true);
             card.hasHistory = history !== false;
+            card.importedUntil = imported?.newest ? imported.to : null;
             this.#applyHidden(card);
         }
         // Others were removed, or are not what is looked for.
@@ -146,7 +166,7 @@ export class Floors {
             shown += 1;
             rows += card.rows;
             if (card.isSilent) silent += 1;
-            else power += card.power;
+            else power += this.#ownPower(card);
             if (card.isBreached) breached += 1;
         }
         // Of floors without a card, the alerts say what is wrong.
@@ -203,6 +223,8 @@ class FloorCard {
     isHidden = false;
     /** False when the cluster keeps only its newest reading. */
     hasHistory = true;
+    /** The end of its data if its newest reading comes from a file: no further one is expected then. Otherwise null. */
+    importedUntil = null;
     /** What people call the floor; null for its number. */
     name = null;
     #floors;
@@ -226,9 +248,10 @@ class FloorCard {
             when: el("time"),
             ago: el("span", { class: "muted" }),
             chart: el("div", { class: "chart" }),
+            phases: el("p", { class: "phases" }),
             rows: el("tbody"),
         };
-        const { title, state, power, when, ago, chart, rows } = this.#parts;
+        const { title, state, power, when, ago, chart, phases, rows } = this.#parts;
         title.title = "Consumption, usual days, name";
         title.addEventListener("click", () => openDetails(this.#floors.Chart, floor, this, this.#floors.thresholds, silences));
         const head = el("tr", {}, el("th", { scope: "col" }, "Time"), ...columns.map((name) => {
@@ -239,7 +262,8 @@ class FloorCard {
             "article", { class: "panel floor", data: { floor }, "aria-label": `Floor ${floor}`, tabindex: "-1" },
             el("header", {}, el("h3", {}, title), state, el("span", { class: "end" }, power)),
             chart,
-            el("p", { class: "latest" }, "Last reading ", when, " ", ago),
+            el("p", { class: "latest" }, "Last reading ", when, " ", ago, " · ", link({ view: "building", meter: floor, group: null, from: null, to: null, by: null }, "Energy and cost")),
+            phases,
             el("div", { class: "readings" }, el("table", {}, el("thead", {}, head), rows)));
     }
 
@@ -266,9 +290,14 @@ class FloorCard {
         return Date.parse(this.#latest?.timestamp);
     }
 
-    /** The latest power, kW; nothing of a meter that is silent. */
+    /** Whether the present power is known. */
+    get hasPower() {
+        return !this.isSilent && !this.importedUntil && Number.isFinite(this.#latest?.[measures.kw.field]);
+    }
+
+    /** The present power, kW; 0 if it is not known. */
     get power() {
-        return this.isSilent ? 0 : this.#latest?.[measures.kw.field] ?? 0;
+        return this.hasPower ? this.#latest[measures.kw.field] : 0;
     }
 
     /** The more somebody should look at it, the higher. */
@@ -315,7 +344,7 @@ class FloorCard {
         const lacksLatest = this.#latest && this.#isBehind && (!this.#isVisible || this.#readings.length === 0);
         const readings = lacksLatest ? [this.#latest, ...this.#readings] : this.#readings;
         const newest = readings[0];
-        const found = newest ? breaches(newest, readings[1], limits, usualPause(readings)) : [];
+        const found = newest && !this.importedUntil ? breaches(newest, readings[1], limits, usualPause(readings)) : [];
         // One reading does not show too much energy, and the alert does.
         this.isBreached = found.length > 0 || (readings.length === 1 && this.#floors.alerts.firingOn(this.#floor).includes("dkwh_over"));
         this.#renderState(newest, found, readings);
@@ -324,31 +353,35 @@ class FloorCard {
             return;
         }
         // The table and the chart change only with a reading, the thresholds or the chosen number of rows.
-        const drawn = JSON.stringify([newest?.timestamp, readings.length, limits, this.#floors.count]);
+        const drawn = JSON.stringify([newest?.timestamp, readings.length, this.importedUntil, limits, this.#floors.count]);
         if (drawn === this.#drawn) return;
         this.#drawn = drawn;
+        this.#renderPhases(newest, found);
         this.#renderRows(readings, limits);
         this.#renderChart(readings, limits);
     }
 
     #renderState(newest, found, readings) {
         const { state, power, when, ago } = this.#parts;
-        setText(power, newest ? `${fixed(newest[measures.kw.field], 2)} kW` : nothing);
+        const kw = newest?.[measures.kw.field];
+        setText(power, Number.isFinite(kw) ? `${fixed(kw, 2)} kW` : newest ? "power unknown" : nothing);
+        power.classList.toggle("muted", !Number.isFinite(kw) || this.importedUntil !== null);
         setTime(when, newest?.timestamp);
         const sinceReading = serverNow() - Date.parse(newest?.timestamp);
         setText(ago, newest ? `(${age(sinceReading)} ago)` : "");
         const patience = Math.max(SILENT_MIN_MS, SILENT_PAUSES * (usualPause(readings) || 0));
         // Somebody may bring in old readings; those of a clock that is a little behind count as new.
         const isNew = Date.now() - this.#changedAt <= patience && sinceReading < NEW_MAX_MS;
-        const isSilent = newest !== undefined && sinceReading > patience && !isNew;
+        const isSilent = newest !== undefined && !this.importedUntil && sinceReading > patience && !isNew;
         const firing = this.#floors.alerts.firingOn(this.#floor);
         const other = firing.find((type) => type !== "no_data");
         this.isSilent = isSilent && (usualPause(readings) > 0 || firing.includes("no_data") || sinceReading > UNREAD_SILENT_MS);
         let [text, tone] = ["normal", "good"];
         if (!newest) [text, tone] = ["no readings yet", ""];
+        else if (this.importedUntil) [text, tone] = ["imported", "info"];
         else if (isSilent) [text, tone] = this.isSilent ? ["silent", "warn"] : [`${age(sinceReading)} ago`, ""];
         else if (found.length > 0) {
-            text = found.map(({ measure, side }) => `${measures[measure].label.toLowerCase()} ${side}`).join(", ");
+            text = [...new Set(found.map(({ measure, side }) => `${measures[measure].label.toLowerCase()} ${side}`))].join(", ");
             tone = "bad";
         } else if (this.isBreached) [text, tone] = [`${measures.dkwh.label.toLowerCase()} over`, "bad"];
         else if (other) [text, tone] = [other.startsWith("pattern_") ? alertType(other).text.toLowerCase() : "alert lasts", "warn"];
@@ -358,6 +391,18 @@ class FloorCard {
         state.className = `chip ${tone}`;
         power.classList.toggle("over", found.some(({ measure }) => measure === "kw"));
         this.node.classList.toggle("silent", isSilent);
+    }
+
+    /** Shows what the table has no column for: the newest reading's phases and its export register. */
+    #renderPhases(newest, found) {
+        const phases = (newest?.phases ?? []).map(({ kw, amps, volts }, index) => {
+            const name = `L${index + 1}`;
+            const values = [[kw, measures.kw], [amps, measures.amp], [volts, measures.volt]].filter(([value]) => Number.isFinite(value));
+            const text = values.map(([value, { digits, unit }]) => `${fixed(value, digits)} ${unit}`).join(", ") || "unknown";
+            return el("span", { class: found.some(({ phase }) => phase === name) ? "over" : null }, el("b", {}, name), ` ${text}`);
+        });
+        const exported = Number.isFinite(newest?.exported_kwh) ? [el("span", {}, el("b", {}, "Exported"), ` ${fixed(newest.exported_kwh, 2)} kWh`)] : [];
+        this.#parts.phases.replaceChildren(...phases, ...exported);
     }
 
     #renderRows(readings, limits) {
@@ -372,12 +417,13 @@ class FloorCard {
                 const { field, digits, unit } = measures[name];
                 const value = field ? reading[field] : energyStep(reading, before);
                 const breach = found.find(({ measure }) => measure === name);
+                if (field && !breach && !Number.isFinite(value)) return el("td", { class: "n muted" }, "unknown");
                 if (name === "kwh" && value < 0) return el("td", { class: "n", title: `error code ${value}` }, nothing);
                 if (!breach) return el("td", { class: "n" }, fixed(value, digits));
                 return el(
                     "td", { class: "n over", title: `${breach.side} the threshold of ${breach.limit} ${unit}` },
                     el("span", { "aria-hidden": "true" }, breach.side === "over" ? "▲ " : "▼ "),
-                    fixed(value, digits),
+                    breach.phase ? `${breach.phase} ${fixed(breach.value, digits)}` : fixed(value, digits),
                     el("span", { class: "visually-hidden" }, ` ${breach.side} the threshold`));
             }));
         }));
@@ -392,8 +438,8 @@ class FloorCard {
 
     #renderChart(readings, limits) {
         const { Chart } = this.#floors;
-        this.#parts.chart.hidden = !Chart;
-        if (!Chart) return;
+        this.#parts.chart.hidden = !Chart || (readings.length > 0 && !readings.some((reading) => Number.isFinite(reading[measures.kw.field])));
+        if (this.#parts.chart.hidden) return;
         this.#chart ??= new PowerChart(Chart, this.#parts.chart);
         // A backfill has its readings further apart, and would leave no room for those of the present.
         const fromMs = Date.parse(readings[0]?.timestamp) - HISTORY_MAX * usualPause(readings);

@@ -56,7 +56,7 @@ export class Ranking {
         }
         if (find !== this.#find || performance.now() >= this.#staleAt) await this.#survey(find);
         for (const floor of this.#all) {
-            floor.urgency = urgencyOf([...this.#firingOn(floor.piano), ...(floor.isPresent ? [] : ["no_data"])]);
+            floor.urgency = urgencyOf([...this.#firingOn(floor.piano), ...(floor.isSilent ? ["no_data"] : [])]);
         }
         const numbers = this.#all.sort(orders[order]).slice(0, limit).map(({ piano }) => piano);
         return { items: await floorsByNumber(numbers), hasMore: this.#all.length > limit };
@@ -68,9 +68,9 @@ export class Ranking {
         let cursor = null;
         do {
             const found = await page(find, PAGE_MAX, cursor);
-            for (const { piano, name, latest } of found.items) {
+            for (const { piano, name, latest, imported } of found.items) {
                 const isPresent = serverNow() - Date.parse(latest?.timestamp) < PRESENT_MS;
-                all.push({ piano, name, isPresent, power: isPresent ? latest[measures.kw.field] : 0 });
+                all.push({ piano, name, isSilent: !isPresent && !imported?.newest, power: isPresent ? latest[measures.kw.field] ?? 0 : 0 });
             }
             cursor = found.next_cursor;
         } while (cursor);

@@ -1,4 +1,4 @@
-// The energy page: brings the floors, the alerts and the thresholds together with the stream of alerts.
+// The energy page: starts its views, and connects the live view's floors, alerts and thresholds to the stream of alerts.
 
 import { byId, onThemeChange, setText, throttled } from "./dom.js";
 import { gateway, get, session } from "./api.js";
@@ -8,6 +8,9 @@ import { showConnection } from "./connection.js";
 import { setUpSignIn } from "./signin.js";
 import { setUpHealth } from "./health.js";
 import { loadLibrary } from "./library.js";
+import { Building } from "./energy-building.js";
+import { MonthlyReport } from "./energy-report.js";
+import { setUpTabs } from "./energy-tabs.js";
 import { Floors } from "./energy-floors.js";
 import { Alerts } from "./energy-alerts.js";
 import { Ranking } from "./energy-ranking.js";
@@ -20,6 +23,7 @@ const FLOORS_EVERY_MS = 4_000;
 const UNREAD_EVERY_MS = 10_000;
 const THRESHOLDS_EVERY_MS = 15_000;
 const SILENCES_EVERY_MS = 15_000;
+const TREE_EVERY_MS = 15_000;
 /** Alerts are pushed; the list is read again now and then in case one was lost, and soon after a push (ms). */
 const ALERTS_EVERY_MS = 30_000;
 const SETTLE_MS = 1_000;
@@ -28,6 +32,8 @@ const FLOORS_STEP = 60;
 const FLOORS_MAX = 1_000;
 
 restoreView();
+setUpTabs();
+const building = new Building();
 
 /** Counts the stream's connections: a list is current when it was read since the last one began. */
 let connection = 0;
@@ -92,6 +98,7 @@ const alertsPoll = poll("alerts", ALERTS_EVERY_MS, async () => {
 });
 const unreadPoll = poll("unread alerts", UNREAD_EVERY_MS, () => alerts.loadUnread());
 poll("thresholds", THRESHOLDS_EVERY_MS, () => thresholds.load());
+poll("meter tree", TREE_EVERY_MS, async () => floors.useTree(await get("/admin/meters")));
 poll("silences", SILENCES_EVERY_MS, () => silences.load());
 
 const settle = throttled(SETTLE_MS, () => {
@@ -118,7 +125,12 @@ const renderConnection = showConnection(stream, () => (
 stream.start();
 
 session.addEventListener("change", () => stream.restart());
-setInterval(() => floors.render(), 1_000);
+setInterval(() => {
+    floors.render();
+    const firing = alerts.firingFloors.length;
+    byId("tab-alerts").hidden = firing === 0;
+    setText(byId("tab-alerts"), `${firing}${alerts.knowsAllFiring ? "" : "+"}`);
+}, 1_000);
 onThemeChange(() => floors.redrawCharts());
 
 for (const choice of byId("reading-count").querySelectorAll("input")) {
@@ -161,3 +173,5 @@ floors.Chart = await loadLibrary({
 byId("charts-missing").hidden = floors.Chart !== null;
 document.body.dataset.charts = floors.Chart ? "drawn" : "missing";
 floors.redrawCharts();
+building.useCharts(floors.Chart);
+new MonthlyReport(floors.Chart);

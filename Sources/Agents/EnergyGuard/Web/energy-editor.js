@@ -1,0 +1,91 @@
+// The form around a document that administrators replace as a whole. Saving fails if another user has changed the document since.
+
+import { byId, el, setText } from "./dom.js";
+import { call, session } from "./api.js";
+
+/** An input that cannot be turned into the document. */
+export class InputError extends Error {}
+
+/**
+ * Mounts a form for the document at `path`, and returns a function that loads it again unless the user has edited it.
+ *
+ * `fill(document, context)` returns the form's content, and `read()` the document that the content describes. `loadContext()` and
+ * `afterSave()` load and store anything else that the form holds, and `fieldName(path)` names a field of a 422 as the form does.
+ */
+export function mountEditor(element, { path, fill, read, fieldName, loadContext = () => null, afterSave = () => {} }) {
+    const content = el("div", { class: "content" });
+    const message = el("p", { role: "status" });
+    const fields = el("fieldset", {}, content, el(
+        "div", { class: "actions" }, message,
+        el("button", { type: "button", on: { click: () => load().then(() => say("")) } }, "Discard changes"),
+        el("button", { type: "submit", class: "primary" }, "Save")));
+    const signIn = el(
+        "p", { class: "muted" }, "To make changes, ",
+        el("button", { type: "button", class: "link", on: { click: () => byId("sign-in").click() } }, "sign in"), " as an administrator.");
+    const form = el("form", { class: "editor" }, signIn, fields);
+    let [version, isEdited] = [null, false];
+
+    function say(text, isError = false) {
+        setText(message, text);
+        message.className = isError ? "form-error" : "muted";
+    }
+
+    function explain(problem) {
+        if (problem instanceof InputError) return problem.message;
+        if (problem.status === 412) return "Another user has changed this meanwhile. Discard your changes to see theirs.";
+        if (problem.fields?.length > 0) return problem.fields.map(({ name, reason }) => `${fieldName(name)}: ${reason}.`).join("\n");
+        return [problem.title, problem.detail ?? problem.message].filter(Boolean).join(": ");
+    }
+
+    async function load({ keepsEdits = false } = {}) {
+        try {
+            const [{ body, etag }, context] = await Promise.all([call("GET", path), loadContext()]);
+            if (keepsEdits && isEdited) return;
+            content.replaceChildren(...fill(body, context));
+            [version, isEdited] = [etag, false];
+        } catch (problem) {
+            say(explain(problem), true);
+        }
+    }
+
+    async function save() {
+        if (version === null) throw new InputError("The stored version has not been loaded.");
+        version = (await call("PUT", path, { body: read(), headers: { "If-Match": version } })).etag;
+        await afterSave();
+        await load();
+        say("Saved.");
+        document.dispatchEvent(new CustomEvent("energy-data-changed", { detail: {} }));
+    }
+
+    function refresh() {
+        fields.disabled = session.role !== "admin";
+        signIn.hidden = !fields.disabled;
+        load({ keepsEdits: true });
+    }
+
+    for (const type of ["input", "click"]) {
+        content.addEventListener(type, ({ target }) => {
+            if (type === "click" && !target.closest("button")) return;
+            isEdited = true;
+            say("");
+        });
+    }
+    form.addEventListener("submit", (event) => {
+        event.preventDefault();
+        save().catch((problem) => say(explain(problem), true));
+    });
+    session.addEventListener("change", refresh);
+    element.replaceChildren(form);
+    refresh();
+    return refresh;
+}
+
+/** An input with its label above it. */
+export function labelled(label, input) {
+    return el("label", { class: "field" }, label, input);
+}
+
+/** A button that does not submit its form. */
+export function action(text, click, className = null) {
+    return el("button", { type: "button", class: className, on: { click } }, text);
+}

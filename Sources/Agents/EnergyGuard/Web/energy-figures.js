@@ -1,0 +1,200 @@
+// The figures and tables of a report of `GET /building/report`, for the screen and for paper.
+
+import { el } from "./dom.js";
+import { fixed, nothing, number } from "./format.js";
+import { call } from "./api.js";
+import { clockOf, dateName, dateOf, lastDay, rangeName, timeName } from "./energy-dates.js";
+
+/** A report on years of many meters takes longer than other requests (ms). */
+const REPORT_TIMEOUT_MS = 120_000;
+/** The most meters that a note names. */
+const NAMED_MAX = 5;
+const UNKNOWN = "unknown";
+
+/** Requests a path under `/building`, without the parameters that are null. */
+export async function getBuilding(path, parameters = {}) {
+    return (await call("GET", buildingAddress(path, parameters), { timeoutMs: REPORT_TIMEOUT_MS })).body;
+}
+
+export function buildingAddress(path, parameters) {
+    return `/building${path}?${new URLSearchParams(Object.entries(parameters).filter(([, value]) => (value ?? null) !== null))}`;
+}
+
+export function nodeName({ name, floor }) {
+    return name ?? (floor === undefined ? "Building" : `Floor ${floor}`);
+}
+
+/** What a meter draws is its consumption, unless it also exports: then some consumption is covered by generation. */
+export function drawnName(node) {
+    return node.exported_kwh === undefined ? "Consumption" : "Imported";
+}
+
+/** A quantity with about four significant digits. */
+export function amount(value, unit = "") {
+    if (typeof value !== "number") return UNKNOWN;
+    const size = Math.abs(value);
+    return `${fixed(value, size >= 1_000 || size === 0 ? 0 : size >= 100 ? 1 : 2)} ${unit}`.trim();
+}
+
+export function money(value, currency, options = {}) {
+    return typeof value === "number" ? value.toLocaleString(undefined, { style: "currency", currency, ...options }) : UNKNOWN;
+}
+
+/** A large number with a small unit, or the word for a missing one. */
+export function headline(value, unit) {
+    if (typeof value !== "number") return el("p", { class: "value unknown" }, UNKNOWN);
+    return el("p", { class: "value" }, amount(value), el("small", {}, ` ${unit}`));
+}
+
+function percent(share, options = {}) {
+    return share.toLocaleString(undefined, { style: "percent", maximumFractionDigits: 0, ...options });
+}
+
+/** The change against the previous period; null if the two cannot be compared. */
+export function changeChip(report, { change }) {
+    if (change === null) return null;
+    const { previous, ongoing } = report;
+    const title = `Compared with ${rangeName(previous)}${ongoing ? `, up to ${timeName(previous.compared_until)}` : ""}`;
+    const tone = change <= -0.005 ? "good" : change >= 0.005 ? "warn" : "";
+    return el("span", { class: `chip ${tone}`, title }, percent(change, { signDisplay: "exceptZero" }));
+}
+
+const hasData = (figures) => figures.kwh !== null || figures.exported_kwh !== undefined;
+
+export function incompleteChip(figures) {
+    return hasData(figures) && !figures.complete ? el("span", { class: "chip", title: "Some of this time has no data" }, "incomplete") : null;
+}
+
+/** The key figures of a report's first node, each with that of the previous period. */
+export function keyFigures(report) {
+    const [node] = report.nodes;
+    const { previous, peak, cost } = node;
+    const figure = (title, value, ...notes) => el("div", { class: "figure" }, el("h3", {}, title), value, ...notes.map((note) => el("p", { class: "muted" }, note)));
+    const before = (text, isComplete = true) => `Previous period: ${text}${isComplete || text === UNKNOWN ? "" : " (incomplete)"}`;
+    const drawn = headline(node.kwh, "kWh");
+    drawn.append(" ", changeChip(report, node) ?? incompleteChip(node) ?? "");
+    const price = el("p", { class: `value ${cost ? "" : "unknown"}` }, report.currency ? money(cost?.total, report.currency) : "no tariff");
+    if (cost && !cost.complete) price.append(" ", el("span", { class: "chip" }, "incomplete"));
+    const highest = headline(peak?.kw, "kW");
+    if (peak && !peak.complete) highest.prepend(el("small", { title: "Readings are missing, or more than a quarter of an hour apart" }, "at least "));
+    return [
+        figure(drawnName(node), drawn, before(amount(previous.kwh, "kWh"), previous.complete)),
+        node.exported_kwh === undefined
+            ? figure("Exported", el("p", { class: "value unknown" }, "not measured"))
+            : figure("Exported", headline(node.exported_kwh, "kWh"), before(amount(previous.exported_kwh, "kWh"), previous.complete)),
+        figure("Base load", headline(node.base_load_kw, "kW"), before(amount(previous.base_load_kw, "kW"))),
+        figure("Highest quarter hour", highest, ...(peak ? [timeName(peak.at)] : [])),
+        figure("Cost", price, ...(report.currency ? [before(money(previous.cost?.total, report.currency), previous.cost?.complete)] : [])),
+    ];
+}
+
+/** Sentences about what a report does not know. */
+export function gapNotes(report) {
+    const [node] = report.nodes;
+    const silent = report.nodes.filter((one) => one.floor !== undefined && !hasData(one));
+    const names = silent.slice(0, NAMED_MAX).map(nodeName).join(", ") + (silent.length > NAMED_MAX ? ` and ${number(silent.length - NAMED_MAX)} more` : "");
+    const rests = report.nodes.filter(({ rest, missing }) => typeof rest?.kwh === "number" && missing.length > 0);
+    const exceeded = report.nodes.find(({ rest, kwh }) => rest?.complete && rest.kwh < -0.02 * kwh);
+    if (!report.nodes.some(hasData)) return ["There is no data in this range."];
+    return [
+        silent.length > 0 && `No data in this range from ${names}.${rests.length > 0 ? " Any energy used there is part of the unmetered rest." : ""}`,
+        hasData(node) && !node.complete && "The totals are incomplete: time without data is not estimated.",
+        exceeded && `The meters under ${nodeName(exceeded)} show more than it does. Either the tree is wrong, or some generation has no meter.`,
+    ].filter(Boolean);
+}
+
+/** A cell with a number, marked if the number is incomplete. */
+function cell(text, isComplete = true, className = "") {
+    const mark = isComplete || text === UNKNOWN ? null : el("abbr", { title: "incomplete" }, "*");
+    return el("td", { class: `n ${className} ${text === UNKNOWN ? "muted" : ""}` }, text, mark);
+}
+
+/** A row's energy. A phone has no room for the column of exports, so the cell repeats it there. */
+function energyCell({ kwh, exported_kwh: exported, complete }) {
+    const node = cell(amount(kwh), complete);
+    if (exported > 0) node.append(el("small", { class: "narrow" }, `${amount(exported)} out`));
+    return node;
+}
+
+/** The nodes of a report, each meter's unmetered rest after the last node under it. */
+function withRests(nodes) {
+    const rows = [];
+    const open = [];
+    const close = (depth) => {
+        while (open.length > 0 && open.at(-1).depth > depth) rows.push(open.pop());
+    };
+    for (const node of nodes) {
+        close(node.depth);
+        rows.push(node);
+        if (node.rest) open.push({ ...node.rest, isRest: true, depth: node.depth + 1, previous: node.previous.rest ?? { kwh: null } });
+    }
+    close(0);
+    return rows;
+}
+
+/** All meters side by side. `title(node)` returns the content of a node's first cell. */
+export function meterTable(report, title) {
+    const rows = withRests(report.nodes);
+    const most = rows.reduce((best, row) => Math.max(best, row.kwh ?? 0, row.exported_kwh ?? 0), 0) || 1;
+    const exports = rows.some((row) => row.exported_kwh !== undefined);
+    const bar = (kwh, className) => (kwh > 0 ? el("i", { class: className, style: `width: ${100 * kwh / most}%` }) : null);
+    const heading = (text, className = "") => el("th", { scope: "col", class: `n ${className}` }, text);
+    const blank = (className) => cell(nothing, true, `muted ${className}`);
+    const head = el(
+        "tr", {}, el("th", { scope: "col" }, "Meter"), el("td", { class: "share" }), heading("kWh"), exports ? heading("Exported", "medium") : null,
+        heading("Previous", "wide"), heading("Change"), heading("Base kW", "wide"), heading("Peak kW", "medium"), report.currency ? heading("Cost") : null);
+    const body = rows.map((row) => el(
+        "tr", { class: row.isRest ? "rest" : row.depth === 0 ? "total" : null },
+        el("th", { scope: "row", style: `--depth: ${row.depth}` }, row.isRest ? "Unmetered rest" : title(row)),
+        el("td", { class: "share" }, bar(row.kwh, "drawn"), bar(row.exported_kwh, "exported")),
+        energyCell(row),
+        !exports ? null : row.exported_kwh === undefined ? blank("medium") : cell(amount(row.exported_kwh), row.complete, "medium"),
+        cell(amount(row.previous.kwh), row.previous.complete, "wide"),
+        el("td", { class: "n muted" }, (!row.isRest && changeChip(report, row)) || nothing),
+        row.isRest ? blank("wide") : cell(amount(row.base_load_kw), true, "wide"),
+        row.isRest ? blank("medium") : cell(amount(row.peak?.kw), row.peak?.complete, "medium"),
+        !report.currency ? null : row.isRest ? blank("") : cell(money(row.cost?.total, report.currency), row.cost?.complete)));
+    const table = el("table", { class: "meters" }, el("thead", {}, head), el("tbody", {}, ...body));
+    const notes = [
+        rows.length > 1 && "A meter includes the meters under it.",
+        report.ongoing && "The change compares the same part of both periods.",
+        report.currency && rows.length > 1 && "Only the whole building has standing and demand charges.",
+        table.querySelector("abbr") && "* Readings are missing or too far apart.",
+    ];
+    return [el("div", { class: "table" }, table), el("p", { class: "footnote" }, notes.filter(Boolean).join(" "))];
+}
+
+/** The title and the unit of a line of the bill. */
+function describeLine(line, hasBands) {
+    return {
+        energy: () => [line.band ?? (hasBands ? "Other times" : "Energy"), "kWh"],
+        export: () => ["Export credit", "kWh"],
+        standing_per_day: () => ["Standing charge", "days"],
+        standing_per_month: () => ["Standing charge", "months"],
+        demand: () => [`Demand, ${dateName(line.at, "shortDate")} ${clockOf(line.at)}`, "kW"],
+    }[line.kind]();
+}
+
+/** The cost of a report's first node, line by line. */
+export function costTable({ nodes: [{ cost }], currency }) {
+    if (!cost) return el("p", { class: "empty" }, "The cost is unknown, because there is no data in this range.");
+    const hasBands = cost.lines.some(({ band }) => band);
+    const rows = cost.lines.map((line) => {
+        const [title, unit] = describeLine(line, hasBands);
+        const share = line.share < 1 ? ` × ${percent(line.share, { maximumFractionDigits: 1 })} of the month` : "";
+        const rate = money(line.price, currency, { maximumFractionDigits: 5 });
+        return el(
+            "tr", {}, el("th", { scope: "row" }, title, el("small", {}, `${amount(line.quantity, unit)} × ${rate}${share}`)),
+            cell(money(line.amount, currency)));
+    });
+    const total = el("tr", { class: "total" }, el("th", { scope: "row" }, cost.complete ? "Total" : "Total of what is known"), cell(money(cost.total, currency)));
+    return el("table", { class: "bill" }, el("tbody", {}, ...rows, total));
+}
+
+/** The first and the last day on which any of some nodes of `GET /building` has data; null if none has. */
+export function daysWithData(nodes) {
+    const ranges = nodes.map(({ data }) => data).filter(Boolean);
+    if (ranges.length === 0) return null;
+    const first = ranges.map(({ from }) => dateOf(from)).sort()[0];
+    return { first, last: [first, ...ranges.map(lastDay)].sort().at(-1) };
+}
