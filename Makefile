@@ -7,12 +7,12 @@ SHELL := /bin/bash
 
 # Flags for `stormo up`, as in: make up ARGS="--http 9000 --apps fleet"
 ARGS ?=
-# `make up` begins with the shipped meter readings of two weeks, up to now, and the fleet flies ten times as fast as it would: slow
-# enough to watch. ORDERS=deploy/sample-data/orders.csv replays a day of orders instead of random ones.
+# `make up` begins with a generated building and its last two months, and the fleet flies ten times as fast as it would: slow enough to
+# watch. METER=deploy/sample-data/meter.csv replays a file of readings instead, and ORDERS=deploy/sample-data/orders.csv a day of orders.
 SPEED ?= 60
 FLIGHT_SPEED ?= 10
 ORDERS ?=
-METER ?= deploy/sample-data/meter.csv
+METER ?=
 THRESHOLDS ?= deploy/sample-data/thresholds.json
 # Random histories that `make sim` looks at.
 SEEDS ?= 1000
@@ -58,7 +58,7 @@ TOOL_PACKAGES := python3-venv curl jq git xz-utils chromium iproute2 openssh-ser
 
 help:
 	@echo "make up      build and run a cluster with its applications on this machine (Ctrl-C stops it)"
-	@echo "make sample-data  make the orders and meter readings again that 'make up' replays"
+	@echo "make sample-data  generate the sample orders and meter readings again"
 	@echo "make deb     make a Debian package of the release build, in .build"
 	@echo "make test    build and run the tests of everything that runs within one process"
 	@echo "make test-long  test real clusters, faults and pages with the release build; STORMO_LONG=1 adds many more rounds"
@@ -79,7 +79,7 @@ help:
 up: release
 	@$(if $(ORDERS),STORMO_FLEET_REPLAY=$(ORDERS)) STORMO_FLEET_FLIGHT_SPEED=$(FLIGHT_SPEED) STORMO_FLEET_AT_ONCE=20 STORMO_FLEET_DRONES=100 \
 	  STORMO_FLEET_ORDERS=2.3 \
-	  STORMO_ENERGY_REPLAY=$(METER) STORMO_ENERGY_REPLAY_SPEED=100000 STORMO_ENERGY_THEN_LIVE=true \
+	  $(if $(METER),STORMO_ENERGY_REPLAY=$(METER) STORMO_ENERGY_REPLAY_SPEED=100000 STORMO_ENERGY_THEN_LIVE=true,STORMO_ENERGY_SAMPLE_BUILDING=true) \
 	  STORMO_ENERGY_THRESHOLDS=$(THRESHOLDS) \
 	  exec $(RELEASE) up --speed $(SPEED) $(ARGS)
 

@@ -70,9 +70,11 @@ export function keyFigures(report) {
     const [node] = report.nodes;
     const { previous, peak, cost } = node;
     const figure = (title, value, ...notes) => el("div", { class: "figure" }, el("h3", {}, title), value, ...notes.map((note) => el("p", { class: "muted" }, note)));
-    const before = (text, isComplete = true) => `Previous period: ${text}${isComplete || text === UNKNOWN ? "" : " (incomplete)"}`;
+    const before = (text, isComplete = true) => `${report.ongoing ? "Whole previous period" : "Previous period"}: ${text}${isComplete || text === UNKNOWN ? "" : " (incomplete)"}`;
     const drawn = headline(node.kwh, "kWh");
-    drawn.append(" ", changeChip(report, node) ?? incompleteChip(node) ?? "");
+    const change = changeChip(report, node);
+    if (report.ongoing) change?.append(" so far");
+    drawn.append(" ", change ?? incompleteChip(node) ?? "");
     const price = el("p", { class: `value ${cost ? "" : "unknown"}` }, report.currency ? money(cost?.total, report.currency) : "no tariff");
     if (cost && !cost.complete) price.append(" ", el("span", { class: "chip" }, "incomplete"));
     const highest = headline(peak?.kw, "kW");
