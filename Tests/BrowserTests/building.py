@@ -10,7 +10,7 @@ import json
 import sys
 import urllib.error
 import urllib.request
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 
 from browser import Browser
 from dashboards import SIGN_IN, is_fault, wait_for
@@ -19,7 +19,7 @@ URL, PASSWORD = sys.argv[1:]
 PAGE = URL + "/dashboard/energy"
 TIMEOUT_SECONDS = 60
 # Midnight in Rome before 30 March 2024. The next day has 23 hours.
-START = datetime(2024, 3, 29, 23, tzinfo=timezone.utc)
+START = datetime(2024, 3, 29, 23, tzinfo=UTC)
 QUARTERS = 47 * 4
 MAIN, OFFICE, SERVERS = 100, 1, 11
 POWER_KW = {MAIN: 10, OFFICE: 6, SERVERS: 2}
