@@ -37,7 +37,7 @@ struct Envelope: Equatable, Sendable {
         high = max(high + (mean - high) * fading, blockHigh)
     }
 
-    private var isAtBlockBorder: Bool { count.truncatingRemainder(dividingBy: Self.blockSteps) == 0 }
+    private var isAtBlockBorder: Bool { (count / Self.blockSteps).rounded() * Self.blockSteps == count }
 }
 
 extension Envelope {

@@ -95,12 +95,14 @@ package struct FloorPatterns: Equatable, Sendable {
             return abs(finding.value - sunday.mean) + sunday.standardDeviation <= settings.patterns.leastSpread
         case .jump, .levelShift, .variability, .outlier, nil:
             let deviation = finding.value - (expected.lowerBound + expected.upperBound) / 2
-            func isNear(_ value: Double?) -> Bool {
-                value.map { abs(finding.value - $0) < abs(deviation) / 2 } ?? false
+            func isNear(_ value: Double, spread: Double) -> Bool {
+                abs(finding.value - value) < min(max(spread, abs(deviation) / 2), abs(deviation))
             }
             // A load that has just dropped to its Sunday level has failed; one that never rose has a day off.
-            let staysLow = deviation < 0 && isNear(finding.readings?.first?.value)
-            return ([place] + Self.places(like: place, isLow: staysLow)).contains { isNear(power(at: $0)?.mean) }
+            let staysLow = deviation < 0 && isNear(finding.readings?.first?.value ?? finding.value, spread: 0)
+            return ([place] + Self.places(like: place, isLow: staysLow)).compactMap(power).contains {
+                isNear($0.mean, spread: $0.standardDeviation)
+            }
         }
     }
 

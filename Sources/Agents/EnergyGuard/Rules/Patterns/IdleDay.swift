@@ -24,6 +24,8 @@ struct IdleDay: Equatable, Sendable {
     /// Set from the middle of an idle day's working hours until the load returns or the day ends.
     private(set) var isIdle = false
 
+    var isWorkingDay: Bool { workingSlots != 0 }
+
     /// The mean load of the working hours so far, and the range in which it would not be idle.
     var finding: Alert.Finding? {
         guard isIdle else { return nil }

@@ -52,14 +52,16 @@ struct SeasonProfile: Equatable, Sendable {
         means(slot: place.slot, weekdays: place.weekday < 5 ? 0..<5 : 5..<7)
     }
 
-    /// Whether the series has a strong rhythm, and similar days had about this value at about this time. A first weekend may have any
+    /// Whether the series has a rhythm, and similar days had about this value at about this time. A first weekend may have any
     /// load between the lowest one and that of a working day.
-    func isRoutine(_ value: Double, at place: Baseline.Place) -> Bool {
+    func isRoutine(_ value: Double, at place: Baseline.Place, isRhythmKnown: Bool) -> Bool {
         let known = means.filter { $0 != Self.unknown }.map { Double($0) }.sorted()
         guard let lowest = known.first, let highest = known.last else { return false }
         // A rhythm dwells near both ends of its range, while noise and spikes only touch them.
         let tail = known.count * 15 / 100
-        guard known[known.count - 1 - tail] - known[tail] > (highest - lowest) / 2 else { return false }
+        guard isRhythmKnown || known[known.count - 1 - tail] - known[tail] > (highest - lowest) / 2 else {
+            return false
+        }
         let near = (-1...1).map(place.advanced)
         var usual = near.flatMap(similarDays)
         if place.weekday >= 5, means(slot: place.slot, weekdays: [place.weekday]).isEmpty {

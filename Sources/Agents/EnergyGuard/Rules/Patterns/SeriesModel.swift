@@ -52,11 +52,14 @@ struct SeriesModel: Equatable, Sendable {
     private static let rangesBeyondMax = 3.0
     /// Similar days whose median is expected.
     private static let similarDaysMax = 5
+    /// A long closure erases the rhythm from the profile, so a working day vouches for it this many days longer.
+    private static let rhythmDaysMax = 28.0
 
     private var count = 0.0
     private var previous = 0.0
     private var (fast, medium, slow, meanChange) = (0.0, 0.0, 0.0, 0.0)
     private var (dailyMean, weeklyMean) = (0.0, 0.0)
+    private var rhythmDays = 0.0
     private var envelopes = Array(repeating: Envelope(), count: Feature.allCases.count)
     private var shapes = ShapeMemory()
     private var flatLine = FlatLine()
@@ -73,6 +76,7 @@ struct SeriesModel: Equatable, Sendable {
         drift.endDay(weekday: ended, floor: values.width * Feature.value.noiseShare)
         tolerance.endDay()
         idleDay = IdleDay(weekday: weekday, profile: profile)
+        rhythmDays = idleDay.isWorkingDay ? Self.rhythmDaysMax : max(0, rhythmDays - 1)
     }
 
     /// Lets the profile learn a value from before the first step.
@@ -98,7 +102,10 @@ struct SeriesModel: Equatable, Sendable {
             let strength = settings.models.combine(shapes: novelty - 1, extremes: extreme.excess * Self.envelopeWeight)
             surprise.score = max(0, strength / settings.threshold * settings.alertScore)
             (surprise.kind, surprise.expected) = (extreme.kind, extreme.expected)
-            if surprise.score >= settings.alertScore, profile.isRoutine(value, at: place) { surprise.score = 0 }
+            if surprise.score >= settings.alertScore, profile.isRoutine(value, at: place, isRhythmKnown: rhythmDays > 0)
+            {
+                surprise.score = 0
+            }
         }
         for measured in measurements { envelopes[measured.feature.rawValue].learn(measured.amount) }
         profile.learn(value, at: place)
@@ -193,7 +200,7 @@ extension SeriesModel: Codable {
     }
 
     func encode(to encoder: any Encoder) throws {
-        var fields: [Double?] = [count, previous, fast, medium, slow, meanChange, dailyMean, weeklyMean]
+        var fields: [Double?] = [count, previous, fast, medium, slow, meanChange, dailyMean, weeklyMean, rhythmDays]
         fields += envelopes.flatMap(\.fields) + flatLine.fields + drift.fields + tolerance.fields + idleDay.fields
         var container = encoder.container(keyedBy: CodingKeys.self)
         try PackedFields.encode(fields, to: container.superEncoder(forKey: .numbers))
@@ -208,7 +215,7 @@ extension SeriesModel: Codable {
         var fields = try PackedFields(from: container.superDecoder(forKey: .numbers))
         (count, previous, fast) = (try fields.nextKnown(), try fields.nextKnown(), try fields.nextKnown())
         (medium, slow, meanChange) = (try fields.nextKnown(), try fields.nextKnown(), try fields.nextKnown())
-        (dailyMean, weeklyMean) = (try fields.nextKnown(), try fields.nextKnown())
+        (dailyMean, weeklyMean, rhythmDays) = (try fields.nextKnown(), try fields.nextKnown(), try fields.nextKnown())
         envelopes = try envelopes.map { _ in try Envelope(&fields) }
         (flatLine, drift) = (try FlatLine(&fields), try WeeklyDrift(&fields))
         (tolerance, idleDay) = (try OutlierTolerance(&fields), try IdleDay(&fields))
