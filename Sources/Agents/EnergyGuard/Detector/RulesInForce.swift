@@ -5,12 +5,13 @@ import StormoClient
 import Synchronization
 import Wire
 
-/// The limits and silences in force. A detector reads them for each batch of readings; they are parsed when they have changed.
+/// The limits, silences and holidays in force. A detector reads them for each batch of readings; they are parsed when they have changed.
 final class RulesInForce: Sendable {
     private struct Found: Sendable {
         let rules: BuildingRules
         let thresholds: Ballot?
         let silences: Ballot?
+        let calendar: Ballot?
     }
 
     private let store: EnergyStore
@@ -33,11 +34,14 @@ final class RulesInForce: Sendable {
     }
 
     private func find() async throws(ClientError) -> Found {
-        let stored = try await pipelined([EnergyKeys.thresholds, EnergyKeys.silences], inFlightMax: 2) {
+        let keys = [EnergyKeys.thresholds, EnergyKeys.silences, EnergyKeys.calendar]
+        let stored = try await pipelined(keys, inFlightMax: keys.count) {
             key throws(ClientError) in try await self.store.client.get(key)
         }
         let known = last.withLock { $0 }
-        if let known, known.thresholds == stored[0]?.version, known.silences == stored[1]?.version { return known }
+        if let known, [known.thresholds, known.silences, known.calendar] == stored.map({ $0?.version }) {
+            return known
+        }
         var rules = known?.rules ?? BuildingRules()
         var thresholds = known?.thresholds
         if known == nil || thresholds != stored[0]?.version {
@@ -49,6 +53,7 @@ final class RulesInForce: Sendable {
         }
         let silences = store.decode(SilencesDocument.self, stored[1]?.value, EnergyKeys.silences)
         rules.silences = (silences?.silences ?? []).map(\.silence)
-        return Found(rules: rules, thresholds: thresholds, silences: stored[1]?.version)
+        if known?.calendar != stored[2]?.version { rules.calendar = store.calendar(from: stored[2]?.value) }
+        return Found(rules: rules, thresholds: thresholds, silences: stored[1]?.version, calendar: stored[2]?.version)
     }
 }

@@ -111,6 +111,8 @@ package struct AlertEngine: Sendable {
                 if reading.timestampMs < state.firstMs ?? .min {
                     evaluation.past = Observation(
                         reading, atMs: reading.timestampMs, step: nil, usualMs: nil, usedKwh: 0)
+                    evaluation.past?.isHoliday = rules.calendar.isHoliday(
+                        atMs: reading.timestampMs, zone: settings.baseline.zone)
                 }
                 // What was received before the newest reading comes again from the topic.
                 if !isHistory, received > state.clock.receivedMs ?? .max {
@@ -130,8 +132,9 @@ package struct AlertEngine: Sendable {
         let step = state.advanceRegister(to: reading, atMs: atMs)
         if step == nil, !isFirst, reading.kwh != nil { counters.doubtfulRegisters += 1 }
         let usualMs = state.clock.intervalMs ?? elapsedMs
-        let observation = Observation(
+        var observation = Observation(
             reading, atMs: atMs, step: step, usualMs: usualMs, usedKwh: state.register?.usedKwh ?? 0)
+        observation.isHoliday = rules.calendar.isHoliday(atMs: atMs, zone: settings.baseline.zone)
         let energyMs = step.map { min($0.elapsedMs, usualMs ?? $0.elapsedMs) }
         var judgements = judge(limitChecks(reading, step, rules, state), atMs: atMs, &state)
         judgements += patterns[reading.piano]?.handle(observation, energyMs: energyMs, settings: settings) ?? []
@@ -223,7 +226,7 @@ package struct AlertEngine: Sendable {
         nowMs: Int64, _ state: inout FloorState
     ) -> [Alert] {
         var alerts: [Alert] = []
-        for (type, judgement) in judgements {
+        for (type, judgement) in judgements where judgement.isBeyond || state.hasCondition(type) {
             var condition = state[type]
             let before = condition
             let change = condition.handle(
@@ -262,6 +265,7 @@ package struct AlertEngine: Sendable {
         AlertType, AlertCondition.Judgement
     )] {
         checks.map { check in
+            guard check.isBeyond || state.hasCondition(check.type) else { return (check.type, .cleared) }
             var condition = state[check.type]
             let judgement = condition.judge(check, atMs: atMs)
             if condition != state[check.type] { state[check.type] = condition }

@@ -4,6 +4,8 @@ package struct BuildingRules: Equatable, Sendable {
     package var thresholds: Thresholds
     /// What nobody wants to hear of for some time.
     package var silences: [Silence]
+    /// The days on which the building is closed.
+    package var calendar = HolidayCalendar()
 
     /// Rules with these values.
     package init(thresholds: Thresholds = Thresholds(), silences: [Silence] = []) {

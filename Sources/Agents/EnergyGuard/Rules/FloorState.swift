@@ -58,6 +58,11 @@ package struct FloorState: Equatable, Codable, Sendable {
         set { allConditions[type] = newValue }
     }
 
+    /// Whether anything is remembered of an alert type. Most readings need no more than this, and a condition is large to copy.
+    func hasCondition(_ type: AlertType) -> Bool {
+        conditions.keys.contains(type) || addedConditions?.keys.contains(type) == true
+    }
+
     /// The alerts with anything to remember.
     package var alertTypes: [AlertType] { AlertType.allCases.filter(allConditions.keys.contains) }
 

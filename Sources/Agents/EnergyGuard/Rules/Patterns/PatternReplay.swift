@@ -14,10 +14,12 @@ package struct PatternReplay: Sendable {
     private var series = LearnedSeries()
     private var receivedMs = Int64.min
 
-    /// A floor of which nothing is known, in a building with these rules.
-    package init(settings: EnergySettings, rules: BuildingRules = BuildingRules()) {
+    /// A floor of which nothing is known, in a building with these holidays and without limits.
+    package init(settings: EnergySettings, calendar: HolidayCalendar = HolidayCalendar()) {
         var settings = settings
         (settings.reading.kw, settings.reading.earliestMs) = (Self.values, 0)
+        var rules = BuildingRules(thresholds: Thresholds(standard: FloorThresholds()))
+        rules.calendar = calendar
         (self.settings, self.rules) = (settings, rules)
         engine = AlertEngine(settings: settings)
         baseline = Baseline(zoneName: settings.baseline.zone.name)
