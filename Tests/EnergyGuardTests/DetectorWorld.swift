@@ -36,9 +36,7 @@ struct DetectorWorld {
     init(seed: UInt64 = 1) { random = SplitMix64(seed: seed) }
 
     mutating func publish(_ readings: [Reading], receivedMs: Int64? = nil, importRevision: String? = nil) {
-        let headers = [EnergyTopics.archivedHeader, EnergyTopics.importHeader].compactMap { name in
-            importRevision.map { Record.Header(name: name, value: Array($0.utf8)) }
-        }
+        let headers = importRevision.map(EnergyTopics.headers(ofImport:)) ?? []
         for reading in readings {
             nowMs = max(nowMs, receivedMs ?? reading.timestampMs)
             let record = Record(

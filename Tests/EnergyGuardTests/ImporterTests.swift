@@ -100,7 +100,9 @@ import Wire
         let first = try await importer.run(file(hours: 0...6, kw: 2))
         let keys = cluster.keys(prefix: "")
         let second = try await importer.run(file(hours: 0...6, kw: 2))
-        #expect(!first.isRepeated && second.isRepeated && second.document == first.document && first.published == 7)
+        #expect(
+            !first.isRepeated && second.isRepeated && second.document == first.document && first.document.published == 7
+        )
         #expect(cluster.keys(prefix: "") == keys && target.evaluated.withLock { $0.count } == 7)
         #expect(try await consumption() == [2, 2, 2, 2, 2, 2])
         #expect(try await listed().map { [$0.name, $0.floors[0].to] } == [["meter.csv", "2026-04-01T03:00:00Z"]])
@@ -226,6 +228,16 @@ import Wire
         #expect(try await listed().map { $0.floors.map(\.floor) } == [[2]])
         #expect(try await !importer.run(both).isRepeated)
         #expect(try await consumption(hours: 0..<1) == [2])
+    }
+
+    @Test func `a day takes any number of files with hours of their own`() async throws {
+        for index in (Int64(0)..<72).reversed() {
+            let ends = [0, 1].map {
+                Reading(piano: 1, kwh: Double($0), timestampMs: Self.startMs + (index + $0) * 100_000)
+            }
+            _ = try await importer.run(file([ends]))
+        }
+        #expect(try await consumption(hours: 0..<2) == [36, 36])
     }
 
     @Test func `rows that are months apart count in a month that has none`() async throws {

@@ -59,14 +59,14 @@ class Caller:
 
 
 def operations(document):
-    """Method, path with made-up parameters, and whether there is a body; streams and changes of the ring are left out."""
+    """Method, path with made-up parameters, and whether there is a JSON body; streams and changes of the ring are left out."""
     for path, methods in document["paths"].items():
         for method, operation in methods.items():
             if path.startswith("/sharding/") or path == "/login":
                 continue
             if "text/event-stream" in operation["responses"].get("200", {}).get("content", {}):
                 continue
-            yield method.upper(), path, "requestBody" in operation
+            yield method.upper(), path, "application/json" in operation.get("requestBody", {}).get("content", {})
 
 
 def json_suite(caller, document, folder):

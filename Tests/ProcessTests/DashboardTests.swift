@@ -7,7 +7,7 @@ extension ProcessTests {
     /// The pages of `stormo up` in a browser.
     @Suite struct DashboardTests {
         private static let project = URL(filePath: #filePath).appending(path: "../../..").standardized.path
-        private static let hasBrowser = ["chromium", "chromium-browser", "google-chrome"].contains {
+        static let hasBrowser = ["chromium", "chromium-browser", "google-chrome"].contains {
             FileManager.default.isExecutableFile(atPath: "/usr/bin/\($0)")
         }
 

@@ -2,6 +2,7 @@ import ArgumentParser
 import CommandKit
 import EnergyGuardRules
 import Settings
+import Synchronization
 import Tables
 
 extension MeterFileOptions.Stamps: ExpressibleByArgument {}
@@ -27,6 +28,7 @@ struct EnergyImportCommand: AsyncParsableCommand {
     @Option(help: "Time zone of the building's days, and of times without an offset, as in Europe/Rome.")
     var timeZone = "UTC"
     @Flag(help: "Print what was understood and the readings, and publish nothing.") var dryRun = false
+    @Option(help: "The import that this file corrects, as `stormo energy imports` lists it.") var replace: String?
     @Option(help: "Column with the floor's number. Default: piano or floor.") var floorColumn: String?
     @Option(help: "Column with the time, or those with date and time, as in Date+Time.") var time: String?
     @Option(help: "Column with the energy register, or none to sum the power instead.") var energy: String?
@@ -112,15 +114,16 @@ struct EnergyImportCommand: AsyncParsableCommand {
             while let batch = try readings.next(), FeedImport.print(batch) {}
             return report
         }
-        report.published = try await EnergySession(flags).run { store in
-            var (readings, published) = (meterFile.readings(), 0)
-            while let batch = try readings.next() {
-                try await store.publishPatiently(batch)
-                published += batch.count
-                try await store.letDetectorsCatchUp()
+        let imported = ImportFile(meterFile, name: name)
+        let total = imported.parts.reduce(0) { $0 + $1.readings }
+        let result = try await EnergySession(flags).run { store in
+            let status = Mutex(LiveLine(isPatient: true))
+            defer { status.withLock { $0.clear() } }
+            return try await store.importer.run(imported, replacing: replace) { count in
+                status.withLock { $0.show("\(count) of \(total) readings published", change: nil) }
             }
-            return published
         }
+        (report.published, report.import, report.repeated) = (result.document.published, result.id, result.isRepeated)
         return report
     }
 
@@ -131,6 +134,7 @@ struct EnergyImportCommand: AsyncParsableCommand {
         case .file(let source): return try await importFile(source, options)
         case .feed(let opened): feed = opened
         }
+        guard replace == nil else { throw ValidationError("--replace takes a file, and standard input is a feed") }
         let (report, past) =
             dryRun ? try await feed.run(nil) : try await EnergySession(flags).run { try await feed.run($0) }
         guard let past else { return report }

@@ -8,12 +8,22 @@ struct ImportReport: Encodable, Sendable {
     var withoutRegister = 0
     /// Nil for a feed.
     var summary: MeterFileSummary?
+    /// The import's id, and whether it had the same readings before; both are nil for a feed.
+    var `import`: String?
+    var repeated: Bool?
 
     var isWhole: Bool { skipped == 0 && withoutRegister == 0 }
 
     var lines: [String] {
         let partly = withoutRegister > 0 ? " (\(withoutRegister) without a register)" : ""
-        return ["\(published) readings published\(partly), \(skipped) lines skipped"]
+        let counts = "\(published) readings published\(partly), \(skipped) lines skipped"
+        guard let id = self.import else { return [counts] }
+        return [
+            counts,
+            repeated == true
+                ? "nothing has changed: import \(id) has the same readings"
+                : "this is import \(id); `stormo energy imports undo \(id)` takes it back",
+        ]
     }
 
     /// The report of a feed, followed by that of the file made of its past lines.

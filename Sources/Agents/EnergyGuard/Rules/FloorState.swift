@@ -86,6 +86,7 @@ package struct FloorState: Equatable, Codable, Sendable {
         register = nil
     }
 
+    /// Whether the readings of an import's revision must be skipped.
     package func isUndone(revision: String) -> Bool { undoneRevisions?.contains(revision) == true }
 
     /// Ignores an import's readings from now on. If the newest reading is one of them, the order of readings and the alerts start

@@ -4,49 +4,6 @@ package import StormoClient
 import Wire
 
 extension EnergyStore {
-    /// Stores readings from before their floors' newest, whose register an import has summed up. That register has its own
-    /// origin, so it is kept apart from the meter's, and only fills in what the meter's samples know less well.
-    /// - Returns: the keys of the days that have ``SampleDay/filesMax`` files already, and did not take this one.
-    func archive(fileReadings readings: [Reading]) async throws(ClientError) -> [Key] {
-        let register = SampleDay.filePrefix + EnergyTime.text(EnergyTime.nowMs())
-        var full: [Key] = []
-        for (floor, readings) in Dictionary(grouping: readings, by: \.piano) {
-            full += try await archive(
-                RegisterSamples(
-                    readings.compactMap { reading in reading.kwh.map { .init(atMs: reading.timestampMs, kwh: $0) } }),
-                of: register, floor: floor,
-                generation: detectorDocument(floor: floor)?.state.removedMs)
-        }
-        return full
-    }
-
-    /// Merges samples into a floor's stored days. Repeating the call changes nothing.
-    /// - Returns: the keys of the days that have no room for the register. The meter's own register always has room.
-    @discardableResult
-    func archive(_ samples: RegisterSamples, of register: String, floor: Int, generation: Int64?)
-        async throws(ClientError) -> [Key]
-    {
-        let days = Dictionary(grouping: samples.samples) { CivilTime.floorDivide($0.atMs, CivilTime.dayMs) }
-        let full = try await pipelined(Array(days), inFlightMax: settings.sampleDaysInFlightMax) {
-            day, samples throws(ClientError) -> Key? in
-            let key = EnergyKeys.samples(floor: floor, atMs: day * CivilTime.dayMs)
-            var (isKnownVersion, hasRoom) = (true, true)
-            try await client.update(key, attemptsMax: settings.casAttemptsMax) { stored in
-                let known = decode(SampleDay.self, stored?.value, key)
-                isKnownVersion = known?.isKnownVersion ?? true
-                guard isKnownVersion, known?.generation ?? 0 <= generation ?? 0 else { return .keep }
-                var merged =
-                    known.flatMap { $0.generation == generation ? $0 : nil } ?? SampleDay(generation: generation)
-                hasRoom = merged.merge(RegisterSamples(samples), into: register)
-                guard merged != known, let value = bytes(of: merged) else { return .keep }
-                return .set(value)
-            }
-            guard isKnownVersion else { throw Self.laterVersion(key) }
-            return hasRoom ? nil : key
-        }
-        return full.compactMap(\.self)
-    }
-
     static func laterVersion(_ key: Key) -> ClientError {
         .refused(.wrongVersion, "a later release wrote \(key): upgrade this process")
     }

@@ -41,10 +41,8 @@ package struct EnergyStore: Sendable {
     /// `outcomeUnknown` some of them may be in the topic, after any other error none is.
     ///
     /// Old ones are marked as history, of which nobody is notified; a replay (`isReplay`) pretends to be the present. The
-    /// detector takes no samples from readings that are `archived` already.
-    package func publish(
-        _ readings: [Reading], isReplay: Bool = false, archived: Bool = false, importRevision: String? = nil
-    )
+    /// readings of a file name their `importRevision`, and the detector takes no samples from them.
+    package func publish(_ readings: [Reading], isReplay: Bool = false, importRevision: String? = nil)
         async throws(ClientError)
     {
         var records: [Record] = []
@@ -52,11 +50,7 @@ package struct EnergyStore: Sendable {
         // When they were received: a meter's own clock may be wrong.
         let nowMs = EnergyTime.nowMs()
         let history = [Record.Header(name: EnergyTopics.historyHeader, value: [])]
-        var marks =
-            archived || importRevision != nil ? [Record.Header(name: EnergyTopics.archivedHeader, value: [])] : []
-        if let importRevision {
-            marks.append(.init(name: EnergyTopics.importHeader, value: Array(importRevision.utf8)))
-        }
+        let marks = importRevision.map(EnergyTopics.headers(ofImport:)) ?? []
         for reading in Self.distinct(readings.sorted { $0.timestampMs < $1.timestampMs }) {
             records.append(
                 Record(
@@ -84,10 +78,10 @@ package struct EnergyStore: Sendable {
 
     /// Publishes readings however long the cluster does not answer; some may be published twice, which changes nothing. Throws what the
     /// cluster refuses for good.
-    package func publishPatiently(_ readings: [Reading], archived: Bool = false) async throws {
+    package func publishPatiently(_ readings: [Reading]) async throws {
         let refusal: ClientError? = try await untilReachable(pausesMs: settings.pausesMs, logger) {
             () throws(ClientError) in
-            do throws(ClientError) { try await publish(readings, archived: archived) } catch {
+            do throws(ClientError) { try await publish(readings) } catch {
                 guard case .refused(let code, _) = error, code.isPermanent else { throw error }
                 return error
             }

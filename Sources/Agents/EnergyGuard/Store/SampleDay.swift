@@ -6,12 +6,9 @@ struct SampleDay: Equatable, Sendable, Codable {
     static let imported = "import"
     /// The register of energy fed into the grid.
     private static let exported = "export"
-    /// Precedes the time of the import in the name of a file's own register.
-    static let filePrefix = "file:"
-    /// Files that a day keeps, at up to 4 KB each.
-    static let filesMax = 64
-    /// The newest files are kept even if a newer one repeats them.
-    private static let filesMin = 8
+    /// Precedes the time of the import in the name of a file's summed register. Such registers are read and preserved, and no new ones
+    /// are written: see ``ImportMonth``.
+    private static let filePrefix = "file:"
     private static let currentVersion = 1
 
     private var version = currentVersion
@@ -53,23 +50,5 @@ struct SampleDay: Equatable, Sendable, Codable {
         if !merged.drawn.samples.isEmpty { registers[Self.imported] = merged.drawn }
         if !merged.exported.samples.isEmpty { registers[Self.exported] = merged.exported }
         if !merged.power.samples.isEmpty { power = merged.power }
-    }
-
-    /// Adds samples, and drops old files that a newer one repeats. Returns false and changes nothing if too many files would remain.
-    mutating func merge(_ samples: RegisterSamples, into register: String) -> Bool {
-        var day = self
-        day.registers[register, default: RegisterSamples()].merge(samples)
-        var newer: [Set<Int64>] = []
-        for name in day.files {
-            let quarters = day.registers[name]?.quarters ?? []
-            if newer.count >= Self.filesMin, newer.contains(where: quarters.isSubset) {
-                day.registers[name] = nil
-            } else {
-                newer.append(quarters)
-            }
-        }
-        guard newer.count <= Self.filesMax else { return false }
-        self = day
-        return true
     }
 }

@@ -8,11 +8,14 @@ package enum EnergyFlow: Sendable {
 
 /// Everything of a meter's readings that consumption is computed from.
 package struct MeterSamples: Equatable, Sendable, Codable {
+    /// The register of energy drawn from the grid.
     package var drawn: RegisterSamples
+    /// The register of energy fed into the grid.
     package var exported: RegisterSamples
     /// The power of readings that have no register of drawn energy.
     package var power: PowerSamples
 
+    /// Creates a collection; a kind that is nil has no samples.
     package init(drawn: RegisterSamples? = nil, exported: RegisterSamples? = nil, power: PowerSamples? = nil) {
         self.drawn = drawn ?? RegisterSamples()
         self.exported = exported ?? RegisterSamples()
@@ -26,6 +29,7 @@ package struct MeterSamples: Equatable, Sendable, Codable {
         power = PowerSamples(parts.flatMap(\.power.samples))
     }
 
+    /// The register of one direction.
     package subscript(flow: EnergyFlow) -> RegisterSamples { flow == .drawn ? drawn : exported }
 
     /// The number of samples of all kinds.

@@ -1,6 +1,8 @@
 /// A meter's energy by quarter of an hour. Both lists ascend, and leave out the quarters of which nothing is known.
 package struct MeterQuarters: Equatable, Sendable {
+    /// Energy drawn from the grid.
     package var drawn: [QuarterEnergy]
+    /// Energy fed into the grid; empty for a meter that does not export.
     package var exported: [QuarterEnergy]
 
     package init(drawn: [QuarterEnergy] = [], exported: [QuarterEnergy] = []) {

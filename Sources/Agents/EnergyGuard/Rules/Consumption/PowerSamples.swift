@@ -6,6 +6,7 @@ import Wire
 /// Each minute keeps its first and last sample, so the result depends only on the set of samples inserted, never on their order or
 /// repetition. It is exact for a meter that reports every 30 s or less often.
 package struct PowerSamples: Equatable, Sendable {
+    /// The net power at one moment.
     package struct Sample: Comparable, Hashable, Sendable {
         /// Milliseconds since 1970.
         package let atMs: Int64
@@ -48,6 +49,7 @@ extension PowerSamples: Codable {
         try PackedSeries([samples.map { Double($0.atMs) }, samples.map(\.kw)]).encode(to: encoder)
     }
 
+    /// Refuses series that hold anything else.
     package init(from decoder: any Decoder) throws {
         let series = try PackedSeries.timed(from: decoder, count: 2, expected: "times and powers")
         self.init(zip(series[0], series[1]).map { Sample(atMs: Int64($0), kw: $1) })

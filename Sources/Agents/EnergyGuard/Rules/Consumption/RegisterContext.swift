@@ -10,6 +10,7 @@ package struct RegisterContext: Sendable {
 
     package init() {}
 
+    /// Whether a further day could still change the result within the range.
     package var needsMore: Bool { values.count <= Self.movingDays && days < Self.daysMax }
 
     /// Counts a day outside the range. One without a register has no fault to explain, and counts like one on which it has moved.

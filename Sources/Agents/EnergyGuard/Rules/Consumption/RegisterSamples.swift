@@ -34,9 +34,6 @@ package struct RegisterSamples: Equatable, Sendable {
     /// The retained samples in ascending order.
     package private(set) var samples: [Sample] = []
 
-    /// The quarters of an hour that have a sample, counted from 1970.
-    package var quarters: Set<Int64> { Set(samples.map(\.quarter)) }
-
     /// Collects samples, given in any order.
     package init(_ samples: some Sequence<Sample> = []) {
         for sample in samples.sorted() { insert(sample) }
@@ -92,6 +89,7 @@ extension RegisterSamples: Codable {
         try PackedSeries([samples.map { Double($0.atMs) }, samples.map(\.kwh), samples.map(\.kw)]).encode(to: encoder)
     }
 
+    /// Refuses series that hold anything else.
     package init(from decoder: any Decoder) throws {
         let series = try PackedSeries.timed(from: decoder, count: 3, expected: "times, registers and powers")
         self.init(series[0].indices.map { Sample(atMs: Int64(series[0][$0]), kwh: series[1][$0], kw: series[2][$0]) })

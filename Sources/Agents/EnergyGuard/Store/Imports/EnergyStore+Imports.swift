@@ -22,6 +22,13 @@ extension EnergyStore {
     }
 }
 
+extension EnergyTopics {
+    /// The headers of the readings in an import's revision.
+    static func headers(ofImport revision: String) -> [Record.Header] {
+        [.init(name: archivedHeader, value: []), .init(name: importHeader, value: Array(revision.utf8))]
+    }
+}
+
 extension EnergyStore: ImportTarget {
     func evaluate(_ readings: [Reading], revision: String) async throws(ClientError) {
         try await publish(readings, importRevision: revision)
@@ -39,7 +46,8 @@ extension EnergyStore: ImportTarget {
     func forget(revision: String, floor: Int, remaining: ClosedRange<Int64>?, isOnlyImport: Bool)
         async throws(ClientError)
     {
-        let (newest, live) = (try await latest(floor: floor), try await liveSpan(floor: floor))
+        let newest = try await latest(floor: floor)
+        let live = try await liveSpan(floor: floor)
         let isOnlyData = isOnlyImport && newest == nil && live == nil
         let key = EnergyKeys.detector(floor: floor)
         var state = FloorState()

@@ -27,7 +27,7 @@ struct ImportListing: Equatable, Sendable, Encodable {
     }
 
     private enum CodingKeys: String, CodingKey {
-        case id, name, state, readings, published, floors
+        case id, name, state, readings, published, floors, repeated, warnings
         case importedAt = "imported_at"
     }
 
@@ -41,6 +41,9 @@ struct ImportListing: Equatable, Sendable, Encodable {
     let readings: Int
     let published: Int
     let floors: [Floor]
+    /// Only the response to an upload has these.
+    var repeated: Bool?
+    var warnings: [String]?
 
     /// Returns nil for an import of which no file has been committed. Times are written as the clocks of `zone` show them.
     init?(_ document: ImportDocument, zone: CivilZone, nowMs: Int64) {

@@ -47,7 +47,7 @@ struct ImportedHistory: Sendable {
     }
 
     /// Removes a revision's readings of one floor, and restores those that they have hidden.
-    func remove(_ part: ImportPart, revision: String) async throws(ClientError) {
+    func remove(_ part: ImportPart, revision: String, progress: (Int) -> Void) async throws(ClientError) {
         let latest = EnergyKeys.latest(floor: part.floor)
         try await remove(revision, from: latest, cluster.get(latest, consistency: .quorum))
         let last = EnergyKeys.reading(floor: part.floor, timestampMs: part.span.upperBound)
@@ -59,6 +59,7 @@ struct ImportedHistory: Sendable {
             _ = try await pipelined(page.items.filter { $0.key <= last }, inFlightMax: settings.inFlightMax) {
                 item throws(ClientError) in try await remove(revision, from: item.key, VersionedValue(item.cell))
             }
+            progress(page.items.count)
             after = page.resumeAfter
         }
     }

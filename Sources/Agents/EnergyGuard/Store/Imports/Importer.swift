@@ -4,17 +4,6 @@ import Logging
 import StormoClient
 import Wire
 
-/// A file that has been read and understood.
-struct ImportFile: Sendable {
-    let name: String
-    let parts: [ImportPart]
-    /// Whether its registers were integrated from instantaneous power.
-    var isFromPower = false
-    /// Starts a pass over the readings. The function that it returns yields batches, floor by floor and in the order of time, and
-    /// then nil.
-    let readings: @Sendable () -> () throws -> [Reading]?
-}
-
 /// The outcome of an import that has succeeded.
 struct ImportResult: Sendable {
     let document: ImportDocument
@@ -22,13 +11,6 @@ struct ImportResult: Sendable {
     let isRepeated: Bool
 
     var id: String { document.id }
-    var published: Int { document.published }
-
-    var sentence: String {
-        isRepeated
-            ? "nothing has changed: import \(id) has the same readings"
-            : "this is import \(id); `stormo energy imports undo \(id)` takes it back"
-    }
 }
 
 /// Why an import or an undo was refused. Nothing has changed.
@@ -122,11 +104,11 @@ struct Importer: Sendable {
         }
     }
 
-    /// Undoes an import, or finishes undoing it.
-    func undo(id: String) async throws {
+    /// Undoes an import, or finishes undoing it. `progress` receives the size of each page of the history that it has checked.
+    func undo(id: String, progress: @escaping @Sendable (Int) -> Void = { _ in }) async throws {
         guard try await catalog.document(id: id) != nil else { throw ImportError.unknown(id: id) }
         let document = try await catalog.change(id: id) { $0.undo() }
-        do { try await deleteRetired(of: document) } catch let error as ClientError {
+        do { try await deleteRetired(of: document, progress) } catch let error as ClientError {
             throw ClientError.outcomeUnknown(
                 "import \(id) no longer counts as consumption, but some of its history remains; undo it again (\(error))"
             )
@@ -260,21 +242,25 @@ struct Importer: Sendable {
         throw ImportError.overtaken(id: id)
     }
 
-    private func deleteRetired(of document: ImportDocument) async throws {
+    private func deleteRetired(of document: ImportDocument, _ progress: @escaping @Sendable (Int) -> Void = { _ in })
+        async throws
+    {
         for revision in document.retired {
-            try await delete(revision, of: document.id)
+            try await delete(revision, of: document.id, progress)
             try await retrying { try await catalog.change(id: document.id) { $0.noteDeleted(revision.id) } }
         }
     }
 
     /// Deletes all data of a revision that does not count.
-    private func delete(_ revision: ImportRevision, of id: String) async throws {
+    private func delete(
+        _ revision: ImportRevision, of id: String, _ progress: @escaping @Sendable (Int) -> Void = { _ in }
+    ) async throws {
         _ = try await pipelined(revision.parts, inFlightMax: Self.floorsInFlightMax) { part in
             try await retrying {
                 let names = try await catalog.names(floor: part.floor)
                 try await catalog.delete(names.filter { $0.revision == revision.id })
                 guard revision.wasCommitted else { return }
-                try await history.remove(part, revision: revision.id)
+                try await history.remove(part, revision: revision.id, progress: progress)
                 let others = try await catalog.documents(committing: names.filter { $0.revision != revision.id })
                 let spans = others.map { $0.current?.parts.first { $0.floor == part.floor }?.span }
                 try await target.forget(

@@ -1,0 +1,171 @@
+// The panel that imports a file: choose or drop it, check the preview, and import it or replace an earlier import.
+
+import { send } from "./api.js";
+import { el } from "./dom.js";
+import { number } from "./format.js";
+import { announceChange, floorLink, importList } from "./energy-import-list.js";
+import { note, previewNodes, refusalNode } from "./energy-import-preview.js";
+
+/** The gateway's limit. */
+const FILE_MIB_MAX = 64;
+
+/** The options that are worked out from the file unless they are given: name, label and an example. */
+const OPTIONS = [
+    ["time", "Time column", "Date+Time"], ["energy", "Register column", "Total:Wh"],
+    ["usage", "Energy per interval", "Usage:kWh"], ["mean-power", "Mean power per interval", "Demand:kW"],
+    ["power", "Power column", "P:W"], ["export", "Export column", ""], ["current", "Current column", ""],
+    ["voltage", "Voltage column", ""], ["nominal-voltage", "Nominal voltage", "230"],
+    ["floor-column", "Floor column", ""], ["unit", "Unit", "kWh"], ["every", "Interval length", "15m"],
+    ["stamps", "Times mark the", "start or end"], ["decimal", "Decimal mark", "point or comma"],
+    ["select", "Only the rows of", ""], ["sheet", "Sheet", ""],
+];
+
+function field(label, attributes) {
+    return el("label", { class: "field" }, label, el("input", { autocomplete: "off", spellcheck: "false", ...attributes }));
+}
+
+function working(text) {
+    return note("", el("p", {}, text), el("progress", { "aria-label": text }));
+}
+
+export function mount(element) {
+    document.head.append(el("link", { rel: "stylesheet", href: new URL("energy-import.css", import.meta.url) }));
+    let file = null;
+    /** The import that the file corrects, or null. */
+    let replaced = null;
+    /** The answers to the reader's questions that have no field, by option. */
+    const decisions = new Map();
+    /** Cancels the preview in progress. */
+    let previewing = null;
+    let isImporting = false;
+
+    const chooser = el("input", { type: "file", class: "visually-hidden" });
+    const prompt = el("strong");
+    const drop = el("label", { class: "import-drop" }, chooser, prompt,
+        el("span", { class: "muted" }, `CSV, Excel, JSON Lines, NEM12 or Green Button, up to ${FILE_MIB_MAX} MiB`));
+    const zones = el("datalist", { id: "import-zones" }, ...Intl.supportedValuesOf("timeZone").map((value) => el("option", { value })));
+    const form = el("form", {},
+        el("div", { class: "import-fields" },
+            field("Floor", { name: "floor", type: "number", min: 0, step: 1 }),
+            field("Time zone of the file", { name: "time-zone", list: zones.id }), zones),
+        el("details", {}, el("summary", {}, "Columns and other options"),
+            el("div", { class: "import-fields" }, ...OPTIONS.map(([name, label, placeholder]) => field(label, { name, placeholder })))));
+    const result = el("div", { class: "import-preview", "aria-live": "polite" });
+    const submit = el("button", { type: "button", class: "primary", on: { click: store } });
+    const cancel = el("button", { type: "button", on: { click: () => reset() } }, "Cancel");
+    const list = importList({ onPage: showPage, onReplace: beginReplacing });
+    const panel = el("div", { class: "import" }, drop, form, result, el("div", { class: "import-actions" }, submit, cancel), list.node);
+
+    /** Shows nodes under the form, and the controls that apply. */
+    function show(nodes, canImport = false) {
+        result.replaceChildren(...nodes);
+        const invitation = replaced ? `Drop the file that replaces ${replaced.name}, or choose it` : "Drop a file here, or choose one";
+        prompt.textContent = file?.name ?? invitation;
+        submit.textContent = replaced ? `Replace ${replaced.name}` : "Import";
+        submit.hidden = !canImport;
+        cancel.hidden = isImporting || (!file && !replaced);
+        form.inert = drop.inert = isImporting;
+    }
+
+    function forgetOptions() {
+        decisions.clear();
+        for (const [name] of OPTIONS) form.elements[name].value = "";
+    }
+
+    function reset(...nodes) {
+        previewing?.abort();
+        file = replaced = null;
+        forgetOptions();
+        show(nodes);
+    }
+
+    async function upload(method, path, parameters, signal) {
+        const given = [...new FormData(form), ...decisions, ...Object.entries(parameters)].filter(([, value]) => value !== "");
+        const headers = { "Content-Type": "application/octet-stream" };
+        return (await send(`${path}?${new URLSearchParams(given)}`, { method, headers, body: file, signal })).json();
+    }
+
+    function decide({ option, value }) {
+        if (form.elements[option]) form.elements[option].value = value;
+        else decisions.set(option, value);
+        preview();
+    }
+
+    async function preview() {
+        if (!file) return;
+        previewing?.abort();
+        if (file.size > FILE_MIB_MAX * 2 ** 20) {
+            return show([note("bad", `The file is over ${FILE_MIB_MAX} MiB. The command "stormo energy import" takes larger ones.`)]);
+        }
+        const { signal } = previewing = new AbortController();
+        show([working(`Reading ${file.name}…`)]);
+        try {
+            const summary = await upload("POST", "/imports/preview", {}, signal);
+            if (!signal.aborted) show(previewNodes(summary), true);
+        } catch (problem) {
+            if (!signal.aborted) show([refusalNode(problem, decide)]);
+        }
+    }
+
+    function choose(files) {
+        if (isImporting || files.length === 0) return;
+        if (files.length > 1) return show([note("bad", "Drop one file at a time.")]);
+        if (file) forgetOptions();
+        file = files[0];
+        // The same file can then be chosen again after it was corrected.
+        chooser.value = "";
+        preview();
+    }
+
+    async function store() {
+        isImporting = true;
+        show([working(`Importing ${file.name}…`)]);
+        try {
+            const [method, path] = replaced ? ["PUT", `/imports/${replaced.id}`] : ["POST", "/imports"];
+            const item = await upload(method, path, { name: file.name });
+            isImporting = false;
+            const text = item.repeated
+                ? `Nothing has changed: the same readings were imported from ${item.name}. `
+                : `Imported ${number(item.readings)} readings from ${item.name}. `;
+            const { floor } = item.floors[0];
+            reset(note("good", el("p", {}, text, floorLink(floor, `Show floor ${floor}`))));
+            announceChange(item);
+        } catch (problem) {
+            isImporting = false;
+            show([refusalNode(problem, decide)], problem.status !== 422);
+        }
+        list.renew();
+    }
+
+    function beginReplacing(item) {
+        if (isImporting) return;
+        reset();
+        replaced = item;
+        form.elements.floor.value = item.floors.length === 1 ? item.floors[0].floor : "";
+        show([]);
+        drop.scrollIntoView({ block: "nearest" });
+        chooser.focus();
+    }
+
+    function showPage(page) {
+        form.elements["time-zone"].defaultValue = page.time_zone;
+        const running = page.items.find((item) => item.state === "publishing" && item.name === file?.name);
+        if (isImporting && running) Object.assign(result.querySelector("progress"), { max: running.readings, value: running.published });
+    }
+
+    chooser.addEventListener("change", () => choose([...chooser.files]));
+    form.addEventListener("change", preview);
+    form.addEventListener("submit", (event) => event.preventDefault());
+    panel.addEventListener("dragover", (event) => {
+        event.preventDefault();
+        panel.toggleAttribute("data-dragging", true);
+    });
+    panel.addEventListener("dragleave", () => panel.toggleAttribute("data-dragging", false));
+    panel.addEventListener("drop", (event) => {
+        event.preventDefault();
+        panel.toggleAttribute("data-dragging", false);
+        choose([...event.dataTransfer.files]);
+    });
+    show([]);
+    element.append(panel);
+}

@@ -1,0 +1,24 @@
+import Foundation
+import Testing
+
+extension ProcessTests {
+    /// Imports of meters' files in `stormo up`.
+    @Suite struct ImportTests {
+        private static let script = URL(filePath: #filePath).appending(path: "../../BrowserTests/imports.py")
+
+        @Test(.enabled(if: DashboardTests.hasBrowser, "no chromium: install Debian's package chromium"))
+        func `files are imported, replaced and undone by command, over HTTP and on the page`() async throws {
+            let directory = try TestDirectory()
+            let (port, data) = (try FreePorts.take(1)[0], directory.newPath("data"))
+            let up = try StormoProcess(
+                "up", ["up", "--apps", "energy", "--data", data, "--http", "\(port)"], log: directory.newPath("up.log"))
+            try await eventually("the gateway is ready", [up]) {
+                try await HTTPCaller(port: port).call("GET", "/ready").status == 200
+            }
+            let arguments = [Self.script.standardized.path, "http://127.0.0.1:\(port)", StormoProcess.binary, data]
+            try await runCommand(["/usr/bin/python3"] + arguments, in: directory, within: 150)
+            up.signal(SIGINT)
+            #expect(try await up.waitForExit() == .code(0), "\(up.logTail())")
+        }
+    }
+}
