@@ -11,7 +11,7 @@ extension ProcessTests {
             let corpus = try #require(Self.corpus)
             let directory = try TestDirectory()
             let scored = try await runStormo(
-                ["energy", "score", "--nab", corpus, "--detections", "-o", "json"], in: directory)
+                ["energy", "score", "--nab", corpus, "--detections", "-o", "json"], in: directory, within: 120)
             struct Report: Decodable {
                 struct Selection: Decodable, Equatable {
                     let models: String

@@ -21,7 +21,7 @@ export function mount(element) {
     const dates = el("textarea", { rows: 4, spellcheck: "false", placeholder: "2026-12-08 Name\n2026-12-24..2027-01-06 Winter closure" });
     const clear = el("button", { type: "button", on: { click: clearAll } }, "Remove all");
     const controls = el(
-        "fieldset", { class: "calendar-controls" },
+        "div", { class: "calendar-controls" },
         el("label", { class: "field" }, "Replace with a file (iCalendar or a list of dates)", file),
         el("label", { class: "field" }, "Or edit the dates, one date or range on each line", dates),
         el("p", {}, el("button", { type: "button", class: "primary", on: { click: saveDates } }, "Save dates"), " ", clear));
@@ -37,7 +37,7 @@ export function mount(element) {
         const count = holidays.length === 1 ? "1 day is" : `${holidays.length.toLocaleString()} days are`;
         const state = holidays.length === 0
             ? "No holidays are set. A working day at the weekend's load raises an alert."
-            : `${count} marked, until ${holidays.at(-1).date}. They raise no idle alert and are not learned.`;
+            : `${count} marked, until ${holidays.at(-1).date}. A holiday raises no idle alert and is not learned.`;
         summary.textContent = [state, ...calendar.notes].join(" ");
         const years = [...new Set(holidays.map(({ date }) => date.slice(0, 4)))];
         const thisYear = String(new Date(serverNow()).getFullYear());
@@ -57,14 +57,14 @@ export function mount(element) {
 
     /** Runs a request that returns the calendar, with the form disabled meanwhile. */
     async function act(request) {
-        controls.disabled = true;
+        controls.inert = true;
         error.textContent = "";
         try {
             show(await request());
         } catch (problem) {
             error.textContent = [problem.title ?? problem.message, problem.detail].filter(Boolean).join(": ");
         }
-        controls.disabled = false;
+        controls.inert = false;
     }
 
     async function uploadFile() {
