@@ -1,6 +1,8 @@
 import Foundation
 import Testing
 
+@testable import Stormo
+
 extension ProcessTests {
     /// Imports of meters' files in `stormo up`.
     @Suite struct ImportTests {

@@ -12,8 +12,8 @@ const SHOWN_MAX = 1_000;
 const RENEW_MS = 2_000;
 
 /** The date and time of the building's clocks, as the gateway has written them. */
-function clockText(time) {
-    return time.slice(0, 16).replace("T", "\u00a0");
+function clockNode(time) {
+    return el("time", { datetime: time }, time.slice(0, 16).replace("T", " "));
 }
 
 /** A link to a floor's consumption. */
@@ -79,9 +79,9 @@ export function importList({ onPage, onReplace }) {
         return el("tr", { data: { import: item.id } },
             el("td", {}, `${item.name} `, stateNode(item)),
             cell("Floor", floors.length === 1 ? floorLink(floors[0].floor, `${floors[0].floor}`) : `${number(floors.length)} floors`),
-            cell("Period", `${clockText(from)} to ${clockText(to)}`),
+            cell("Period", el("span", {}, clockNode(from), " to ", clockNode(to))),
             cell("Energy", energyText({ kwh: sum("kwh"), exported_kwh: sum("exported_kwh") })),
-            cell("Imported", clockText(item.imported_at)),
+            cell("Imported", clockNode(item.imported_at)),
             el("td", {}, el("div", { class: "import-actions" },
                 item.state === "undoing" ? null : button("Replace", () => onReplace(item)),
                 button("Undo", (event) => undo(item, event.currentTarget)))));
