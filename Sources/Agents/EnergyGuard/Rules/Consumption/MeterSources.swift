@@ -5,6 +5,7 @@ package struct MeterQuarters: Equatable, Sendable {
     /// Energy fed into the grid; empty for a meter that does not export.
     package var exported: [QuarterEnergy]
 
+    /// Creates the lists, which are empty by default.
     package init(drawn: [QuarterEnergy] = [], exported: [QuarterEnergy] = []) {
         (self.drawn, self.exported) = (drawn, exported)
     }
