@@ -51,9 +51,9 @@ LANES ?= 2
 
 SWIFT_MIN := 6.2
 PACKAGES := liblz4-dev libsqlite3-dev libssl-dev libjemalloc-dev libmosquitto-dev libjs-leaflet libjs-chart.js tzdata ca-certificates
-TEST_PACKAGES := python3 strace sqlite3 openssl
+TEST_PACKAGES := python3 strace sqlite3 openssl mosquitto mosquitto-clients
 # Tools of the process tests. Debian starts some of them as services, so only `make test-tools` installs them.
-TOOL_PACKAGES := python3-venv curl jq git xz-utils chromium iproute2 openssh-server tshark prometheus haproxy mosquitto mosquitto-clients \
+TOOL_PACKAGES := python3-venv curl jq git xz-utils chromium iproute2 openssh-server tshark prometheus haproxy \
   prometheus-alertmanager systemd
 
 help:

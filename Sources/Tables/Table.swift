@@ -31,7 +31,7 @@ package struct Table: Sendable {
         let width =
             names.isEmpty || source.separator == nil
             ? max(names.count, widths.dropFirst(widths.count / 2).first ?? 0) : names.count
-        let noted = [header?.units].compactMap(\.self) + (header?.preamble.reversed() ?? [])
+        let noted = header?.notes(width: width) ?? []
         columns = (0..<width).map { index in
             TableColumn(
                 index: index, name: index < names.count ? names[index] : "",

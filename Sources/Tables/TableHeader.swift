@@ -50,15 +50,31 @@ struct TableHeader {
         let above = firstData > 0 && kinds[firstData - 1].count > 1 ? firstData - 1 : nil
         guard
             var header = labels.last(where: {
-                $0 < firstData || rows[$0].record.fields != rows[labels[0]].record.fields
+                row in row < firstData || !rows[..<firstData].contains { $0.record.fields == rows[row].record.fields }
             }) ?? above
         else {
             preamble = Array(rows[..<firstData])
             rowCount = firstData
             return
         }
-        if header > 0, isUnits(header), labels.contains(header - 1), !rows[header - 1][anchor].isEmpty { header -= 1 }
+        if header > 0, isUnits(header), labels.contains(header - 1),
+            !(rows[header - 1][anchor] + rows[header][anchor]).isEmpty
+        {
+            header -= 1
+        }
         if header + 1 < rows.count, isUnits(header + 1) { units = rows[header + 1] }
         (preamble, names, rowCount) = (Array(rows[..<header]), rows[header], header + (units == nil ? 1 : 2))
+    }
+
+    /// The row of units, and then the rows above the header, nearest first. A title over a group of columns, as merged cells leave
+    /// it, is repeated for each of them.
+    func notes(width: Int) -> [[String]] {
+        var above = preamble.reversed().map { row in (0..<width).map { row[$0] } }
+        if let nearest = above.first, nearest.first == "", nearest.count(where: { !$0.isEmpty }) > 1 {
+            for index in nearest.indices.dropFirst() where nearest[index].isEmpty {
+                above[0][index] = above[0][index - 1]
+            }
+        }
+        return (units.map { row in [(0..<width).map { row[$0] }] } ?? []) + above
     }
 }

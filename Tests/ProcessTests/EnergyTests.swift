@@ -203,7 +203,7 @@ extension ProcessTests {
                 let american = cluster.directory.newPath("american.csv")
                 try "when;total;load\n04/12/2026 08:15;1;1\n04/13/2026 08:15;2;1\n".write(
                     toFile: american, atomically: true, encoding: .utf8)
-                let refused = try await cluster.command("energy import \(american) --floor 8 \(columns)")
+                let refused = try await cluster.command("energy import \(american) --floor 8 --day-first \(columns)")
                 #expect(refused.code == 78 && refused.output.contains("nothing was published: line 3: "), "\(refused)")
                 // Removed at once, and brought in again: nothing is left of the first time.
                 let again = try await cluster.command("energy import \(path) --floor 9 \(columns)")

@@ -144,7 +144,7 @@ struct DateScanner {
         defer { skip(")") }
         if let name = word() {
             guard let minutes = DateWords.zoneOffsetMinutes[name] else { return nil }
-            return minutes == 0 ? attempt { $0.signedOffset() } ?? 0 : minutes * 60
+            return attempt { $0.signedOffset() } ?? minutes * 60
         }
         let isDash = peek == UInt8(ascii: "-")
         let begin = position
@@ -237,7 +237,11 @@ struct DateScanner {
     }
 
     private mutating func twoDigits(after mark: UInt8) -> Int? {
-        attempt { $0.skip(Unicode.Scalar(mark)) ? $0.number().flatMap { $0.digits == 2 ? $0.value : nil } : nil }
+        attempt {
+            $0.skip(Unicode.Scalar(mark))
+                ? $0.number().flatMap { $0.digits == 2 || $0.digits == 1 && mark == UInt8(ascii: ":") ? $0.value : nil }
+                : nil
+        }
     }
 
     private mutating func milliseconds() -> Int? {

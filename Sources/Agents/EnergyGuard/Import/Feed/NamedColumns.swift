@@ -30,7 +30,7 @@ struct NamedColumns: Sendable {
     var time = ["timestamp"]
     /// Whether a line without a time was measured when it arrived.
     var isTimeOptional = false
-    /// If set, a time that is a whole number counts in this many milliseconds.
+    /// If set, a time must be RFC 3339, or a whole number of this many milliseconds since 1970.
     var timeUnitMs: Int64?
     var order = DateText.Order.dayFirst
     var zone = CivilZone.utc
@@ -121,7 +121,13 @@ struct NamedColumns: Sendable {
             untimedMs[floor] = max(nowMs, (untimedMs[floor] ?? 0) + 1)
             return untimedMs[floor] ?? nowMs
         }
-        if let timeUnitMs, let count = UInt64(text), count < 1 << 50 { return Int64(count) * timeUnitMs }
+        if let timeUnitMs {
+            if let count = UInt64(text), count < 1 << 50 { return Int64(count) * timeUnitMs }
+            guard let ms = EnergyTime.milliseconds(text) else {
+                throw Problem(description: "expected an RFC 3339 time or milliseconds since 1970, found \(text.cited)")
+            }
+            return ms
+        }
         let stamp = DateText(text)?.start
         guard let localMs = stamp?.localMs(order) else {
             if stamp?.day != nil {

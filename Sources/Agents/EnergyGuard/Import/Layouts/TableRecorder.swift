@@ -76,6 +76,7 @@ struct TableRecorder {
         else { return }
         selected += 1
         guard let time = times.read(row, dayAbove: dayAbove) else { return try addWithoutTime(row) }
+        if recording.span == nil { recording.isInUTC = time.offsetSeconds.map { $0 == 0 } ?? (times.zone == .utc) }
         dayAbove = time.day
         for (line, text) in footer { recording.findings.skip(line: line, Self.notATime(text)) }
         footer = []

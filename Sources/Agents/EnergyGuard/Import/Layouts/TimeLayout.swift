@@ -38,7 +38,10 @@ struct TimeLayout {
         }
         isNewestFirst = zip(times, times.dropFirst()).reduce(0) { $0 + ($1.1 - $1.0).signum() } < 0
         if slots == nil { findEnd(among: candidates, sample: table.sample) }
-        let stated = Self.statedZone(of: start, in: table)
+        // A date alone is a day of the building.
+        let isDaily =
+            start.clock == nil && slots == nil && start.date[0].holdsTimes && !start.date[0].dates.hasTimeOfDay
+        let stated = isDaily ? nil : Self.statedZone(of: start, in: table)
         zone = stated ?? zone
         let clock =
             Self.isAbsolute(start) && stated == nil

@@ -22,9 +22,14 @@ struct ValueLayout {
     /// Other columns of text with a few different values.
     private(set) var others: [TableColumn] = []
     private let preamble: [String]
+    /// Whether a title above the table is just a word such as `Gas`.
+    private let isOfOtherMedium: Bool
 
     init(_ table: Table, times: TimeLayout, options: MeterFileOptions) throws {
         preamble = table.preamble.map { $0.joined(separator: " ") }
+        let titles = table.preamble.joined().map(Words.init).filter { $0.list.count == 1 }
+        isOfOtherMedium =
+            titles.contains { $0.has(Vocabulary.otherMedia) } && !titles.contains { $0.has(Vocabulary.energy) }
         if options.floor == nil {
             floor =
                 try options[.floorColumn].map { try table.columns(of: .floorColumn, $0)[0] } ?? table.column(
@@ -69,6 +74,7 @@ struct ValueLayout {
         let texts = values.texts + labels + (meter.count(where: \.isNumber) <= 2 ? [meter] : [])
         var meaning = ChannelMeaning(texts)
         guard meaning.unit == nil, meaning.mayBeLoad else { return meaning }
+        meaning.isForeign = isOfOtherMedium
         let units = Set(preamble.compactMap(Self.unit(inLine:)))
         meaning.unit =
             units.count == 1

@@ -81,10 +81,11 @@ extension ChannelMeaning {
     /// The unit in a text. A number before it, as in `6 kW`, makes it a quantity and not the unit of a series.
     static func unit(in text: String, of quantity: MeterUnit.Quantity? = nil) -> MeterUnit? {
         let words = Words(text)
-        if words.has("kw_h kwhs kilowatt_hour* kilowattstunde* kilowattuur") {
+        if words.has("kw_h k_wh k_w_h kwhs kilowatt_hour* kilowattstunde* kilowattuur") {
             return MeterUnit.Quantity.energy.baseUnit
         }
         if words.has("watt_hour* watthour* wattstunde*") { return .wattHour }
+        if words.has("k_w") { return MeterUnit.Quantity.power.baseUnit }
         let spelled = ["watt": "w", "watts": "w", "kilowatt": "kw", "kilowatts": "kw"]
         let units = words.list.compactMap { MeterUnit(symbol: spelled[$0] ?? $0) }
         if let load = units.first(where: { $0.quantity == .energy }) ?? units.first(where: { $0.quantity == .power }) {
@@ -125,7 +126,7 @@ extension ChannelMeaning {
         let isImport = words.has(Vocabulary.imported) || !signs.isDisjoint(with: ["a+", "+a", "p+", "+p", "e+"])
         let isExport = words.has(Vocabulary.exported) || !signs.isDisjoint(with: ["a-", "-a", "p-", "-p", "e-"])
         // `terug geleverd` and `delivered to grid` have a word of each direction.
-        if isExport { return isImport && words.has("import") ? .net : .exported }
+        if isExport { return isImport && words.has("import afname *bezug* offtake") ? .net : .exported }
         if words.has(Vocabulary.generated) { return .generated }
         return isImport ? .imported : words.has(Vocabulary.net) ? .net : nil
     }

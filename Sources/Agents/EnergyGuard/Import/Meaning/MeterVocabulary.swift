@@ -18,11 +18,12 @@ enum MeterVocabulary {
     /// Neither active electrical energy nor what belongs to it.
     static let foreign: List = """
         cost* *kosten* kostnad* cout* coste* custo* price* *preis* prix prezzo precio preco *prijs* *pris hinta bedrag betrag \
-        importe montant eur euro* usd gbp chf sek nok dkk aud cent cents pence tax vat standing co_2 carbon emission* temp \
+        importe montant eur euro* usd gbp chf sek nok dkk aud cent cents pence tax vat standing charges fee fees co_2 carbon emission* temp \
         temperatur* *temperatuur lampotila humidity gas gaz gasverb* erdgas aardgas water wasser* eau acqua agua warmte \
         *fernwarme* therm therms ccf m_3 gj react* reatt* reativ* reakt* *blind* indu* capacit* kvar* var varh mvar* \
         apparent* aparente aprt *schein* kva kvah va vah factor *faktor* pf cos freq* hz thd percent rssi linkquality
         """
+    static let otherMedia: List = "gas gaz erdgas aardgas water wasser eau acqua agua"
     /// Not the value of its interval or moment.
     static let derived: List = """
         max* min minim* *maximum* massim* fund yesterday forecast* prognos* previous vorjahr* limit contract* souscrite \
@@ -38,7 +39,7 @@ enum MeterVocabulary {
         """
     static let exported: List = """
         export* return* ret injec* inyec* injekt* *einspeis* eingespeist* *lieferung terug* feed_in feedin fed_in immess* \
-        immission* vertid* excedent* received to_grid sold surplus uberschuss* inmat* innmat* reverse as_kwh
+        immission* vertid* excedent* received to_grid sold surplus uberschuss* inmat* innmat* invoed* reverse as_kwh
         """
     static let generated: List = """
         produc* produz* produk* prodott* generat* generac* gerac* *erzeug* opwek* opgewekt pv solar* yield ertrag tuotanto \
@@ -47,7 +48,7 @@ enum MeterVocabulary {
     static let consumed: List = """
         consum* consom* conso *verbrauch* *verbruik* *forbruk* *forbrug* *kulutus* usage used anvand* zuzycie spotreba
         """
-    static let net: List = "net netto saldo"
+    static let net: List = "net netto saldo minus"
     static let main: List = "grid mains main netz hauptzahler"
     static let total: List = "total* totaal* gesamt* summe sum somme yhteensa"
 

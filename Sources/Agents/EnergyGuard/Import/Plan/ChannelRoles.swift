@@ -47,6 +47,7 @@ struct ChannelRoles {
             }
             if power.count == 1, !power[0].meaning.isPart { phasePower = Self.phases(among: powers) }
         }
+        try checkIsElectricity()
         try chooseExport()
         (current, voltage) = (try electrical(.current, .current), try electrical(.voltage, .voltage))
         guard main.isEmpty, current.isEmpty && voltage.isEmpty || candidates.contains(where: \.meaning.mayBeLoad) else {
@@ -66,6 +67,19 @@ struct ChannelRoles {
 
     private func isOfMainMeter(_ candidate: Candidate) -> Bool {
         main.isEmpty || main.contains { $0.channel.meter == candidate.channel.meter }
+    }
+
+    /// Gas is billed in kWh too, and its rows then come in cubic metres as well.
+    private func checkIsElectricity() throws(MeterFileRefusal) {
+        guard let first = energy.first?.channel, first.flag == nil else { return }
+        let isGas = candidates.map(\.channel).contains { other in
+            let differing = other.labels.filter { !first.labels.contains($0) }
+            return other.column == first.column && other.meter == first.meter && differing.count == 1
+                && ["m³", "m3"].contains(differing[0])
+        }
+        if isGas {
+            throw MeterFileRefusal("\(energy.names) is also given in m³, so the file is of gas and not of electricity")
+        }
     }
 
     /// The columns that flags name. Where their rows have labels, only the rows of consumption count.

@@ -24,12 +24,17 @@ struct ChannelSelection {
             prefer { $0.energyForm == (hasStamps ? .usage : .register) }
             prefer { $0.energyForm != .dailyCounter }
         }
-        if pool.count <= 1 || Self.areParts(pool) || Self.followEachOther(pool) { return pool }
+        if pool.count <= 1 || Self.areParts(pool) || Self.followEachOther(pool) {
+            let missed = all.filter { Self.isFurtherPart($0, of: pool) }
+            guard missed.isEmpty else { throw ambiguity(pool + missed) }
+            return pool
+        }
         let (parts, wholes) = (pool.filter(\.meaning.isPart), pool.filter { !$0.meaning.isPart })
         let sum = parts.reduce(0) { $0 + $1.traits.sum }
         if let total = wholes.first(where: { Self.areClose($0.traits.sum, sum) }), !parts.isEmpty { return [total] }
         let totals = wholes.filter(\.meaning.isTotal)
-        if totals.count == 1,
+        let partsRate = Self.areParts(parts) ? parts.reduce(0) { $0 + $1.meanRate } : 0
+        if totals.count == 1, partsRate <= 1.02 * totals[0].meanRate,
             pool.allSatisfy({ $0.meanRate <= 1.02 * totals[0].meanRate || $0.meaning.unit != totals[0].meaning.unit })
         {
             return totals
@@ -50,6 +55,14 @@ struct ChannelSelection {
             && Set(pool.map { "\($0.meaning.phase ?? -1) \($0.meaning.tariff ?? "")" }).count == pool.count
             && (Set(pool.map(\.channel.meter)).count == 1
                 || pool.allSatisfy { $0.channel.meter.count(where: \.isNumber) <= 2 })
+    }
+
+    /// Whether a channel that the preferences left out is named like the chosen parts, but for another phase or tariff.
+    private static func isFurtherPart(_ other: Candidate, of chosen: [Candidate]) -> Bool {
+        guard let first = chosen.first, first.meaning.isPart, other.meaning.isPart, other.meaning.direction == nil
+        else { return false }
+        return other.channel.meter == first.channel.meter && Set(other.meaning.stem).isSubset(of: first.meaning.stem)
+            && !chosen.contains { $0.meaning.phase == other.meaning.phase && $0.meaning.tariff == other.meaning.tariff }
     }
 
     /// Whether the channels are the intervals of a meter and of those that replaced it.

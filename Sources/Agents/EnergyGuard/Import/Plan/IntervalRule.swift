@@ -101,11 +101,18 @@ struct IntervalRule {
     private func stampsByPattern(stepMs: Int64) -> MeterFileOptions.Stamps? {
         guard let span else { return nil }
         if traits.stampsLastMoments { return .end }
+        // One hour east of Greenwich, the starts of the hours of a day of UTC are the ends of those of a local day.
+        let isDayOfUTC =
+            recording.isInUTC && span.lowerBound % CivilTime.dayMs == 0
+            && (span.upperBound + stepMs) % CivilTime.dayMs == 0
+        if isDayOfUTC, Int64(options.zone.offsetSeconds(atMs: span.lowerBound)) * 1_000 == stepMs { return nil }
         for (zone, periodMs) in [(options.zone, CivilTime.dayMs), (.utc, CivilTime.dayMs), (options.zone, 3_600_000)] {
             func isBorder(_ ms: Int64) -> Bool { zone.localMs(atMs: ms) % periodMs == 0 }
             let (first, last) = (span.lowerBound, span.upperBound)
             let startsLate = isBorder(first - stepMs) || isBorder(first - (traits.firstStepMs ?? stepMs))
-            guard stepMs < periodMs else { return stepMs >= CivilTime.dayMs ? .start : nil }
+            guard stepMs < periodMs else {
+                return stepMs == CivilTime.dayMs || stepMs == 7 * CivilTime.dayMs ? .start : nil
+            }
             let (forStart, forEnd) = ([isBorder(first), isBorder(last + stepMs)], [startsLate, isBorder(last)])
             // One border alone may be chance, unless it is the midnight of a file that covers a day.
             let isOneEnough =

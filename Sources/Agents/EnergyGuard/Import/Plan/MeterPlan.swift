@@ -34,7 +34,7 @@ struct MeterPlan: Sendable {
             recording.stamps ?? options.stamps != nil || candidates.contains { !$0.traits.lengthsMs.isEmpty }
         let roles = try ChannelRoles(candidates, hasStamps: hasStamps, options: options)
         let rule = IntervalRule(main: roles.main, recording: recording, options: options)
-        try Self.checkTimesAreUnique(roles.used, isExact: false, recording, options)
+        try Self.checkTimesAreUnique(roles.main, isExact: false, recording, options)
         let form =
             roles.energy.isEmpty
             ? (roles.power.isEmpty ? nil : rule.powerIsMean ? .meanPower : .instantPower)

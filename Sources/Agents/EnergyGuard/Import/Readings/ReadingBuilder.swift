@@ -42,6 +42,8 @@ struct ReadingBuilder: Sendable {
     private var kwh: Double
     private var exportedKwh: Double
     private var last: Reading?
+    /// The reading that is continued may be of a file, whose register is stored apart, so the first step repeats it.
+    private var hasEmitted = false
     /// The last values of the counters that start again each day.
     private var counters: (kwh: Double?, exportedKwh: Double?)
 
@@ -98,8 +100,8 @@ struct ReadingBuilder: Sendable {
         reading.kw = row.reading.kw.map { $0 - (row.exportedKw ?? 0) } ?? Self.rounded((drawn - fed) / hours)
         (reading.kwh, reading.exportedKwh, reading.timestampMs) = (kwh + max(0, drawn), nil, interval.upperBound)
         guard isValid(reading, line: row.line, nowMs: nowMs, &output) else { return }
-        if lastMs != interval.lowerBound {
-            output.gaps += lastMs.map { max(1, Int(interval.lowerBound - $0) / interval.count) } ?? 0
+        if lastMs != interval.lowerBound || !hasEmitted {
+            output.gaps += lastMs.map { (Int(interval.lowerBound - $0) + interval.count / 2) / interval.count } ?? 0
             emit(withRegisters(reading, atMs: interval.lowerBound), to: &output)
         }
         kwh += max(0, drawn)
@@ -112,7 +114,7 @@ struct ReadingBuilder: Sendable {
             let elapsedMs = reading.timestampMs - last.timestampMs
             let energy =
                 (1...Self.sampleGapMs).contains(elapsedMs) ? (before + now) / 2 * Double(elapsedMs) / 3_600_000 : 0
-            if elapsedMs > Self.sampleGapMs { output.gaps += 1 }
+            if elapsedMs > Self.sampleGapMs { output.gaps += 1 } else if !hasEmitted { emit(last, to: &output) }
             (kwh, exportedKwh, reading.kw) = (kwh + max(0, energy), exportedKwh + max(0, -energy), now)
         }
         reading = withRegisters(reading, atMs: reading.timestampMs)
@@ -156,7 +158,7 @@ struct ReadingBuilder: Sendable {
         var reading = reading
         reading.volt = reading.volt ?? conversion.nominalVoltage
         if let kw = reading.kw { reading.fill(kw: kw) }
-        last = reading
+        (last, hasEmitted) = (reading, true)
         output.readings.append(reading)
     }
 }

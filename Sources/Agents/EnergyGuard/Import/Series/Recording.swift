@@ -37,6 +37,8 @@ struct Recording: Sendable {
     var stamps: MeterFileOptions.Stamps?
     /// The first and last time in the file, including rows without a value.
     var span: ClosedRange<Int64>?
+    /// Whether the file writes its times in UTC.
+    var isInUTC = false
     /// Ways to select rows, should several have the same time.
     var selectors: [MeterFileRefusal.Choice] = []
     private var spool = SeriesSpool()

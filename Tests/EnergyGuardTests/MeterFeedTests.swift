@@ -1,0 +1,68 @@
+import EnergyGuardRules
+import Testing
+
+@testable import EnergyGuard
+
+struct MeterFeedTests {
+    private let now = MeterFiles.nowMs
+
+    /// The readings as `kwh kw amp volt seconds`, with the seconds counted from now; then the warnings and the past lines.
+    private func run(_ lines: [String], _ flags: [String: String], after newest: Reading? = nil) throws -> [String] {
+        let recognized = try MeterFeed(
+            recognizing: Array(lines[0].utf8), options: MeterFiles.options(flags), nowMs: now)
+        var feed = try #require(recognized)
+        for (index, line) in lines.enumerated() { feed.add(Array(line.utf8), line: index + 1, nowMs: now) }
+        feed.finish(line: lines.count)
+        for floor in feed.floorsToBegin { feed.begin(floor, after: newest) }
+        let (readings, past) = feed.takeReadings(nowMs: now)
+        return readings.map { reading in
+            let values = [reading.kwh, reading.kw, reading.amp, reading.volt].map { $0?.description ?? "-" }
+            return values.joined(separator: " ") + " \((reading.timestampMs - now) / 1_000)"
+        } + feed.findings.warnings + past.map { _ in "past" }
+    }
+
+    @Test func membersHaveUnitsAndWhatIsMissingIsNamed() throws {
+        let flags = [
+            "time": "Date", "energy": "total:Wh", "power": "p:W", "nominal-voltage": "230", "time-zone": "Europe/Rome",
+        ]
+        func read(total: String = "12500", p: String = "-2300", date: String = "2026-12-01 00:00:00") throws -> String {
+            try run([#"{"date":"\#(date)","Total":"\#(total)","p":"\#(p)"}"#], flags)[0]
+        }
+        #expect(
+            try read() == "12.5 -2.3 -10.0 230.0 -3600" && read(date: "1796079600") == read()
+                && read(date: "1.12.2026 12:00 am") == read())
+        #expect(try read(total: "unavailable") == "-1.0 -2.3 -10.0 230.0 -3600")
+        #expect(try read(p: "0x10") == "line 1: p is not a number: \"0x10\"" && read(p: "") == "line 1: p is missing")
+        #expect(try read(date: "noon").hasPrefix("line 1: \"noon\" is not a time"))
+        #expect(try read(date: "04/13/2024 08:15").hasSuffix("has the month first: give --month-first"))
+    }
+
+    @Test func powersOfPhasesAreAddedAndTheirVoltagesAreNot() throws {
+        let line = #"{"E":{"P":[1,2,4],"U":[230,150,220]},"A+":9}"#
+        #expect(try run([line], ["energy": "a+", "power": "e.p.0+e.p.2", "voltage": "e.u"]) == ["9.0 5.0 - 200.0 0"])
+    }
+
+    @Test func aSummedRegisterContinuesTheNewestReading() throws {
+        let newest = Reading(piano: 1, kwh: 7, kw: 2, timestampMs: now - 3_600_000)
+        let times: [Int64] = [now - 7_200_000, now - 1_800_000]
+        let lines = times.map { #"{"timestamp":\#($0),"v":2}"# }
+        #expect(
+            try run(lines, ["energy": "none", "power": "v"], after: newest) == [
+                "7.0 2.0 - - -3600", "8.0 2.0 - - -1800", "past",
+            ])
+        #expect(
+            try run(lines, ["usage": "v", "every": "30m", "stamps": "end"], after: newest) == [
+                "7.0 4.0 - - -3600", "9.0 4.0 - - -1800", "past",
+            ])
+    }
+
+    @Test func aKnownDeviceNeedsNoFlagsAndASecondOneIsNamed() throws {
+        let lines = ["a", "b"].map {
+            #"tele/\#($0)/SENSOR {"Time":"2026-11-30T23:59:00","ENERGY":{"Total":5,"Power":400,"Current":2,"Voltage":229}}"#
+        }
+        let result = try run(lines, [:])
+        #expect(
+            result.count == 2 && result[0] == "5.0 0.4 2.0 229.0 -60" && result[1].hasSuffix("choose one with --select")
+        )
+    }
+}
