@@ -101,8 +101,9 @@ import Wire
         #expect(found.map(day) == [30, 30])
     }
 
-    @Test func oneCorruptReadingDoesNotBlindTheSeries() throws {
-        let found = try alerts(everyMinutes: 15, days: 46) { $0 == 20.5 ? 90_000 : $0 >= 44 ? $1 * 1.3 : $1 }
-        #expect(Set(found.map(day)) == [20, 44])
+    /// The baseline is not known yet, so only the series can find the second anomaly.
+    @Test func aCorruptReadingDoesNotHideAFarSmallerAnomaly() throws {
+        let found = try alerts(everyMinutes: 15, days: 11) { $0 == 3.5 ? 90_000 : $0 >= 10.5 ? $1 * 10 : $1 }
+        #expect(Set(found.map(day)) == [3, 10])
     }
 }

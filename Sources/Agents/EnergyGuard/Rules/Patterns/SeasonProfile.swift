@@ -53,8 +53,8 @@ struct SeasonProfile: Equatable, Sendable {
     }
 
     /// Whether the series has a rhythm, and similar days had about this value at about this time. A first weekend may have any
-    /// load between the lowest one and that of a working day.
-    func isRoutine(_ value: Double, at place: Baseline.Place, isRhythmKnown: Bool) -> Bool {
+    /// load between the lowest one and that of a working day. `widthMax` keeps a corrupt reading from making everything routine.
+    func isRoutine(_ value: Double, at place: Baseline.Place, widthMax: Double, isRhythmKnown: Bool) -> Bool {
         let known = means.filter { $0 != Self.unknown }.map { Double($0) }.sorted()
         guard let lowest = known.first, let highest = known.last else { return false }
         // A rhythm dwells near both ends of its range, while noise and spikes only touch them.
@@ -68,7 +68,7 @@ struct SeasonProfile: Equatable, Sendable {
             usual += near.flatMap { means(slot: $0.slot, weekdays: 0..<5) } + [lowest]
         }
         guard let low = usual.min(), let high = usual.max() else { return false }
-        let margin = (highest - lowest) * Self.routineShare
+        let margin = min(highest - lowest, widthMax) * Self.routineShare
         return (low - margin...high + margin).contains(value)
     }
 

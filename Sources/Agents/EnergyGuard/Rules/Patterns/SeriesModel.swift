@@ -102,7 +102,8 @@ struct SeriesModel: Equatable, Sendable {
             let strength = settings.models.combine(shapes: novelty - 1, extremes: extreme.excess * Self.envelopeWeight)
             surprise.score = max(0, strength / settings.threshold * settings.alertScore)
             (surprise.kind, surprise.expected) = (extreme.kind, extreme.expected)
-            if surprise.score >= settings.alertScore, profile.isRoutine(value, at: place, isRhythmKnown: rhythmDays > 0)
+            if surprise.score >= settings.alertScore,
+                profile.isRoutine(value, at: place, widthMax: width, isRhythmKnown: rhythmDays > 0)
             {
                 surprise.score = 0
             }
