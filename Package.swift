@@ -149,7 +149,8 @@ let package = Package(
         library("CSV", "CSV"),
 
         // Tables: CSV, workbooks, JSON and XML of any size, and what their columns hold.
-        .systemLibrary(name: "CExpat", path: "Sources/CExpat", pkgConfig: "expat", providers: [.apt(["libexpat1-dev"])]),
+        .systemLibrary(
+            name: "CExpat", path: "Sources/CExpat", pkgConfig: "expat", providers: [.apt(["libexpat1-dev"])]),
         .systemLibrary(
             name: "CMinizip", path: "Sources/CMinizip", pkgConfig: "minizip", providers: [.apt(["libminizip-dev"])]),
         library("Tables", "Tables", ["CSV", "JSON", "Wire", "CExpat", "CMinizip"]),

@@ -108,7 +108,10 @@ struct ChannelRoles {
     private mutating func chooseExport() throws(MeterFileRefusal) {
         guard !options.excludes(.export) else { return }
         let named = try flagged([.export], as: energy.isEmpty ? .power : .energy)
-        guard named.isEmpty else { return energy.isEmpty ? (exportedPower = named) : (exportedEnergy = named) }
+        guard named.isEmpty else {
+            if energy.isEmpty { exportedPower = named } else { exportedEnergy = named }
+            return
+        }
         let taken = Set(used.map(\.index))
         // An entity whose name says that it is the export belongs to the meter beside it.
         let exported = candidates.filter {
