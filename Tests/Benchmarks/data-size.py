@@ -26,8 +26,8 @@ FEW_KEYS = 100_000
 IDLE_SECONDS = 60
 
 
-def send(connection, method, path, body=None):
-    connection.request(method, path, body and json.dumps(body), {"Content-Type": "application/json"})
+def send(connection, method, path, body=None, **headers):
+    connection.request(method, path, body and json.dumps(body), {"Content-Type": "application/json", **headers})
     response = connection.getresponse()
     text = response.read()
     if response.status >= 300:
@@ -39,9 +39,10 @@ def idle():
     with contextlib.ExitStack() as stack:
         clusters = {topics: stack.enter_context(local_cluster(options.program, "--apps", "none")) for topics in (0, 200)}
         for topics, cluster in clusters.items():
+            token = (cluster.data / "admin-token").read_text().strip()
             with contextlib.closing(cluster.connect()) as connection:
                 for index in range(topics):
-                    send(connection, "PUT", f"/topics/idle-{index}", {"partitions": 8})
+                    send(connection, "PUT", f"/topics/idle-{index}", {"partitions": 8}, Authorization=f"Bearer {token}")
         time.sleep(15)
         pids = {topics: [cluster.pid(node) for node in NODES] for topics, cluster in clusters.items()}
         before = {topics: cpu_seconds(pids[topics]) for topics in clusters}
