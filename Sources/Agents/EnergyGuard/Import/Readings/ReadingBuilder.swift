@@ -55,7 +55,10 @@ struct ReadingBuilder: Sendable {
     }
 
     /// The time of the newest reading.
-    var lastMs: Int64? { last?.timestampMs }
+    var lastMs: Int64? {
+        // The optimiser of Swift 6.3.1 crashes where it inlines this.
+        @inline(never) get { last?.timestampMs }
+    }
 
     /// Rounds to a milliwatt-hour, so that a sum has no more digits than its terms.
     static func rounded(_ value: Double) -> Double { abs(value) < 1e12 ? (value * 1e6).rounded() / 1e6 : value }
