@@ -4,6 +4,8 @@ package import CSV
 package struct Table: Sendable {
     private let source: any RowSource
     private let header: TableHeader?
+    /// With fewer rows, the shortest cell of a column is too often the last one by chance.
+    private static let rowsToCompareMin = 20
 
     /// The columns, named or not.
     package private(set) var columns: [TableColumn]
@@ -11,6 +13,9 @@ package struct Table: Sendable {
     package private(set) var rowCount = 0
     /// The first of those rows.
     package private(set) var sample: [TableRow] = []
+
+    /// The last cell, if the file ends in it and it is shorter than all cells above it. The file may have been cut there.
+    package private(set) var shortLastCell: String?
 
     /// The format in a few words.
     package var format: String { source.format }
@@ -67,6 +72,7 @@ package struct Table: Sendable {
 
     private mutating func profile(progress: ByteSource.Progress) throws {
         var (columns, sample, count, narrowest) = (columns, sample, 0, Int.max)
+        var (shortestLast, shortLastCell): (Int, String?) = (.max, nil)
         try scan(progress: progress) { row in
             let record = row.record
             // A footer has no digit where the data has one.
@@ -83,8 +89,14 @@ package struct Table: Sendable {
             if sample.count < min(TableLimits.headRows, 10 * TableLimits.columns / max(1, columns.count)) {
                 sample.append(row)
             }
-            for index in 0..<min(columns.count, record.fields.count) { columns[index].add(row) }
+            let last = record.fields.count - 1
+            for index in 0..<min(columns.count, record.fields.count) {
+                columns[index].add(row, mayBeCut: !record.isTerminated && index == last && count > 1)
+            }
+            guard last >= 0, last == columns.count - 1, case let length = row[last].utf8.count else { return }
+            if !record.isTerminated, count > Self.rowsToCompareMin, length < shortestLast { shortLastCell = row[last] }
+            shortestLast = min(shortestLast, length)
         }
-        (self.columns, self.sample, rowCount) = (columns, sample, count)
+        (self.columns, self.sample, rowCount, self.shortLastCell) = (columns, sample, count, shortLastCell)
     }
 }

@@ -46,7 +46,8 @@ package struct TableColumn: Sendable {
         return (value, found.unit)
     }
 
-    mutating func add(_ row: TableRow) {
+    /// A cell that may be cut proves nothing about the decimal mark: `1.62` may be what is left of `1.620`.
+    mutating func add(_ row: TableRow, mayBeCut: Bool) {
         let text = row[index]
         guard !text.isEmpty else { return }
         filled += 1
@@ -64,7 +65,7 @@ package struct TableColumn: Sendable {
             return
         }
         numbers += 1
-        if !isStored { evidence.add(found.number, writtenAs: text) }
+        if !isStored, !mayBeCut { evidence.add(found.number, writtenAs: text) }
         if unit == nil, !found.unit.isEmpty { unit = found.unit }
         guard !hasFractions else { return }
         guard let whole = Int(text).map(Double.init) else {

@@ -27,6 +27,32 @@ struct MeterFileInferenceTests {
             + file.summary.warnings.map { String($0.prefix(19)) }
     }
 
+    @Test(arguments: ["REVISION_DATE", "UPDATED_DATE"])
+    func aTimeOfDayBelongsToTheDateOfUsage(_ revised: String) throws {
+        let rows = (0..<23).map { "11/14/2026,11/15/2026,\($0):00,\($0 + 1):00,\($0 % 3 + 1)\n" }
+        let file = try MeterFiles.read("USAGE_DATE,\(revised),START_TIME,END_TIME,USAGE_KWH\n" + rows.joined())
+        #expect(file.summary.floors[0].days.map(\.date) == ["2026-11-14"])
+    }
+
+    @Test func aCutLastCellDecidesNothingAndIsNamed() throws {
+        let rows = (0..<24).map { "14.11.2026 \($0):00;\($0 % 3 + 1).470\n" }
+        let text = "Zeit;Verbrauch (Wh)\n" + rows.joined().dropLast(2)
+        #expect(MeterFiles.refusal(text).contains("--decimal"))
+        #expect(try MeterFiles.read(text, ["decimal": "comma"]).summary.warnings.contains { $0.contains("cut off") })
+    }
+
+    @Test func anInvertersPowerIsNoConsumption() {
+        let rows = (0..<24).map { (hours: Double($0), cells: "\(5_000 + 2 * $0),2") }
+        #expect(MeterFiles.refusal(table("time,Gesamtertrag [kWh],Leistung [kW]", rows)).contains("no consumption"))
+    }
+
+    @Test func columnsOfHoursMayHaveTheHalfOfTheDay() throws {
+        let names = (1...24).map { "\(($0 + 11) % 12 + 1):00 \($0 % 24 < 12 ? "am" : "pm") kwh usage" }
+        let day = (1...24).map { "\($0 % 2 + 1)" }.joined(separator: ",")
+        let text = "Reading Date,\(names.joined(separator: ","))\n2026-11-14,\(day)\n2026-11-15,\(day)\n"
+        #expect(try MeterFiles.read(text).summary.floors[0].days.map(\.kwh) == [36, 36])
+    }
+
     @Test func intervalsAddUpToARegisterThatStandsStillInGaps() throws {
         #expect(
             try texts([(0, "1"), (1, "1"), (5, "3")]) == [

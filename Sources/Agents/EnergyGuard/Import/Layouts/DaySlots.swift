@@ -13,7 +13,9 @@ struct DaySlots {
     init?(_ all: [TableColumn]) {
         var groups: [String: [(column: TableColumn, position: Int64, isClock: Bool)]] = [:]
         for column in all where all.count > 23 {
-            let pieces = [column.name] + column.name.split { $0.isWhitespace || "()[]_".contains($0) }.map(String.init)
+            let parts = column.name.split { $0.isWhitespace || "()[]_".contains($0) }.map(String.init)
+            let withHalfOfDay = zip(parts, parts.dropFirst()).filter { ["am", "pm"].contains($1.lowercased()) }
+            let pieces = [column.name] + withHalfOfDay.map { "\($0) \($1)" } + parts
             let words = Words(column.name).list
             let label = words.filter { Int($0) == nil && $0 != "am" && $0 != "pm" }.joined(separator: " ")
             if let clockMs = pieces.lazy.compactMap({ DateText($0)?.start.clockMs }).first {

@@ -48,9 +48,11 @@ struct StampColumns {
         }
         var stamps = dates.map { Self(date: $0) }
         guard !dates.isEmpty else { return [] }
+        // A time of day does not belong to the date on which its row was last revised.
+        let owners = dates.indices.filter { isNamed || !Words(dates[$0][0].name).has(MeterVocabulary.bookkeeping) }
         for clock in clocks
         where clock.changes > 0 || clocks.count == 1 && !dates[0][0].dates.hasTimeOfDay || clock.filled == 1 {
-            let owner = dates.lastIndex { $0[0].index < clock.index } ?? 0
+            let owner = owners.last { dates[$0][0].index < clock.index } ?? owners.first ?? 0
             if stamps[owner].clock == nil, !dates[owner][0].dates.hasTimeOfDay {
                 stamps[owner].clock = .column(clock)
             } else {

@@ -35,6 +35,10 @@ struct TableRecorder {
         guard table.rowCount > 0 else { throw MeterFileRefusal("the file has no rows of data") }
         (self.table, self.options) = (table, options)
         var findings = Findings(understood: ["The file is \(table.format), with \(table.rowCount) rows."])
+        if let cell = table.shortLastCell {
+            findings.warnings.append(
+                "The file ends with \(cell.cited), which is shorter than every cell above it: it may be cut off.")
+        }
         for column in table.columns {
             guard let given = options.decimal, let proven = column.evidence.proven, proven != given,
                 ChannelMeaning([column.name]).quantity != nil

@@ -122,7 +122,7 @@ extension ChannelMeaning {
     }
 
     private static func direction(in words: Words, text: String) -> Direction? {
-        let signs = Set(text.lowercased().split { $0.isWhitespace || "()[]_".contains($0) })
+        let signs = Set(text.lowercased().split { $0.isWhitespace || "()[]_/',".contains($0) })
         let isImport = words.has(Vocabulary.imported) || !signs.isDisjoint(with: ["a+", "+a", "p+", "+p", "e+"])
         let isExport = words.has(Vocabulary.exported) || !signs.isDisjoint(with: ["a-", "-a", "p-", "-p", "e-"])
         // `terug geleverd` and `delivered to grid` have a word of each direction.

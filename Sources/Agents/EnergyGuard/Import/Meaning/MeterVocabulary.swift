@@ -42,8 +42,8 @@ enum MeterVocabulary {
         immission* vertid* excedent* received to_grid sold surplus uberschuss* inmat* innmat* invoed* reverse as_kwh
         """
     static let generated: List = """
-        produc* produz* produk* prodott* generat* generac* gerac* *erzeug* opwek* opgewekt pv solar* yield ertrag tuotanto \
-        batter* autoconsum* self eigen*
+        produc* produz* produk* prodott* generat* generac* gerac* *erzeug* opwek* opgewekt pv solar* yield tuotanto \
+        ertrag* gesamtertrag tagesertrag batter* autoconsum* self eigen*
         """
     static let consumed: List = """
         consum* consom* conso *verbrauch* *verbruik* *forbruk* *forbrug* *kulutus* usage used anvand* zuzycie spotreba
@@ -90,7 +90,7 @@ enum MeterVocabulary {
     static let end: List =
         "end ending ende *zeitende endzeit* enddat* endtime to bis tot til till until fin fine final hasta fim slut* loppu* eind* do"
     static let bookkeeping: List =
-        "updated created modified published registrer* inserted reset max* peak duration dauer duree"
+        "updated revis* created modified published registrer* inserted reset max* peak duration dauer duree"
     static let slot: List = """
         hour* hr h he hh hora* ora ore heure* stunde* uur time timme tunti period* interval* quarter* quarto slot settlement
         """

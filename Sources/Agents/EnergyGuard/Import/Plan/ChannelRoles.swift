@@ -39,7 +39,14 @@ struct ChannelRoles {
             energy = try selection.choose(
                 named + unnamed.filter { named.isEmpty || $0.meaning.direction != nil }, hasStamps: hasStamps)
         }
-        let powers = drawn.filter { $0.meaning.quantity == .power && isOfMainMeter($0) }
+        // Beside nothing but a yield, a plain power is that of the generator.
+        let isGenerator =
+            energy.isEmpty
+            && candidates.contains { $0.meaning.quantity == .energy && $0.meaning.direction == .generated }
+        let powers = drawn.filter {
+            $0.meaning.quantity == .power && isOfMainMeter($0)
+                && (!isGenerator || $0.meaning.direction != nil || $0.meaning.isMain)
+        }
         if power.isEmpty, !options.excludes(.power) {
             // Beside the energy, a doubtful power is only left out.
             do { power = try selection.choose(powers, hasStamps: hasStamps) } catch {

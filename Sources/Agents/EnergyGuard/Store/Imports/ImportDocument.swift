@@ -1,5 +1,6 @@
 import EnergyGuardRules
 import JSON
+import Synchronization
 import Wire
 
 /// An import, stored under `energy:import:{id}`.
@@ -146,8 +147,15 @@ extension ImportPart.List: Codable {
 enum ImportID {
     static let pattern = "^[0-9a-z]{12}$"
 
+    /// The newer of two imports wins, so the names that one process makes rise even within a millisecond.
+    private static let last = Mutex<Int64>(0)
+
     static func make(nowMs: Int64) -> String {
-        let digits = String(nowMs * 46_656 + .random(in: 0..<46_656), radix: 36)
+        let number = last.withLock { last in
+            last = max(last + .random(in: 1...1_296), nowMs * 46_656 + .random(in: 0..<46_656))
+            return last
+        }
+        let digits = String(number, radix: 36)
         return String(repeating: "0", count: max(0, 12 - digits.count)) + digits
     }
 
