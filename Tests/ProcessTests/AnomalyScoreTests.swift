@@ -30,7 +30,6 @@ extension ProcessTests {
                 let settings: Selection
                 let crossValidation: Validation
                 let files: [File]
-                let rowsPerSecond: Int
             }
             let decoder = JSONDecoder()
             decoder.keyDecodingStrategy = .convertFromSnakeCase
@@ -39,7 +38,6 @@ extension ProcessTests {
             #expect(report.crossValidation.scores["standard"] ?? 0 > 65, "\(report.crossValidation)")
             #expect(report.crossValidation.selected == report.settings, "the detector uses what the corpus selects")
             #expect(report.files.allSatisfy { $0.falseRows == $0.detections.count { $0.verdict == "false" } })
-            #expect(report.rowsPerSecond > 100_000)
         }
     }
 }

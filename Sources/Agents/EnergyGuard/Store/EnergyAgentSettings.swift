@@ -148,6 +148,10 @@ package struct EnergyAgentSettings: Sendable {
     /// Readings that detectors may have before them while somebody brings in many old ones: less than a second of work.
     package var catchUpRecords: UInt64 = 1_000
 
+    /// The same for a file, whose readings are mostly of one floor and cheaper to evaluate. Detectors commit once a second, so this
+    /// is also about the most readings that are imported in a second.
+    package var importAheadRecords: UInt64 = 16_000
+
     /// How long who brings them in waits for detectors at a time, ms.
     package var catchUpMs: UInt64 = 10_000
 

@@ -92,10 +92,10 @@ package struct EnergyStore: Sendable {
 
     /// Waits until the detectors have nearly caught up, for who publishes many readings of the past: those of the present must not wait
     /// behind all of them. Without detectors, or when they stand still, it goes on after a while.
-    package func letDetectorsCatchUp() async throws {
+    package func letDetectorsCatchUp(within records: UInt64? = nil) async throws {
         let deadlineMs = SystemClock.monotonicMs + settings.catchUpMs
         _ = try? await wait(forGroup: DetectorConfiguration().group, untilMs: deadlineMs) {
-            $0.lagRecords ?? 0 > settings.catchUpRecords
+            $0.lagRecords ?? 0 > records ?? settings.catchUpRecords
         }
         try Task.checkCancellation()
     }

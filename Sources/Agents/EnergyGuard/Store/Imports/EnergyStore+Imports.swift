@@ -32,7 +32,9 @@ extension EnergyTopics {
 extension EnergyStore: ImportTarget {
     func evaluate(_ readings: [Reading], revision: String) async throws(ClientError) {
         try await publish(readings, importRevision: revision)
-        if readings.count >= settings.publishBatchMax { try? await letDetectorsCatchUp() }
+        if readings.count >= settings.publishBatchMax {
+            try? await letDetectorsCatchUp(within: settings.importAheadRecords)
+        }
     }
 
     func list(floor: Int, imported span: ClosedRange<Int64>) async throws(ClientError) {
