@@ -35,14 +35,18 @@ def send(connection, method, path, body=None, **headers):
     return text
 
 
+def create_topics(cluster, names):
+    token = (cluster.data / "admin-token").read_text().strip()
+    with contextlib.closing(cluster.connect()) as connection:
+        for name in names:
+            send(connection, "PUT", f"/topics/{name}", {"partitions": 8}, Authorization=f"Bearer {token}")
+
+
 def idle():
     with contextlib.ExitStack() as stack:
         clusters = {topics: stack.enter_context(local_cluster(options.program, "--apps", "none")) for topics in (0, 200)}
         for topics, cluster in clusters.items():
-            token = (cluster.data / "admin-token").read_text().strip()
-            with contextlib.closing(cluster.connect()) as connection:
-                for index in range(topics):
-                    send(connection, "PUT", f"/topics/idle-{index}", {"partitions": 8}, Authorization=f"Bearer {token}")
+            create_topics(cluster, (f"idle-{index}" for index in range(topics)))
         time.sleep(15)
         pids = {topics: [cluster.pid(node) for node in NODES] for topics, cluster in clusters.items()}
         before = {topics: cpu_seconds(pids[topics]) for topics in clusters}
@@ -116,6 +120,7 @@ def latencies(connection, *request):
 def beside_cold_reads(cluster):
     requests = {"cached GET": ("GET", "/kv/cached"), "publish": ("POST", "/topics/beside/records", {"records": [{"value": 1}]})}
     rows = [["request", "clients that list cold keys", "p50 ms", "p99 ms"]]
+    create_topics(cluster, ["beside"])
     with contextlib.closing(cluster.connect()) as connection:
         send(connection, "PUT", "/kv/cached", {"value": 1})
         send(connection, *requests["publish"])

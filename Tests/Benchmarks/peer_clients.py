@@ -76,14 +76,18 @@ class NatsSession(Session):
     """The NATS client protocol. A request is `(subject, headers, payload)`, and a response is one line of JSON."""
 
     RESPONSE = re.compile(rb"MSG [^. ]+\.(\d+) 1 \d+\r\n(.*)\r\n")
+    # The leader may still count a key's acknowledged write as in flight. It then refuses the next one, which is sent again.
+    STILL_IN_FLIGHT = b'"err_code":10164'
 
     def __init__(self, port):
         super().__init__(port)
         # Responses to an earlier session's last requests must not reach this one.
         self.inbox = b"r%x" % time.monotonic_ns()
         self.socket.sendall(b'CONNECT {"verbose":false,"headers":true}\r\nSUB %b.* 1\r\n' % self.inbox)
+        self.requests = {}
 
     def send(self, requests):
+        self.requests.update(requests)
         frames = []
         for client, (subject, headers, payload) in requests:
             if headers:
@@ -96,11 +100,17 @@ class NatsSession(Session):
     def receive(self):
         head, end, self.unparsed = self.read().rpartition(b"}\r\n")
         whole = head + end
-        if b'"error":' in whole:
-            raise PeerError(whole[whole.index(b'"error":') :][:200].decode())
         if b"PING\r\n" in whole:
             self.socket.sendall(b"PONG\r\n")
-        return [(int(client), response) for client, response in self.RESPONSE.findall(whole)]
+        responses = [(int(client), response) for client, response in self.RESPONSE.findall(whole)]
+        if b'"error":' not in whole:
+            return responses
+        refused = {client: response for client, response in responses if b'"error":' in response}
+        for response in refused.values():
+            if self.STILL_IN_FLIGHT not in response:
+                raise PeerError(response[:200].decode())
+        self.send([(client, self.requests[client]) for client in refused])
+        return [(client, response) for client, response in responses if client not in refused]
 
 
 class GrpcSession(Session):
