@@ -1,7 +1,7 @@
 import CSQLite
 import Glibc
 
-/// Writes small blocks of the journal past the page cache, which saves the sync that follows the work of writing pages back.
+/// Writes small blocks of the journal past the page cache, so that the sync after them has no pages to write back.
 /// The sync is still needed: the bytes may be in the cache of the disk.
 struct DirectWriter: ~Copyable, @unchecked Sendable {
     // Unchecked: it owns its buffer, and cannot be copied.
