@@ -179,6 +179,7 @@ final class FakeNode: ConnectionDelegate {
         var reads = 0
         var aheadMs: UInt64 = 0
         var connections: [Connection] = []
+        var closedCount = 0
         var hold: (@Sendable (@escaping @Sendable () -> Void) -> Void)?
         /// The ring that this node knows, when it is not the one of all.
         var ring: Ring?
@@ -205,6 +206,7 @@ final class FakeNode: ConnectionDelegate {
     func setClock(aheadMs: UInt64) { state.withLock { $0.aheadMs = aheadMs } }
     func setKnownRing(_ ring: Ring?) { state.withLock { $0.ring = ring } }
     var connectionCount: Int { state.withLock { $0.connections.count } }
+    var closedCount: Int { state.withLock { $0.closedCount } }
 
     /// Notifies all who are connected something that they did not ask for.
     func announce(_ message: Message) {
@@ -255,7 +257,10 @@ final class FakeNode: ConnectionDelegate {
     func connectionOpened(_ connection: Connection) { state.withLock { $0.connections.append(connection) } }
     func connectionReadCompleted(_ connection: Connection) { state.withLock { $0.reads += 1 } }
     func connectionClosed(_ connection: Connection, reason: CloseReason) {
-        state.withLock { $0.connections.removeAll { $0 === connection } }
+        state.withLock { state in
+            state.connections.removeAll { $0 === connection }
+            state.closedCount += 1
+        }
     }
 
     func connection(_ connection: Connection, received frame: Frame) {

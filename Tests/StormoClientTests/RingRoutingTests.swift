@@ -140,11 +140,12 @@ import Wire
             #expect(client.statistic("client_silences_total") == 0)
             let before = node.received.count
             for _ in 0..<5 { try await client.put(key, [2]) }
-            #expect(node.received.count == before && node.connectionCount == 1)
+            #expect(node.received.count == before && node.connectionCount == 1 && node.closedCount == 0)
             for answer in held.withLock({ $0 }) { answer() }
             let written = try await put
             #expect(written.applied)
-            await eventually("the connection ends") { node.connectionCount == 0 }
+            // The client reconnects after a short pause, so a poll can miss the time without a connection.
+            await eventually("the connection ends") { node.closedCount == 1 }
             #expect(client.statistic("client_outcomes_unknown_total") == 0)
         }
         await cluster.stop()
