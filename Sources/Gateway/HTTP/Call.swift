@@ -6,21 +6,48 @@ package import Wire
 
 /// A request that has passed all checks of its route.
 package struct Call: Sendable {
-    let head: RequestHead
+    /// What does not change after admission. It is shared, so that a copy of a call retains one object instead of thirty.
+    private final class Admitted: Sendable {
+        let head: RequestHead
+        let parameters: [(name: String, value: String)]
+        let query: Query
+        let identity: Identity
+        let record: RequestRecord
+        let channel: any Channel
+
+        init(
+            _ head: RequestHead, _ parameters: [(name: String, value: String)], _ query: Query, _ identity: Identity,
+            _ record: RequestRecord, _ channel: any Channel
+        ) {
+            (self.head, self.parameters, self.query) = (head, parameters, query)
+            (self.identity, self.record, self.channel) = (identity, record, channel)
+        }
+    }
+
+    private let admitted: Admitted
+
+    init(
+        head: RequestHead, parameters: [(name: String, value: String)], query: Query, identity: Identity,
+        record: RequestRecord, channel: any Channel
+    ) {
+        admitted = Admitted(head, parameters, query, identity, record, channel)
+    }
+
+    var head: RequestHead { admitted.head }
     /// Parameters of the path, decoded.
-    package let parameters: [(name: String, value: String)]
+    package var parameters: [(name: String, value: String)] { admitted.parameters }
     /// Parameters of the query.
-    package let query: Query
+    package var query: Query { admitted.query }
     /// The bytes of the body, for routes that take one.
     package internal(set) var body: [UInt8] = []
     /// The body as it was parsed, null for other routes.
     package internal(set) var json = JSONValue.null
     /// Who asks.
-    package let identity: Identity
+    package var identity: Identity { admitted.identity }
     /// How the request is named, traced and logged.
-    let record: RequestRecord
+    var record: RequestRecord { admitted.record }
     /// The connection.
-    let channel: any Channel
+    var channel: any Channel { admitted.channel }
     /// A number that all attempts at one request with an `Idempotency-Key` have, and no other request; nil without a key.
     package var idempotencyNumber: UInt64?
     /// When nobody knows what became of the first attempt at such a request: the version under which that began. What is newer may be

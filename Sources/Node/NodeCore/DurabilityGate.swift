@@ -15,21 +15,24 @@ struct DurabilityGate {
         case hinted(OperationID)
     }
 
-    private var waiting: Deque<(sequence: JournalSequence, release: Release)> = []
-    private var lastWrite: [Key: JournalSequence] = [:]
-    private var writes: Deque<(sequence: JournalSequence, key: Key)> = []
+    private var waiting: Deque<Release> = []
+    /// What each of `waiting` waits for, in ascending order. They stand apart so that a look at one copies no message.
+    private var sequences: Deque<JournalSequence> = []
+    /// By token, which needs no reference counting. Keys that share a token wait for the later of their entries, which is safe.
+    private var lastWrite: [UInt64: JournalSequence] = [:]
+    private var writes: Deque<(sequence: JournalSequence, token: UInt64)> = []
     private(set) var durable = JournalSequence.start
     private var answersNeed = JournalSequence.start
 
     /// Remembers that a key's state comes from an entry that may not be durable yet.
     mutating func wrote(_ key: Key, _ sequence: JournalSequence) {
-        lastWrite[key] = sequence
-        writes.append((sequence, key))
+        lastWrite[key.token] = sequence
+        writes.append((sequence, key.token))
     }
 
     /// The entry that a key's present state needs; nil when it is durable.
     func needed(for key: Key) -> JournalSequence? {
-        guard let sequence = lastWrite[key], sequence > durable else { return nil }
+        guard let sequence = lastWrite[key.token], sequence > durable else { return nil }
         return sequence
     }
 
@@ -50,12 +53,13 @@ struct DurabilityGate {
 
     /// Holds `release` until `sequence` is durable. The caller has checked that it is not yet.
     mutating func hold(_ release: Release, until sequence: JournalSequence) {
-        var index = waiting.endIndex
-        while index > waiting.startIndex, waiting[index - 1].sequence > sequence { index -= 1 }
-        if index == waiting.endIndex {
-            waiting.append((sequence, release))
+        let index = sequences.lastIndex { $0 <= sequence }.map { $0 + 1 } ?? 0
+        if index == sequences.endIndex {
+            sequences.append(sequence)
+            waiting.append(release)
         } else {
-            waiting.insert((sequence, release), at: index)
+            sequences.insert(sequence, at: index)
+            waiting.insert(release, at: index)
         }
     }
 
@@ -64,15 +68,17 @@ struct DurabilityGate {
         if sequence > durable { durable = sequence }
         while let first = writes.first, first.sequence <= durable {
             writes.removeFirst()
-            if lastWrite[first.key] == first.sequence { lastWrite[first.key] = nil }
+            if let index = lastWrite.index(forKey: first.token), lastWrite.values[index] == first.sequence {
+                lastWrite.remove(at: index)
+            }
         }
     }
 
     /// The next thing that may go.
     mutating func next() -> Release? {
-        guard let first = waiting.first, first.sequence <= durable else { return nil }
-        waiting.removeFirst()
-        return first.release
+        guard let first = sequences.first, first <= durable else { return nil }
+        sequences.removeFirst()
+        return waiting.popFirst()
     }
 
     /// How many things wait.
