@@ -34,8 +34,7 @@ public struct PublishOutcome: Hashable, Sendable {
     /// Puts an outcome together. `places` has an entry for each record, whatever became of it.
     public init(places: [RecordPosition], failures: [Failure] = []) {
         self.places = places
-        self.failures =
-            failures.count < 2 ? failures : failures.sorted { ($0.records.first ?? 0) < ($1.records.first ?? 0) }
+        self.failures = failures.sorted { ($0.records.first ?? 0) < ($1.records.first ?? 0) }
     }
 
     /// The same error for all of so many records.

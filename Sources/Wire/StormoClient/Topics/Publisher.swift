@@ -108,27 +108,25 @@ final class Publisher: Sendable {
         for record in records { try Self.check(record) }
         let bytes = records.reduce(0) { $0 + $1.encodedCount }
         try reserve(bytes)
-        let now = NIODeadline.now()
-        let deadline = now + .milliseconds(Int64(engine.configuration.publishTimeoutMs))
-        let isKeyed = records.contains { $0.key != nil }
-        // The usual publish knows its topic, and makes no asynchronous call for it.
-        var info = directory.knownForRouting(topic, isKeyed: isKeyed, begin: now)
+        let deadline = NIODeadline.now() + .milliseconds(Int64(engine.configuration.publishTimeoutMs))
+        let info: TopicInfo
         do throws(ClientError) {
-            if info == nil {
-                info = try await directory.infoForRouting(topic, isKeyed: isKeyed, creating: configuration)
-            }
-            guard let info, !info.partitions.isEmpty else {
+            let isKeyed = records.contains { $0.key != nil }
+            guard let found = try await directory.infoForRouting(topic, isKeyed: isKeyed, creating: configuration),
+                !found.partitions.isEmpty
+            else {
                 throw .refused(
                     .unknownTopic,
                     "topic '\(topic)' does not exist\(configuration == nil ? "" : " and could not be made")")
             }
-            return await withUnsafeContinuation { continuation in
-                let call = Call(count: records.count, deadline: deadline, trace: trace, continuation: continuation)
-                enqueue(call, records, info)
-            }
+            info = found
         } catch {
             state.withLock { $0.waitingBytes -= bytes }
             throw error
+        }
+        return await withUnsafeContinuation { continuation in
+            let call = Call(count: records.count, deadline: deadline, trace: trace, continuation: continuation)
+            enqueue(call, records, info)
         }
     }
 

@@ -34,26 +34,21 @@ final class TopicDirectory: Sendable {
         return try await askedNow(name, creating: configuration)
     }
 
-    /// The topic for a publish that began at `begin`, if the publish need not wait for it. Records with a key need a recent
-    /// partition count, since a stale one sends a key to another partition than other publishers do; records without a key
-    /// never wait for one.
-    func knownForRouting(_ name: String, isKeyed: Bool, begin: NIODeadline) -> TopicInfo? {
-        guard let known = state.withLock({ $0.topics[name] }) else { return nil }
-        let age = begin - known.askedAt
-        let ageMax = TimeAmount.milliseconds(ClientLimits.partitionCountAgeMaxMs)
-        guard age < ageMax || !isKeyed || known.isRefreshFailing else { return nil }
-        if age * 2 >= ageMax { _ = question(name, creating: nil) }
-        return known.info
-    }
-
-    /// The topic for a publish that begins now; a node is asked if `knownForRouting` has none.
+    /// The topic for a publish that begins now. Records with a key need a recent partition count, since a stale one sends a
+    /// key to another partition than other publishers do; records without a key never wait for one.
     func infoForRouting(
         _ name: String, isKeyed: Bool, creating configuration: TopicConfiguration?
     ) async throws(ClientError) -> TopicInfo? {
         let begin = NIODeadline.now()
+        let ageMax = TimeAmount.milliseconds(ClientLimits.partitionCountAgeMaxMs)
         // Twice at most: the first question may be one that was already on its way, and slow.
-        for _ in 0..<2 where state.withLock({ $0.topics[name] != nil }) {
-            if let info = knownForRouting(name, isKeyed: isKeyed, begin: begin) { return info }
+        for _ in 0..<2 {
+            guard let known = state.withLock({ $0.topics[name] }) else { break }
+            let age = begin - known.askedAt
+            if age < ageMax || !isKeyed || known.isRefreshFailing {
+                if age * 2 >= ageMax { _ = question(name, creating: nil) }
+                return known.info
+            }
             do throws(ClientError) { _ = try await askedNow(name) } catch {
                 // Without any node there is no primary either. Without a quorum, partitions may still take records.
                 if error.isUnreachable { throw error }
