@@ -150,7 +150,8 @@ test-tools: test-packages
 	$(MAKE) http-clients
 
 # The process tests' Python environment: an OpenAPI tester, a client generator, and the tools that build and test clients/python.
-PYTHON_PACKAGES := schemathesis==4.32.5 openapi-python-client==0.29.1 httpx==0.28.1 pytest==9.2.0 flit_core==4.2.0
+PYTHON_PACKAGES := schemathesis==4.32.5 openapi-python-client==0.29.1 httpx==0.28.1 pytest==9.2.0 flit_core==4.2.0 \
+  pymavlink==2.4.50 pyserial==3.5 shapely==2.2.0 mavsdk==4.1.0
 http-clients:
 	.build/python/bin/schemathesis --version > /dev/null 2>&1 || { rm -rf .build/python && python3 -m venv .build/python; }
 	.build/python/bin/pip install --quiet --disable-pip-version-check $(PYTHON_PACKAGES)

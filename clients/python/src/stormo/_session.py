@@ -59,6 +59,8 @@ class Request:
     # Replaces the client's timeout.
     timeout: float | None = None
     streams: bool = False
+    # Whether the response may be JSON's null, which becomes an empty document.
+    may_be_null: bool = False
 
 
 @dataclass(frozen=True)
@@ -233,6 +235,8 @@ class _Attempts:
 def _interpret(response: Response, request: Request) -> tuple[Document, bool]:
     """Returns the response's document, and whether it reports success."""
     if response.stream is not None or (response.status == 204 and not request.streams):
+        return {}, True
+    if request.may_be_null and 200 <= response.status < 300 and response.body.strip() == b"null":
         return {}, True
     try:
         return parse(response.body), 200 <= response.status < 300 and not request.streams

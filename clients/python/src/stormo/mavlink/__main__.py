@@ -1,0 +1,5 @@
+"""Runs the bridge as `python -m stormo.mavlink`."""
+
+from ._command import main
+
+raise SystemExit(main())

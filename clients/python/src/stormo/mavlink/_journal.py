@@ -1,0 +1,64 @@
+"""The facts that a restarted bridge can learn neither from the vehicle nor from the gateway."""
+
+import json
+from dataclasses import dataclass, replace
+from typing import Any
+
+from .._documents import encode
+from ._geometry import Area, Position, Ring
+from ._legs import Leg
+from ._missions import Stop, Task
+
+VERSION = 1
+_FLAGS = ("is_flying", "holds", "needs_pilot", "has_parcel")
+
+
+@dataclass(frozen=True)
+class Journal:
+    # The leg that the bridge has begun to upload. Without one, a flight is the pilot's.
+    leg: Leg | None = None
+    # Whether the vehicle has been seen flying that leg.
+    is_flying: bool = False
+    # Whether the bridge, not a pilot or a failsafe, selected the hold mode.
+    holds: bool = False
+    # Whether the last flight ended irregularly, so that a pilot must start the next one.
+    needs_pilot: bool = False
+    # Whether a parcel was picked up and not released. The fleet forgets this when it gives the delivery up.
+    has_parcel: bool = False
+
+    def with_leg(self, leg: Leg | None, *, holds: bool = False) -> "Journal":
+        return replace(self, leg=leg, is_flying=False, holds=holds)
+
+    def encoded(self) -> bytes:
+        leg = self.leg and {
+            "task": self.leg.stop.task.value,
+            "position": self.leg.stop.position,
+            "delivery_id": self.leg.stop.delivery_id,
+            "path": self.leg.path,
+            "areas": [[area.border, *area.holes] for area in self.leg.areas],
+        }
+        return encode({"version": VERSION, "leg": leg, **{flag: getattr(self, flag) for flag in _FLAGS}})
+
+    @staticmethod
+    def decode(data: bytes) -> "Journal":
+        """Raises ValueError for damaged data and for a later version."""
+        try:
+            document = json.loads(data)
+            if document["version"] != VERSION:
+                raise ValueError(f"expected version {VERSION}, found {document['version']!r}")
+            leg = None if document["leg"] is None else _decode_leg(document["leg"])
+            return Journal(leg, **{flag: bool(document[flag]) for flag in _FLAGS})
+        except (LookupError, TypeError) as error:
+            raise ValueError(f"a field is missing or has the wrong type ({error!r})") from error
+
+
+def _decode_leg(leg: dict[str, Any]) -> Leg:
+    stop = Stop(Task(leg["task"]), _decode_positions([leg["position"]], 1)[0], leg["delivery_id"])
+    rings = ([_decode_positions(ring, 3) for ring in area] for area in leg["areas"])
+    return Leg(stop, _decode_positions(leg["path"], 2), tuple(Area(border, tuple(holes)) for border, *holes in rings))
+
+
+def _decode_positions(pairs: list[Any], count_min: int) -> Ring:
+    if len(pairs) < count_min:
+        raise ValueError(f"expected at least {count_min} positions, found {len(pairs)}")
+    return tuple(Position(float(lat), float(lon)) for lat, lon in pairs)

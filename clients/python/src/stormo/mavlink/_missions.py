@@ -1,0 +1,77 @@
+"""Reads the gateway's mission document. No other module knows how it spells stops, routes and areas."""
+
+import enum
+from dataclasses import dataclass
+from typing import Any
+
+from .._documents import Document
+from ._geometry import Area, Position, Ring
+
+# The gateway rounds a stop and the route's point at that stop alike, to about a centimetre.
+_SAME_PLACE_M = 0.1
+
+
+class Task(enum.Enum):
+    """The vehicle's work after it has landed at a stop."""
+
+    PICK_UP = "pick_up"
+    DROP_OFF = "drop_off"
+    # A stop to charge, and any action that this version does not know.
+    LAND = "land"
+
+
+@dataclass(frozen=True)
+class Stop:
+    task: Task
+    position: Position
+    delivery_id: str | None
+
+    def __str__(self) -> str:
+        place = {Task.PICK_UP: "the pick-up", Task.DROP_OFF: "the drop-off", Task.LAND: "the landing place"}[self.task]
+        delivery = f" of {self.delivery_id}" if self.delivery_id else ""
+        return f"{place}{delivery} at {self.position.lat:.6f},{self.position.lon:.6f}"
+
+
+@dataclass(frozen=True)
+class Mission:
+    """The next leg that the fleet asks for."""
+
+    stop: Stop
+    is_accepted: bool
+    # The waypoints up to and including the stop. Empty while no route leads there.
+    route: tuple[Position, ...]
+    areas: tuple[Area, ...]
+
+
+def read_mission(document: Document) -> Mission | None:
+    """Returns None if the vehicle has nowhere to go. Raises ValueError for a document of another form."""
+    try:
+        if not document or not document["stops"]:
+            return None
+        stop = _read_stop(document["stops"][0], document.get("delivery_id"))
+        route = [_read_position(point["lat"], point["lon"]) for point in document["route"]]
+        end = next((index + 1 for index, point in enumerate(route) if point.distance_m(stop.position) < _SAME_PLACE_M), 0)
+        return Mission(stop, bool(document["accepted"]), tuple(route[:end]), _read_areas(document))
+    except (LookupError, TypeError, AttributeError) as error:
+        raise ValueError(f"a field is missing or has the wrong type ({error!r})") from error
+
+
+def _read_stop(stop: Document, delivery_id: str | None) -> Stop:
+    task = next((task for task in Task if task.value == stop["action"]), Task.LAND)
+    return Stop(task, _read_position(stop["position"]["lat"], stop["position"]["lon"]), delivery_id)
+
+
+def _read_areas(document: Document) -> tuple[Area, ...]:
+    return tuple(Area(_read_ring(corners)) for corners in document["no_fly"])
+
+
+def _read_ring(corners: list[Any]) -> Ring:
+    if len(corners) < 3:
+        raise ValueError("a no-fly area has fewer than three corners")
+    return tuple(_read_position(corner[1], corner[0]) for corner in corners)
+
+
+def _read_position(lat: float, lon: float) -> Position:
+    if not (abs(lat) <= 90 and abs(lon) <= 180):
+        raise ValueError(f"{lat},{lon} is not a latitude and a longitude")
+    return Position(lat, lon)

@@ -1,0 +1,25 @@
+"""The operator's choices that the core reads."""
+
+from dataclasses import dataclass
+
+# PX4 stores no more fence items on its smallest boards.
+FENCE_CORNERS_MAX = 64
+
+
+@dataclass(frozen=True)
+class Settings:
+    drone_type: str = "medium"
+    payload_kg: float | None = None
+    speed_mps: float | None = None
+    # Overrides the autopilot that the heartbeat names.
+    autopilot: str | None = None
+    may_arm: bool = False
+    has_gripper: bool = True
+    # Above the take-off point.
+    altitude_m: float = 60
+    # 0 leaves the vehicle's own fence in place.
+    fence_corners: int = FENCE_CORNERS_MAX
+    arrival_radius_m: float = 15
+    ground_time_s: float = 30
+    link_timeout_s: float = 5
+    report_interval_s: float = 1
