@@ -117,7 +117,7 @@ extension Dispatcher {
     /// Changes a delivery unless it has got on since it was judged, and reports it.
     /// - Returns: the delivery as it is afterwards.
     @discardableResult
-    private func change(
+    func change(
         _ delivery: Versioned<Delivery>, _ change: DeliveryChange
     ) async throws(FleetStoreError) -> Versioned<Delivery> {
         let (now, token) = (store.nowMs(), token)
@@ -176,7 +176,7 @@ extension Dispatcher {
     // MARK: Drones
 
     /// Replaces a drone and reports it; when somebody was first, the state learns what is there.
-    private func write(_ drone: Versioned<Drone>, _ changed: Drone) async throws(FleetStoreError) {
+    func write(_ drone: Versioned<Drone>, _ changed: Drone) async throws(FleetStoreError) {
         var next = changed
         next.updatedAtMs = store.nowMs()
         let (outcome, document) = try await store.replaceDrone(drone, with: next)
