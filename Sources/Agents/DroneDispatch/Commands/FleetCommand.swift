@@ -9,9 +9,7 @@ import WireTransport
 struct FleetCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "fleet", abstract: "Look at the fleet, reset it, change its city, fit its energy model.",
-        subcommands: [
-            Drones.self, Stats.self, Reset.self, FleetCityCommand.self, FleetCalibrateCommand.self,
-        ])
+        subcommands: DroneDispatchApplication.features.flatMap { $0.fleetCommands })
 
     struct Drones: AsyncParsableCommand {
         static let configuration = CommandConfiguration(abstract: "List the drones.")

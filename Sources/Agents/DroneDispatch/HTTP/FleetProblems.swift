@@ -29,3 +29,9 @@ extension FleetStoreError: ProblemConvertible {
         }
     }
 }
+
+extension Problem {
+    static let fleetStarting = Problem(
+        .serviceUnavailable, "starting", "The statistics are not available yet", "the deliveries are still being read",
+        retryAfterSeconds: 1)
+}

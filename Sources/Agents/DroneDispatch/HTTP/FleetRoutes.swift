@@ -11,17 +11,12 @@ struct FleetRoutes {
     let fleet: FleetStore<StormoClient>
     let statistics: FleetStatistics
     let stream: StreamFeed
-    let baseMap: BaseMap
-
-    private static let alertsMax = 100
 
     var routes: [Route] {
         [
             Route(.get, "/zones", .open, .readCity, zones),
-            Route(.get, "/fleet/base-map", .open, .baseMap, showBaseMap),
             Route(.get, "/fleet/stats", .client, .fleetStatistics, touches: .everything, showStatistics),
             Route(.get, "/fleet/service-levels", .client, .serviceLevels, touches: .everything, serviceLevels),
-            Route(.get, "/fleet/alerts", .client, .fleetAlerts, touches: .everything, alerts),
             Route(.get, "/fleet/stream", .client, .followFleet, touches: .filtered(.drone)) {
                 try await stream.response(to: $0)
             },
@@ -45,7 +40,7 @@ struct FleetRoutes {
 
     private func showStatistics(_ call: Call) async throws -> Response {
         let drones = try await statistics.drones()
-        guard let deliveries = statistics.deliveries() else { throw Self.starting }
+        guard let deliveries = statistics.deliveries() else { throw Problem.fleetStarting }
         return Response.object(capacity: 1_024) {
             $0.name("drones")
             $0.object {
@@ -67,23 +62,10 @@ struct FleetRoutes {
             $0.quantiles("delivery_ms", deliveries.delivery)
         }
     }
-}
-
-extension FleetRoutes {
-    private static let starting = Problem(
-        .serviceUnavailable, "starting", "The statistics are not available yet", "the deliveries are still being read",
-        retryAfterSeconds: 1)
-
-    private func showBaseMap(_ call: Call) async throws -> Response {
-        guard let bytes = baseMap.bytes else {
-            return Response(status: .temporaryRedirect, headers: [.location: BaseMap.ownPath])
-        }
-        return .json(bytes, headers: [.cacheControl: "max-age=300"])
-    }
 
     /// The last hour, minute by minute.
     private func serviceLevels(_ call: Call) async throws -> Response {
-        guard let minutes = statistics.details()?.minutes else { throw Self.starting }
+        guard let minutes = statistics.details()?.minutes else { throw Problem.fleetStarting }
         return Response.object(capacity: 64 + minutes.count * 256) {
             $0.member("count", minutes.count)
             $0.name("items")
@@ -101,37 +83,9 @@ extension FleetRoutes {
             }
         }
     }
-
-    /// What somebody should look at: late and waiting deliveries, lost drones.
-    private func alerts(_ call: Call) async throws -> Response {
-        guard let alerts = statistics.details()?.alerts else { throw Self.starting }
-        let troubles = try await statistics.drones().troubles
-        return Response.object(capacity: 1_024) {
-            $0.member("count", alerts.count + troubles.count)
-            $0.name("items")
-            $0.array { items in
-                for (id, fault, sinceMs) in troubles { items.alert(fault.rawValue, nil, id, sinceMs, nil) }
-                for alert in alerts.prefix(Self.alertsMax) {
-                    items.alert(alert.kind.rawValue, alert.deliveryID, alert.droneID, alert.sinceMs, alert.reason)
-                }
-            }
-        }
-    }
 }
 
 extension JSONWriter {
-    fileprivate mutating func alert(
-        _ kind: String, _ deliveryID: String?, _ droneID: String?, _ sinceMs: Int64, _ reason: String?
-    ) {
-        object {
-            $0.member("kind", kind)
-            $0.member("delivery_id", deliveryID)
-            $0.member("drone_id", droneID)
-            $0.member("since", Timestamp.rfc3339(milliseconds: UInt64(max(0, sinceMs))))
-            if let reason { $0.member("reason", reason) }
-        }
-    }
-
     /// Durations at three quantiles, null where there were none.
     fileprivate mutating func quantiles(_ name: String, _ quantiles: ServiceLevels.Quantiles) {
         self.name(name)

@@ -15,6 +15,8 @@ package struct FleetSettings: Sendable, Hashable {
     package var airDensityKgPerM3 = 1.2
     /// Height of the cruise above ground in metres: over roofs, under the 120 m that open-category rules allow.
     package var cruiseAltitudeM = 60.0
+    /// Metres that routes keep from every no-fly area: several times the error of satellite positioning.
+    package var marginM = 30.0
     /// Climb rate in m/s, as in the published trip model of the power fit.
     package var climbSpeedMps = 2.5
     /// Descent rate in m/s, as in the published trip model of the power fit.

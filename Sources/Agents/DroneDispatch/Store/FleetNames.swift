@@ -10,6 +10,8 @@ package enum FleetNames {
     package static let droneUpdates = "drone_updates"
     /// Topic: a delivery changed after its order. Key: the delivery's id. Value: the delivery.
     package static let deliveryStatus = "delivery_status"
+    /// Topic: every change of a delivery, in order. Key: the delivery's id. Value: the body of its webhooks.
+    package static let deliveryEvents = "delivery_events"
     /// Topic: the whole fleet every few seconds. Value: a ``FleetSnapshot``, or what a vehicle reports late.
     package static let fleetHistory = "fleet_history"
 
@@ -18,6 +20,7 @@ package enum FleetNames {
     package static let topics: [(name: String, configuration: TopicConfiguration)] = [
         (deliveryRequests, TopicConfiguration()),
         (deliveryStatus, TopicConfiguration()),
+        (deliveryEvents, TopicConfiguration()),
         (droneUpdates, TopicConfiguration(retentionMs: 3_600_000)),
         (fleetHistory, TopicConfiguration(partitions: 1, retentionMs: 7_200_000)),
     ]

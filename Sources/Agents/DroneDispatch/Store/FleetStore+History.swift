@@ -80,6 +80,11 @@ extension FleetStore {
         try await record(snapshot.parts.map { .snapshot($0) })
     }
 
+    /// Writes the stored city to the fleet's history.
+    func recordCity(atMs: Int64) async throws(FleetStoreError) {
+        try await record([.city(ZonesConfig(try await recentZones()), atMs: atMs)])
+    }
+
     /// Writes to the fleet's history.
     func record(_ records: [FleetHistoryRecord]) async throws(FleetStoreError) {
         do { try await cluster.publish(FleetNames.fleetHistory, records.map { $0.record(nowMs: nowMs()) }) } catch {

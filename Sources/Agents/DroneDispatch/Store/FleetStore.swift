@@ -134,6 +134,9 @@ package struct FleetStore<Cluster: ApplicationCluster>: Sendable {
 
     // MARK: The city
 
+    /// The city as this process last read it; nil before the first read.
+    package var lastCity: City? { remembered.good }
+
     /// The stored city as of the last seconds: for orders, which need it to name their zone only.
     package func recentZones() async throws(FleetStoreError) -> City {
         let now = nowMs()

@@ -1,0 +1,41 @@
+import ApplicationKit
+import ServiceLifecycle
+import Settings
+
+/// Simulated drones.
+enum SimulationFeature: FleetFeature {
+    fileprivate static let drones = Setting.integer(
+        .fleet, "drones", default: 60, in: 1...100_000, unit: "drones",
+        "Drones that the simulator registers when the cluster has none. Otherwise it flies those that exist.")
+    fileprivate static let tick = Setting.duration(
+        .fleet, "tick", default: "1s", in: 50...60_000, unit: "ms",
+        "Time between two positions of a flying drone.")
+
+    static let agents: [any Agent.Type] = [DroneSimulatorAgent.self]
+    static let agentSettings = [drones.definition, tick.definition]
+}
+
+/// `stormo agent drone-sim`.
+enum DroneSimulatorAgent: Agent {
+    static let name = "drone-sim"
+    static let summary = "Fly the fleet: move, discharge and charge every drone."
+    static let settings = DroneDispatchSettings.rules + SimulationFeature.agentSettings
+
+    static func service(_ context: AgentContext) throws(ConfigurationError) -> any Service {
+        let simulator = DroneSimulator(
+            store: try FleetStore(context),
+            configuration: try SimulatorConfiguration(context.settings, name: context.name),
+            logger: context.logger)
+        context.statistics.add { simulator.statistics }
+        return simulator
+    }
+}
+
+extension SimulatorConfiguration {
+    /// A simulator as the settings say.
+    init(_ settings: ResolvedSettings, name: String) throws(ConfigurationError) {
+        self.init(name: name, drones: try settings.value(SimulationFeature.drones))
+        tickMs = try settings.value(SimulationFeature.tick)
+        speedFactor = try settings.flightSpeed()
+    }
+}

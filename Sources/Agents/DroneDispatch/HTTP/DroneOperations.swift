@@ -1,0 +1,133 @@
+import DroneDispatchRules
+import Gateway
+import HTTPTypes
+
+// Calls of DroneRoutes and VehicleRoutes.
+extension Operation {
+    private static let noDrone = Answer.problem(.notFound, "drone_not_found", "the drone does not exist")
+    private static let noVehicle = Answer.problem(.conflict, "not_a_vehicle", "the drone is simulated")
+    private static let vehicleName = Parameter.path(
+        "id", .text(1...64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$"), "Letters, digits, `-`, `_` and `.`.")
+
+    static func listDrones(_ limits: GatewayLimits) -> Operation {
+        Operation(
+            "listDrones", .drones, "Lists drones by id.",
+            parameters: [
+                .query("status", .words(DroneStatus.self)), .query("type", .words(DroneClass.self)), .limit(limits),
+                .cursor,
+            ], answers: [.json(.page(of: .drone, [.required("count", .count, "Items on this page.")]))])
+    }
+
+    static let readDrone = Operation(
+        "readDrone", .drones, "Reads a drone.", answers: [.json(.drone), noDrone, damaged])
+
+    static let changeDrone = Operation(
+        "changeDrone", .drones, "Overrides a drone's state, for operators and tests.",
+        details:
+            "Changing the status of a `busy` drone ends its mission. The delivery is reassigned, or fails if the parcel is on board.",
+        body: .closed([
+            .optional("status", .words(DroneStatus.self), "Any status except `busy`."), .optional("battery", .percent),
+            .optional("position", .position),
+            .optional("grounded", .flag, "Keeps the drone out of service until it is set to false."),
+        ]).example(#"{"grounded":true}"#), answers: [.json(.drone), noDrone, damaged])
+
+    static func joinFleet(_ rules: FleetSettings) -> Operation {
+        Operation(
+            "joinFleet", .drones, "Registers a vehicle, or updates its registration.",
+            parameters: [vehicleName, .ifNoneMatch],
+            body: .closed([
+                .required("type", .words(DroneClass.self)), .required("position", .position),
+                .required("battery", .percent),
+                .optional(
+                    "payload_kg", .number(above: 0, upTo: rules.heaviestPayloadKg), "Maximum payload, kilograms."),
+                .optional("speed", .number(above: 0, upTo: 100), "Cruise speed, metres per second."),
+            ]).example(#"{"type":"light","position":{"lat":41.9,"lon":12.5},"battery":98}"#),
+            answers: [
+                .json(.drone, "the vehicle was updated", headers: ["Location"]),
+                .json(.drone, "the vehicle was registered", status: .created, headers: ["Location"]),
+                .problem(.preconditionFailed, "precondition_failed", "the id is already in use"),
+                .problem(.conflict, "on_mission", "the type cannot change during a mission"), noVehicle,
+            ])
+    }
+
+    static let leaveFleet = Operation(
+        "leaveFleet", .drones, "Removes a vehicle from the fleet.",
+        answers: [
+            .empty("the vehicle was removed"), noDrone, noVehicle, damaged,
+            .problem(.conflict, "on_mission", "the vehicle is on a mission"),
+        ])
+
+    static let report = Operation(
+        "report", .drones, "Records a vehicle's position and battery level.",
+        details: "After a lost connection, send the buffered reports as one array.",
+        body: {
+            let report = Schema.closed([
+                .required("position", .position, "At most 20 km outside the city's bounds."),
+                .required("battery", .percent),
+                .optional("heading", .number(-359...360), "Degrees clockwise from north."),
+                .optional("speed", .number(0...200), "Metres per second."),
+                .optional("altitude", .number(-999...10_000), "Metres above ground; negative values count as 0."),
+                .optional(
+                    "at_charge", .flag, "Default: true within 50 m of the charge point to which the vehicle was sent."),
+                .optional("timestamp", .time, "The time of the measurement. Default: now."),
+            ]).named("Report")
+            return .either([report, .list(report, 1...VehicleRoutes.reportsMax)]).example(
+                #"{"position":{"lat":41.9,"lon":12.5},"battery":91.5,"heading":270}"#)
+        }(), idempotencyKey: .isRepeatable,
+        answers: [
+            .json(.mission.orNull, "the vehicle's current mission, or null", status: .accepted), noDrone,
+            noVehicle,
+        ])
+
+    static let readMission = Operation(
+        "readMission", .drones, "Reads a vehicle's mission.",
+        parameters: [
+            .query("wait_ms", .whole(0...VehicleRoutes.waitMsMax), "How long to wait if the vehicle has no mission.")
+        ], answers: [.json(.mission), .empty("the vehicle has no mission"), noDrone, damaged])
+
+    static let followMissions = Operation(
+        "followMissions", .drones, "Streams a vehicle's missions.",
+        parameters: Parameter.lastEventID,
+        answers: [.events([("mission", .mission.orNull), ("reset", .map(.any))]), noDrone])
+
+    static let advanceMission = Operation(
+        "advanceMission", .drones, "Records a vehicle's progress on its mission.",
+        details: "Repeating an event changes nothing.",
+        body: .closed([
+            .required("delivery_id", .text(1...255)), .required("event", .words(MissionEvent.self)),
+            .optional("reason", .text(1...255), "Why the vehicle refuses the mission."),
+        ]).example(#"{"delivery_id":"0198c1","event":"picked_up"}"#), idempotencyKey: .isRepeatable,
+        answers: [
+            .json(.mission.orNull), noDrone, noVehicle, damaged,
+            .problem(.conflict, "mission_gone", "the delivery is no longer assigned to this vehicle"),
+        ])
+}
+
+extension Schema {
+    static let drone = object([
+        .required("id", text), .required("type", words(DroneClass.self)), .required("status", words(DroneStatus.self)),
+        .required("battery", percent), .required("position", position),
+        .optional("altitude", number, "Metres above ground."),
+        .optional("heading", number, "Degrees clockwise from north."),
+        .optional("speed", number, "Metres per second."), .optional("delivery_id", text.orNull),
+        .optional("at_charge", flag), .optional("queued", flag, "The drone is queuing at a charge point."),
+        .optional("fault", words(DroneFault.self), "Why the drone is out of service."), .optional("updated_at", moment),
+        .optional("vehicle", flag, "True for a real vehicle, as opposed to a simulated drone."),
+    ]).named("Drone")
+
+    static let mission = object([
+        .optional("delivery_id", text, "Absent for a flight to a charge point."),
+        .required("stage", words(MissionStage.allCases.map(\.rawValue) + ["to_charge"])), .required("accepted", flag),
+        .optional("weight", number, "Kilograms."),
+        .required(
+            "stops",
+            list(
+                object([
+                    .required("action", words(["pick_up", "drop_off", "charge"])), .required("position", position),
+                ])),
+            "The remaining stops, in order."),
+        .required("route", list(position), "Waypoints that avoid the no-fly areas."),
+        .required("no_fly", list(list(list(number))), "The no-fly areas, as `[longitude, latitude]` corners."),
+        .optional("accept_by", moment, "The mission is reassigned unless it is accepted by this time."),
+    ]).named("Mission")
+}
