@@ -4,7 +4,7 @@ import HTTPTypes
 
 // Calls of DroneRoutes and VehicleRoutes.
 extension Operation {
-    private static let noDrone = Answer.problem(.notFound, "drone_not_found", "the drone does not exist")
+    static let noDrone = Answer.problem(.notFound, "drone_not_found", "the drone does not exist")
     private static let noVehicle = Answer.problem(.conflict, "not_a_vehicle", "the drone is simulated")
     private static let vehicleName = Parameter.path(
         "id", .text(1...64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$"), "Letters, digits, `-`, `_` and `.`.")
