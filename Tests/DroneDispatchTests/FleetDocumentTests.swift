@@ -36,8 +36,8 @@ struct FleetDocumentTests {
         #expect(
             json == """
                 {"assigned_at":null,"delivered_at":null,"destination":{"lat":41.88,"lon":12.5},"drone_id":null,\
-                "eta":null,"id":"D","origin":{"lat":41.9012346,"lon":12.47},"picked_up_at":null,"revision":1,\
-                "status":"pending","timestamp":"2026-01-31T08:15:30.250Z","weight":1.5,"zone":"centro"}
+                "eta":null,"id":"D","origin":{"lat":41.9012346,"lon":12.47},"picked_up_at":null,"priority":"normal",\
+                "revision":1,"status":"pending","timestamp":"2026-01-31T08:15:30.250Z","weight":1.5,"zone":"centro"}
                 """)
     }
 

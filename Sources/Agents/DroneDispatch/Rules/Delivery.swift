@@ -16,6 +16,26 @@ package enum DeliveryStatus: String, Sendable, Hashable, CaseIterable {
     }
 }
 
+/// What happened to a delivery, as its webhooks name it.
+package enum DeliveryEventKind: String, Sendable, Hashable, CaseIterable {
+    case created, waiting, assigned, reassigned
+    case pickedUp = "picked_up"
+    case late, delivered, cancelled, failed
+
+    /// The usual way to a status.
+    package init(reaching status: DeliveryStatus, revision: Int) {
+        self =
+            switch status {
+            case .pending: revision == 1 ? .created : .waiting
+            case .assigned: .assigned
+            case .inFlight: .pickedUp
+            case .delivered: .delivered
+            case .cancelled: .cancelled
+            case .failed: .failed
+            }
+    }
+}
+
 /// The note on a document that an event about one of its changes has not been published for certain.
 package struct EventMark: Sendable, Hashable {
     /// The delivery's revision that the event reports; with the delivery's id it names the event.
@@ -24,9 +44,11 @@ package struct EventMark: Sendable, Hashable {
     package var status: DeliveryStatus
     /// When the change happened, milliseconds since 1970.
     package var atMs: Int64
+    package var kind: DeliveryEventKind
 
-    /// Makes a mark for one change.
-    package init(revision: Int, status: DeliveryStatus, atMs: Int64) {
+    /// Makes a mark for one change. Without a `kind`, the status decides it.
+    package init(revision: Int, status: DeliveryStatus, atMs: Int64, kind: DeliveryEventKind? = nil) {
+        self.kind = kind ?? DeliveryEventKind(reaching: status, revision: revision)
         self.revision = revision
         self.status = status
         self.atMs = atMs
@@ -49,6 +71,12 @@ package struct Delivery: Sendable, Hashable {
     package var timestampMs: Int64
     /// The id of the zone that holds the origin; nil outside all zones.
     package var zone: String?
+    /// Its reference, priority and time window.
+    package var terms = DeliveryTerms()
+    /// Whether its latest time passed before the drop-off.
+    package var isLate = false
+    /// The path of its tracking link; nil for an order that was placed without one.
+    package var trackingPath: String?
     /// The drone that has it, from `assigned` on.
     package var droneID: String?
     /// When a drone got it.
@@ -72,7 +100,8 @@ package struct Delivery: Sendable, Hashable {
 
     /// Makes a new order; it carries the mark of its creation.
     package init(
-        id: String, origin: GeoPoint, destination: GeoPoint, weightKg: Double, timestampMs: Int64, zone: String?
+        id: String, origin: GeoPoint, destination: GeoPoint, weightKg: Double, timestampMs: Int64, zone: String?,
+        terms: DeliveryTerms = DeliveryTerms()
     ) {
         self.id = id
         status = .pending
@@ -81,8 +110,10 @@ package struct Delivery: Sendable, Hashable {
         self.weightKg = weightKg
         self.timestampMs = timestampMs
         self.zone = zone
+        self.terms = terms
         revision = 1
         marks = [EventMark(revision: 1, status: .pending, atMs: timestampMs)]
+        if readyMs > timestampMs { reason = Self.scheduled }
     }
 
     /// Makes a delivery from all of its fields, as a stored document has them.

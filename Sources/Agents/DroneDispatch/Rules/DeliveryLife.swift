@@ -6,6 +6,8 @@ package enum DeliveryChange: Sendable, Hashable {
     case reassign(droneID: String, etaMs: Int64)
     /// It has found no drone yet; `reason` is a stable word.
     case wait(reason: String)
+    /// Its latest time has passed.
+    case markLate
     /// Its drone has the parcel.
     case pickUp
     /// Its drone dropped it off.
@@ -26,11 +28,21 @@ package enum DeliveryChange: Sendable, Hashable {
         case .assign: "assign"
         case .reassign: "reassign"
         case .wait: "explain"
+        case .markLate: "mark"
         case .pickUp: "pick up"
         case .deliver: "deliver"
         case .cancel: "cancel"
         case .fail: "fail"
         case .release: "release"
+        }
+    }
+
+    /// The event of a change that the status does not show.
+    var eventKind: DeliveryEventKind? {
+        switch self {
+        case .reassign: .reassigned
+        case .markLate: .late
+        default: nil
         }
     }
 }
@@ -57,8 +69,8 @@ extension Delivery {
     /// The delivery after a change, with the change's event marked as unpublished.
     ///
     /// `pending → assigned → in_flight → delivered`; `cancelled` from the first two, `failed` from the first three, and
-    /// `assigned → pending` when a drone is lost. Everything else is refused. Two changes keep the status: why a pending one
-    /// waits, and which drone has an assigned one.
+    /// `assigned → pending` when a drone is lost. Everything else is refused. Three changes keep the status: why a pending one
+    /// waits, which drone has an assigned one, and that an open one is late.
     /// - Parameters:
     ///   - change: what happens.
     ///   - nowMs: when, milliseconds since 1970.
@@ -73,7 +85,7 @@ extension Delivery {
             case .pickUp, .release, .reassign: [.assigned]
             case .deliver: [.inFlight]
             case .cancel: [.pending, .assigned]
-            case .fail: [.pending, .assigned, .inFlight]
+            case .fail, .markLate: [.pending, .assigned, .inFlight]
             }
         guard allowed.contains(status) else {
             throw DeliveryRefusal(deliveryID: id, change: change, status: status, allowed: allowed)
@@ -91,6 +103,8 @@ extension Delivery {
             next.etaMs = etaMs
         case .wait(let reason):
             next.reason = reason
+        case .markLate:
+            next.isLate = true
         case .pickUp:
             next.status = .inFlight
             next.pickedUpAtMs = nowMs
@@ -98,6 +112,7 @@ extension Delivery {
             next.status = .delivered
             next.deliveredAtMs = nowMs
             next.etaMs = nowMs
+            next.isLate = isLate || isOverdue(nowMs: nowMs)
         case .cancel(let reason):
             next.status = .cancelled
             next.reason = reason
@@ -116,7 +131,7 @@ extension Delivery {
         }
         if let token { next.token = token }
         next.revision += 1
-        next.marks.append(EventMark(revision: next.revision, status: next.status, atMs: nowMs))
+        next.marks.append(EventMark(revision: next.revision, status: next.status, atMs: nowMs, kind: change.eventKind))
         return next
     }
 

@@ -1,7 +1,6 @@
 package import ApplicationKit
 package import DroneDispatchRules
 import JSON
-import Wire
 
 /// A delivery as it is stored under `delivery:{id}`, reported on `delivery_requests` and `delivery_status`, and answered
 /// over HTTP.
@@ -9,6 +8,9 @@ import Wire
 /// Beside the fields of the HTTP contract it holds `revision`, `token` (the fencing token of the dispatcher that last
 /// decided on it) and, in the cluster only, `unpublished`: the changes whose events may still have to be published.
 package struct DeliveryDocument: Sendable, Hashable {
+    /// The stored format. Version 1 has no `version`, terms or tracking link, and is read with their defaults.
+    static let version = 2
+
     /// The delivery.
     package var delivery: Delivery
     /// Whether the marks of unpublished changes are written: in the cluster yes, to everybody else no.
@@ -27,20 +29,26 @@ package struct DeliveryDocument: Sendable, Hashable {
         return document
     }
 
-    /// The document as JSON, members in the order of their names; those of the contract also when they are null, except `reason`.
+    /// The document as JSON, with its members in the order of their names.
     package var bytes: [UInt8] {
-        func text(_ ms: Int64?) -> String? { ms.map { Timestamp.rfc3339(milliseconds: UInt64(max(0, $0))) } }
+        func text(_ ms: Int64?) -> String? { ms.map { Moment($0).text } }
+        let terms = delivery.terms
         var writer = JSONWriter(capacity: 640)
         writer.object { writer in
             writer.member("assigned_at", text(delivery.assignedAtMs))
             writer.member("delivered_at", text(delivery.deliveredAtMs))
             writer.member("destination", delivery.destination)
             writer.member("drone_id", delivery.droneID)
+            if let earliest = text(terms.earliestMs) { writer.member("earliest", earliest) }
             writer.member("eta", text(delivery.etaMs))
             writer.member("id", delivery.id)
+            if delivery.isLate { writer.member("late", true) }
+            if let latest = text(terms.latestMs) { writer.member("latest", latest) }
             writer.member("origin", delivery.origin)
             writer.member("picked_up_at", text(delivery.pickedUpAtMs))
+            writer.member("priority", terms.priority.rawValue)
             if let reason = delivery.reason { writer.member("reason", reason) }
+            if let reference = terms.reference { writer.member("reference", reference) }
             if !delivery.refusedBy.isEmpty {
                 writer.name("refused_by")
                 writer.array { for id in delivery.refusedBy { $0.string(id) } }
@@ -49,18 +57,21 @@ package struct DeliveryDocument: Sendable, Hashable {
             writer.member("status", delivery.status.rawValue)
             writer.member("timestamp", text(delivery.timestampMs))
             if let token = delivery.token { writer.member("token", token) }
+            if let path = delivery.trackingPath { writer.member("tracking_path", path) }
             if showsMarks && !delivery.marks.isEmpty {
                 writer.name("unpublished")
                 writer.array { writer in
                     for mark in delivery.marks {
                         writer.object {
                             $0.member("at", text(mark.atMs))
+                            $0.member("event", mark.kind.rawValue)
                             $0.member("revision", mark.revision)
                             $0.member("status", mark.status.rawValue)
                         }
                     }
                 }
             }
+            if showsMarks { writer.member("version", Self.version) }
             writer.member("weight", delivery.weightKg)
             writer.member("zone", delivery.zone)
         }
@@ -71,7 +82,9 @@ package struct DeliveryDocument: Sendable, Hashable {
 // For commands, which print it in their own form.
 extension DeliveryDocument: Encodable {
     private enum Field: String, CodingKey {
-        case id, status, origin, destination, weight, timestamp, zone, eta, reason, revision, token, unpublished
+        case id, status, origin, destination, weight, timestamp, zone, eta, reason, revision, token
+        case reference, priority, earliest, latest, late
+        case trackingPath = "tracking_path"
         case droneID = "drone_id"
         case refusedBy = "refused_by"
         case assignedAt = "assigned_at"
@@ -79,13 +92,7 @@ extension DeliveryDocument: Encodable {
         case deliveredAt = "delivered_at"
     }
 
-    private struct MarkFields: Encodable {
-        var revision: Int
-        var status: String
-        var at: Moment
-    }
-
-    /// Writes all fields; those of the contract also when they are null, except `reason`.
+    /// Writes the members of ``shown(_:)``.
     package func encode(to encoder: any Encoder) throws {
         var container = encoder.container(keyedBy: Field.self)
         try container.encode(delivery.id, forKey: .id)
@@ -104,12 +111,12 @@ extension DeliveryDocument: Encodable {
         if !delivery.refusedBy.isEmpty { try container.encode(delivery.refusedBy, forKey: .refusedBy) }
         try container.encode(delivery.revision, forKey: .revision)
         try container.encodeIfPresent(delivery.token, forKey: .token)
-        if showsMarks && !delivery.marks.isEmpty {
-            try container.encode(
-                delivery.marks.map {
-                    MarkFields(revision: $0.revision, status: $0.status.rawValue, at: Moment($0.atMs))
-                }, forKey: .unpublished)
-        }
+        try container.encodeIfPresent(delivery.terms.reference, forKey: .reference)
+        try container.encode(delivery.terms.priority.rawValue, forKey: .priority)
+        try container.encodeIfPresent(delivery.terms.earliestMs.map { Moment($0) }, forKey: .earliest)
+        try container.encodeIfPresent(delivery.terms.latestMs.map { Moment($0) }, forKey: .latest)
+        if delivery.isLate { try container.encode(true, forKey: .late) }
+        try container.encodeIfPresent(delivery.trackingPath, forKey: .trackingPath)
     }
 }
 
@@ -139,9 +146,10 @@ extension FieldReader {
         func optional<Value>(_ name: String, _ read: (inout FieldReader, String) -> Value?) -> Value? {
             has(name) ? read(&self, name) : nil
         }
+        if has("version") { _ = whole("version", 1...DeliveryDocument.version) }
         let marks = has("unpublished") ? self.marks() : []
         guard let id, let status, let origin, let destination, let weight, let timestampMs else { return nil }
-        return Delivery(
+        var delivery = Delivery(
             id: id, status: status, origin: origin, destination: destination, weightKg: weight,
             timestampMs: timestampMs, zone: optional("zone") { $0.text($1) },
             droneID: optional("drone_id") { $0.text($1) }, assignedAtMs: optional("assigned_at") { $0.moment($1) },
@@ -151,6 +159,13 @@ extension FieldReader {
             refusedBy: optional("refused_by") { $0.texts($1, most: 10_000) } ?? [],
             token: optional("token") { $0.text($1) }, revision: optional("revision") { $0.whole($1, 1...Int.max) } ?? 1,
             marks: marks)
+        delivery.terms = DeliveryTerms(
+            reference: optional("reference") { $0.string($1) },
+            priority: optional("priority") { $0.word($1, DeliveryPriority.self) } ?? .normal,
+            earliestMs: optional("earliest") { $0.moment($1) }, latestMs: optional("latest") { $0.moment($1) })
+        delivery.isLate = optional("late") { $0.flag($1) } ?? false
+        delivery.trackingPath = optional("tracking_path") { $0.text($1) }
+        return delivery
     }
 
     private mutating func marks() -> [EventMark] {
@@ -163,9 +178,10 @@ extension FieldReader {
             let revision = fields.whole("revision", 1...Int.max)
             let status = fields.word("status", DeliveryStatus.self)
             let atMs = fields.moment("at")
+            let kind = fields.has("event") ? fields.word("event", DeliveryEventKind.self) : nil
             addErrors(of: fields)
             guard let revision, let status, let atMs else { return nil }
-            return EventMark(revision: revision, status: status, atMs: atMs)
+            return EventMark(revision: revision, status: status, atMs: atMs, kind: kind)
         }
     }
 }

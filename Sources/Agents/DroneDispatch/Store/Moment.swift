@@ -10,6 +10,9 @@ package struct Moment: Codable, Sendable, Hashable {
         self.milliseconds = milliseconds
     }
 
+    /// RFC 3339 in UTC.
+    package var text: String { Timestamp.rfc3339(milliseconds: UInt64(max(0, milliseconds))) }
+
     /// Reads the text.
     package init(from decoder: any Decoder) throws {
         let container = try decoder.singleValueContainer()
@@ -23,7 +26,7 @@ package struct Moment: Codable, Sendable, Hashable {
     /// Writes the text.
     package func encode(to encoder: any Encoder) throws {
         var container = encoder.singleValueContainer()
-        try container.encode(Timestamp.rfc3339(milliseconds: UInt64(max(0, milliseconds))))
+        try container.encode(text)
     }
 }
 
