@@ -8,8 +8,12 @@ package struct GatewayExtension: Sendable {
     package var streams: [StreamFeed] = []
     /// Its pages, in the order in which the header of every page lists them.
     package var pages: [Page] = []
+    /// Files of pages that no header lists, by the pattern of their path, such as `/track/{token}`.
+    package var unlistedPages: [(path: String, file: String)] = []
     /// The directory of all files that its pages load, served under `/web/`; nil when there is none.
     package var webDirectory: String?
+    /// Other origins from which its pages load images, such as `https://tiles.example.org`.
+    package var imageOrigins: [String] = []
     /// Its keys whose values are computed when they are read.
     package var computedKeys: (any ComputedKeys)?
     /// Appends its metrics to `/metrics`.

@@ -22,11 +22,13 @@ struct ResponseWriter: Sendable {
         channel.writeAndFlush(ByteBuffer(staticString: "HTTP/1.1 100 Continue\r\n\r\n"), promise: nil)
     }
 
-    /// The header lines that all responses of a gateway share. Its pages may load everything from it and nothing from elsewhere.
-    static func commonHeaders(servedBy name: String) -> [UInt8] {
+    /// The header lines that all responses of a gateway share. Its pages may load everything from it, images from `imageOrigins`,
+    /// and nothing else.
+    static func commonHeaders(servedBy name: String, imageOrigins: [String]) -> [UInt8] {
+        let images = (["'self'", "data:"] + imageOrigins).joined(separator: " ")
         let fields: HTTPFields = [
             .servedBy: name, .xContentTypeOptions: "nosniff", .referrerPolicy: "no-referrer", .frameOptions: "DENY",
-            .contentSecurityPolicy: "default-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self' data:; "
+            .contentSecurityPolicy: "default-src 'self'; style-src 'self' 'unsafe-inline'; img-src \(images); "
                 + "frame-ancestors 'none'; base-uri 'none'",
         ]
         return Array(fields.map { "\($0.name.rawName): \($0.value)\r\n" }.joined().utf8)

@@ -23,7 +23,7 @@ final class Pipeline: Sendable {
     private let hosts: HostCheck
     /// See ``BodyAllowance``.
     let largeBodies: ClientSlots
-    /// See ``ResponseWriter/commonHeaders(servedBy:)``.
+    /// See ``ResponseWriter/commonHeaders(servedBy:imageOrigins:)``.
     let commonHeaders: [UInt8]
 
     /// - Parameter configuration: that of the services, or what has been made of it since.
@@ -44,7 +44,8 @@ final class Pipeline: Sendable {
         hosts = HostCheck(configuration)
         largeBodies = services.largeBodies
         services.context.waits.resize(to: configuration.limits.requestsInFlightMax)
-        commonHeaders = ResponseWriter.commonHeaders(servedBy: configuration.name)
+        commonHeaders = ResponseWriter.commonHeaders(
+            servedBy: configuration.name, imageOrigins: services.extensions.flatMap(\.imageOrigins))
     }
 
     /// Names a new request and begins its trace.

@@ -70,6 +70,19 @@ package struct Response: Sendable {
         Response(status: .ok, headers: [.contentType: type, .cacheControl: "no-store"], body: Array(text.utf8))
     }
 
+    /// A file of any length, which `produce` passes to its argument part by part. If it throws, the connection is closed before the
+    /// end of the body, so that the client notices.
+    package static func download(
+        named name: String, type: String,
+        _ produce: @escaping @Sendable (_ send: ([UInt8]) async throws -> Void) async throws -> Void
+    ) -> Response {
+        let disposition = "attachment; filename=\"\(name)\""
+        var response = Response(
+            status: .ok, headers: [.contentType: type, .cacheControl: "no-store", .contentDisposition: disposition])
+        response.stream = { writer in try await produce { try await writer.send($0) } }
+        return response
+    }
+
     /// A stream of Server-Sent Events.
     static func events(_ stream: @escaping Stream) -> Response {
         var response = Response(

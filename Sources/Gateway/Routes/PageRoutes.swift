@@ -12,7 +12,13 @@ struct PageRoutes {
         func redirect(_ path: String, to page: String) -> Route {
             Route(.get, path, .open) { _ in Response(status: .found, headers: [.location: page]) }
         }
-        return pages.map { page in Route(.get, page.path, .open) { try show(page, $0) } }
+        let unlisted = services.extensions.flatMap(\.unlistedPages).map { page in
+            Route(.get, page.path, .open) {
+                try answer(services.files.file(page.file, in: .web), $0, cacheControl: "no-cache")
+            }
+        }
+        let listed = pages.map { page in Route(.get, page.path, .open) { try show(page, $0) } }
+        return listed + unlisted
             + pages.map { redirect("\($0.path)/", to: $0.path) } + [
                 redirect("/", to: first),
                 Route(.get, "/web/{file...}", .open) { try file(.web, $0) },
