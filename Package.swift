@@ -69,10 +69,10 @@ func targets(of application: Application) -> [Target] {
         arguments, logging,
     ]
     let own: [Target.Dependency] = [
-        "Gateway", "CSV", "Tables", "Telemetry", "WireTransport", httpTypes, lifecycle,
+        "Gateway", "CSV", "Tables", "Telemetry", "TimeZones", "WireTransport", httpTypes, lifecycle,
     ]
     return [
-        library("\(name)Rules", "Agents/\(name)/Rules", ["Wire", "JSON"]),
+        library("\(name)Rules", "Agents/\(name)/Rules", ["Wire", "JSON", "TimeZones"]),
         .target(
             name: name, dependencies: common + own + application.uses, path: "Sources/Agents/\(name)",
             exclude: ["Rules"], resources: [.copy("Web")], swiftSettings: settings),
@@ -148,6 +148,9 @@ let package = Package(
         // CSV: tables as spreadsheets write them, for the applications' files.
         library("CSV", "CSV"),
 
+        // TimeZones: what the clocks of a place show, from the bytes of its zone file.
+        library("TimeZones", "TimeZones", ["Wire"]),
+
         // Tables: CSV, workbooks, JSON and XML of any size, and what their columns hold.
         .systemLibrary(
             name: "CExpat", path: "Sources/CExpat", pkgConfig: "expat", providers: [.apt(["libexpat1-dev"])]),
@@ -183,8 +186,8 @@ let package = Package(
         library(
             "ApplicationKit", "Agents/ApplicationKit",
             [
-                "Gateway", "Settings", "JSON", "StormoClient", "Wire", "WireTransport", arguments, logging, lifecycle,
-                nioCore, nioPosix, nioHTTP1, nioSSL,
+                "Gateway", "Settings", "JSON", "StormoClient", "TimeZones", "Wire", "WireTransport", arguments, logging,
+                lifecycle, nioCore, nioPosix, nioHTTP1, nioSSL,
             ]),
         .systemLibrary(name: "CMosquitto", path: "Sources/CMosquitto", providers: [.apt(["libmosquitto-dev"])]),
 

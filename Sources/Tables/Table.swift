@@ -25,10 +25,13 @@ package struct Table: Sendable {
     package var preamble: [[String]] { header?.preamble.map { $0.record.fields.filter { !$0.isEmpty } } ?? [] }
 
     /// Finds the header and profiles the columns. `marks` decides where the numbers themselves do not.
-    package init(_ source: any RowSource, marks: NumberText.Marks? = nil, progress: ByteSource.Progress) throws {
+    /// - Parameter headerRow: the header's index in ``RowSource/head()``, for a reader that recognises it by its names.
+    package init(
+        _ source: any RowSource, marks: NumberText.Marks? = nil, headerRow: Int? = nil, progress: ByteSource.Progress
+    ) throws {
         self.source = source
         let head = try source.head()
-        let header = source.names == nil ? TableHeader(head) : nil
+        let header = source.names == nil ? headerRow.map { TableHeader(head, at: $0) } ?? TableHeader(head) : nil
         self.header = header
         let names = source.names ?? header?.names?.record.fields ?? []
         let widths = head.dropFirst(header?.rowCount ?? 0).map(\.record.fields.count).sorted()

@@ -1,3 +1,4 @@
+import ApplicationKit
 import EnergyGuardRules
 import Testing
 import Wire

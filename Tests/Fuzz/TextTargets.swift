@@ -1,5 +1,5 @@
 import CSV
-import EnergyGuardRules
+import TimeZones
 
 @testable import JSON
 

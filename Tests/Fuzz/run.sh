@@ -36,8 +36,8 @@ compile Membership Wire Sources/Node/Membership
 compile JSON "" Sources/JSON
 compile CSV "" Sources/CSV
 compile WireProbe "Wire JSON" Sources/Wire/WireProbe/{Capture,Fields}
-compile EnergyGuardRules "" Sources/Agents/EnergyGuard/Rules/Civil{Time,Zone}.swift
-compile Fuzz "Wire Membership JSON CSV WireProbe EnergyGuardRules" Tests/Fuzz
+compile TimeZones Wire Sources/TimeZones
+compile Fuzz "Wire Membership JSON CSV WireProbe TimeZones" Tests/Fuzz
 swiftc -use-ld=lld -sanitize=fuzzer,address -o "$out/stormo-fuzz" "${objects[@]}" -llz4 -lFoundationEssentials
 python3 Tests/Fuzz/seeds.py "$out/corpus"
 [ "$seconds" -gt 0 ] || exit 0

@@ -14,15 +14,18 @@ package struct WebhookClient: Sendable {
     private let trust: WebhookTrust
 
     /// A client that signs with `secret`, if there is one, and also trusts the authorities in the PEM file `authoritiesPath`.
-    /// Throws if that file cannot be read.
-    package init(secret: String?, authoritiesPath: String? = nil, policy: WebhookPolicy = WebhookPolicy()) throws {
+    /// Errors name `authoritiesFlag` as the way to give that file. Throws if it cannot be read.
+    package init(
+        secret: String?, authoritiesPath: String? = nil, authoritiesFlag: String = "--webhook-ca",
+        policy: WebhookPolicy = WebhookPolicy()
+    ) throws {
         self.secret = secret
         self.policy = policy
-        trust = WebhookTrust(privateAuthorities: try authoritiesPath.map(NIOSSLCertificate.fromPEMFile) ?? [])
+        trust = WebhookTrust(privateAuthorities: try authoritiesPath.map(NIOSSLCertificate.fromPEMFile) ?? [], flag: authoritiesFlag)
     }
 
     /// Why no HTTPS request can succeed on this host at present, with the remedy; nil if one can.
-    package var httpsObstacle: String? { trust.hasAuthorities ? nil : WebhookTrust.missingAuthorities }
+    package var httpsObstacle: String? { trust.hasAuthorities ? nil : trust.missingAuthorities }
 
     /// Makes one attempt, following redirects. Throws ``DeliveryFailure`` or `CancellationError`.
     package func post(_ request: WebhookRequest, to url: WebhookURL) async throws {

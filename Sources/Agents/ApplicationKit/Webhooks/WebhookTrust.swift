@@ -1,14 +1,15 @@
 import NIOSSL
 import Synchronization
 
-/// The TLS settings of webhook requests: the system's certificate authorities, and those of `--webhook-ca`.
+/// The TLS settings of webhook requests: the system's certificate authorities, and private ones.
 ///
 /// A host without the system's authorities is no reason to end the agent. They are searched again for each request until they
 /// are found, so the waiting messages are delivered once they are installed.
 final class WebhookTrust: Sendable {
     /// The cause and its remedy, for logs.
-    static let missingAuthorities =
-        "this host has no certificate authorities: install the package ca-certificates, or give --webhook-ca FILE"
+    var missingAuthorities: String {
+        "this host has no certificate authorities: install the package ca-certificates, or give \(flag) FILE"
+    }
 
     /// Where Debian and Fedora keep all authorities in one file.
     private static let bundles = ["/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt"]
@@ -16,10 +17,15 @@ final class WebhookTrust: Sendable {
     private static let directory = "/etc/ssl/certs"
 
     private let privateAuthorities: [NIOSSLCertificate]
+    /// The flag that names the file of private authorities.
+    private let flag: String
     /// Made once: it reads all of the system's certificates.
     private let cached = Mutex<NIOSSLContext?>(nil)
 
-    init(privateAuthorities: [NIOSSLCertificate]) { self.privateAuthorities = privateAuthorities }
+    init(privateAuthorities: [NIOSSLCertificate], flag: String) {
+        self.privateAuthorities = privateAuthorities
+        self.flag = flag
+    }
 
     /// Whether the system has a readable bundle of authorities.
     private var hasSystemAuthorities: Bool { systemContext() != nil }
@@ -38,10 +44,10 @@ final class WebhookTrust: Sendable {
         // BoringSSL's reasons are available only as text.
         let reasons = "\(cause)"
         if reasons.contains("CERTIFICATE_VERIFY_FAILED") {
-            let advice = "a private authority belongs in --webhook-ca"
+            let advice = "a private authority belongs in \(flag)"
             return hasSystemAuthorities
                 ? "its certificate has expired or is of an unknown authority; \(advice)"
-                : "its certificate cannot be verified, and \(Self.missingAuthorities)"
+                : "its certificate cannot be verified, and \(missingAuthorities)"
         }
         if reasons.contains("UNSUPPORTED_PROTOCOL") || reasons.contains("PROTOCOL_VERSION") {
             return "it does not offer TLS 1.2 or later"

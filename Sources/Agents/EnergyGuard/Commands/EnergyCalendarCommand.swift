@@ -1,3 +1,4 @@
+import ApplicationKit
 import ArgumentParser
 import CommandKit
 import EnergyGuardRules

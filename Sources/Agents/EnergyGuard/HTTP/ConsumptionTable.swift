@@ -1,3 +1,4 @@
+import CSV
 import EnergyGuardRules
 
 /// The consumption of all nodes of the meter tree as CSV, with one line per node and period.
@@ -9,7 +10,7 @@ enum ConsumptionTable {
         -> String
     {
         func name(_ node: MeterTree.Node) -> String {
-            cell(part.name(of: node) ?? node.floor.map { "Floor \($0)" } ?? "Building")
+            CSVCell.escaped(part.name(of: node) ?? node.floor.map { "Floor \($0)" } ?? "Building")
         }
         let times = periods.map {
             "\(EnergyTime.text($0.lowerBound, zone: zone)),\(EnergyTime.text($0.upperBound, zone: zone))"
@@ -25,17 +26,8 @@ enum ConsumptionTable {
             let (node, depth) = (row.visit.node, row.visit.depth)
             let kindAndFloor = node.floor.map { "meter,\($0)" } ?? "sum,"
             append(row.periods, of: "\(kindAndFloor),\(name(node)),\(row.visit.parent.map(name) ?? ""),\(depth)")
-            append(row.restPeriods, of: "rest,,\(cell("Unmetered rest")),\(name(node)),\(depth + 1)")
+            append(row.restPeriods, of: "rest,,\(CSVCell.escaped("Unmetered rest")),\(name(node)),\(depth + 1)")
         }
         return text
-    }
-
-    /// Quotes a user's text, and prefixes an apostrophe if a spreadsheet would run it as a formula.
-    static func cell(_ text: String) -> String {
-        let first = text.unicodeScalars.first { !$0.properties.isWhitespace }
-        var cell = first.map("=+-@".unicodeScalars.contains) == true ? "\"'" : "\""
-        // By scalars, because a quote that carries a combining mark is another character.
-        for scalar in text.unicodeScalars { cell += scalar == "\"" ? "\"\"" : String(scalar) }
-        return cell + "\""
     }
 }

@@ -1,3 +1,4 @@
+import ApplicationKit
 import CSV
 package import EnergyGuardRules
 import Settings

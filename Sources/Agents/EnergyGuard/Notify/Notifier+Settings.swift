@@ -15,12 +15,7 @@ extension Notifier {
         .energy, "webhooks", bytesMax: listBytesMax,
         "Further destinations of alerts, written as in energy.destinations. This setting is not hidden, so use it only for URLs that "
             + "hold no secret.")
-    private static let webhookSecret = Setting.text(
-        .energy, "webhook-secret", channels: .secret,
-        "Key of the signature in the header Stormo-Signature of webhook requests.")
-    private static let webhookCA = Setting.path(
-        .energy, "webhook-ca",
-        "File with certificate authorities (PEM) that webhooks are verified with, beside those of the system.")
+    private static let webhooks = WebhookSettings(.energy, name: "webhook")
     private static let sendmail = Setting.path(
         .energy, "sendmail", "The program that sends alerts as e-mails. Default: sendmail in PATH or in /usr/sbin.")
     private static let mailFrom = Setting<MailAddress>(
@@ -36,10 +31,9 @@ extension Notifier {
         .energy, "alertmanager-resend", default: "1m", in: 1_000...UInt64(AlertmanagerAlert.firingLifetimeMs / 4),
         "How often all firing alerts are sent to an Alertmanager again, so that it keeps them.")
 
-    static let settings = [
-        secretList.definition, openList.definition, webhookSecret.definition, webhookCA.definition, sendmail.definition,
-        mailFrom.definition, resend.definition,
-    ]
+    static let settings =
+        [secretList.definition, openList.definition] + webhooks.definitions
+        + [sendmail.definition, mailFrom.definition, resend.definition]
 
     /// Returns nil if the settings name no destination.
     init?(_ settings: ResolvedSettings, client: StormoClient, logger: Logger) throws(ConfigurationError) {
@@ -55,13 +49,8 @@ extension Notifier {
             }
         }
         guard !destinations.isEmpty else { return nil }
-        let (secret, authorities) = (try settings.optional(Self.webhookSecret), try settings.optional(Self.webhookCA))
-        let webhooks: WebhookClient
-        do { webhooks = try WebhookClient(secret: secret, authoritiesPath: authorities) } catch {
-            throw .refused("energy.webhook-ca: expected certificates in PEM format in \(authorities ?? ""): \(error)")
-        }
         let transports = Transports(
-            webhooks: webhooks, sendmail: Sendmail(path: try settings.optional(Self.sendmail)),
+            webhooks: try Self.webhooks.client(settings), sendmail: Sendmail(path: try settings.optional(Self.sendmail)),
             mailSender: try settings.optional(Self.mailFrom))
         self.init(
             store: try EnergyStore(settings, client: client, logger: logger), destinations: destinations,

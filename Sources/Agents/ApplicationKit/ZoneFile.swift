@@ -1,5 +1,5 @@
-package import EnergyGuardRules
 import FoundationEssentials
+package import TimeZones
 
 /// The system's time zones, as Debian's package tzdata has them.
 package enum ZoneFile {
