@@ -41,6 +41,9 @@ package struct ZipArchive: Sendable {
         }
     }
 
+    /// The paths of all entries, in small letters and sorted.
+    package var paths: [String] { entries.keys.sorted() }
+
     /// Whether an entry has this path, in any case.
     package func contains(_ path: String) -> Bool { entries[path.lowercased()] != nil }
 
