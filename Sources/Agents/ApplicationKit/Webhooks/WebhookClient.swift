@@ -21,7 +21,8 @@ package struct WebhookClient: Sendable {
     ) throws {
         self.secret = secret
         self.policy = policy
-        trust = WebhookTrust(privateAuthorities: try authoritiesPath.map(NIOSSLCertificate.fromPEMFile) ?? [], flag: authoritiesFlag)
+        trust = WebhookTrust(
+            privateAuthorities: try authoritiesPath.map(NIOSSLCertificate.fromPEMFile) ?? [], flag: authoritiesFlag)
     }
 
     /// Why no HTTPS request can succeed on this host at present, with the remedy; nil if one can.

@@ -50,7 +50,8 @@ extension Notifier {
         }
         guard !destinations.isEmpty else { return nil }
         let transports = Transports(
-            webhooks: try Self.webhooks.client(settings), sendmail: Sendmail(path: try settings.optional(Self.sendmail)),
+            webhooks: try Self.webhooks.client(settings),
+            sendmail: Sendmail(path: try settings.optional(Self.sendmail)),
             mailSender: try settings.optional(Self.mailFrom))
         self.init(
             store: try EnergyStore(settings, client: client, logger: logger), destinations: destinations,
