@@ -7,9 +7,14 @@ struct AirspaceTests {
         GeoPolygon(corners.map { GeoPoint(latitude: $0.0, longitude: $0.1) })
     }
 
+    private func airspace(around polygons: [GeoPolygon]) -> Airspace {
+        let areas = polygons.map { NoFlyArea(id: "x", name: "X", shapes: [.polygon($0, holes: [])]) }
+        return Airspace(areas, within: City.rome.bounds)
+    }
+
     /// A block, and a hook that is open to the north.
     private var airspace: Airspace {
-        Airspace([
+        airspace(around: [
             polygon([(41.90, 12.40), (41.90, 12.42), (41.92, 12.42), (41.92, 12.40)]),
             polygon([
                 (41.90, 12.45), (41.90, 12.50), (41.95, 12.50), (41.95, 12.49), (41.91, 12.49), (41.91, 12.46),
@@ -83,7 +88,7 @@ struct AirspaceTests {
         let city = City(
             bounds: City.rome.bounds, zones: City.rome.zones,
             chargePoints: [.init(id: "c", position: .init(latitude: 41.91, longitude: 12.46))],
-            noFly: [area])
+            areas: [NoFlyArea(area)])
         let (from, to) = (GeoPoint(latitude: 41.91, longitude: 12.465), GeoPoint(latitude: 41.91, longitude: 12.485))
         var drone = Drone(id: "a", type: .heavy, status: .idle, battery: 100, position: from)
         let demand = DeliveryDemand(origin: to, destination: from, weightKg: 1)
@@ -111,10 +116,12 @@ struct AirspaceTests {
                 .init(id: "west", position: .init(latitude: 41.90, longitude: 12.41)),
                 .init(id: "east", position: .init(latitude: 41.90, longitude: 12.46)),
             ],
-            noFly: [
-                Zone(
+            areas: [
+                NoFlyArea(
                     id: "x", name: "X",
-                    polygon: polygon([(41.85, 12.44), (41.85, 12.45), (41.95, 12.45), (41.95, 12.44)]))
+                    shapes: [
+                        .polygon(polygon([(41.85, 12.44), (41.85, 12.45), (41.95, 12.45), (41.95, 12.44)]), holes: [])
+                    ])
             ])
     }
 
@@ -139,7 +146,7 @@ struct AirspaceTests {
         ])
         let east = GeoPolygon(
             west.corners.map { GeoPoint(latitude: $0.latitude - 0.003, longitude: $0.longitude + 0.03) })
-        let airspace = Airspace([west, east])
+        let airspace = airspace(around: [west, east])
         var generator = SplitMix64(seed: 7)
         func place() -> GeoPoint {
             GeoPoint(

@@ -1,15 +1,32 @@
+import ArgumentParser
 import DroneDispatchRules
 import Settings
 
 /// Route planning around the no-fly areas.
 enum RoutingFeature: FleetFeature {
     private static let margin = Setting.number(
-        .fleet, "margin", default: 30, in: 1...1_000, unit: "m",
+        .fleet, "margin", default: 30, in: AirspaceRules.marginRangeM, unit: "m",
         "Distance that routes keep from every no-fly area. Give all gateways and agents the same value.")
+    private static let cruiseAltitude = Setting.number(
+        .fleet, "cruise-altitude", default: 60, in: 10...1_000, unit: "m",
+        "Height above ground at which drones fly. A no-fly area that begins more than 10 m higher is ignored.")
+    private static let groundElevation = Setting.number(
+        .fleet, "ground-elevation", default: nil, in: -500...9_000, unit: "m",
+        "Elevation of the city's highest ground above sea level. Default: unknown, so a no-fly area whose lower limit "
+            + "is given above sea level is closed down to the ground.")
+    private static let areaLead = Setting.duration(
+        .fleet, "area-lead", default: "5m", in: 0...3_600_000,
+        "Drones avoid a no-fly area for this long before it becomes active, so that they have left it by then.")
 
-    static let ruleSettings = [margin.definition]
+    static let ruleSettings = [
+        margin.definition, cruiseAltitude.definition, groundElevation.definition, areaLead.definition,
+    ]
+    static let benchmarks: [any ParsableCommand.Type] = [RouteBenchCommand.self]
 
     static func configure(_ rules: inout FleetSettings, from settings: ResolvedSettings) throws(ConfigurationError) {
         rules.marginM = try settings.value(margin)
+        rules.cruiseAltitudeM = try settings.value(cruiseAltitude)
+        rules.highestGroundM = try settings.optional(groundElevation)
+        rules.areaLeadMs = Int64(clamping: try settings.value(areaLead))
     }
 }

@@ -1,212 +1,143 @@
-import Glibc
-
-/// Where drones may fly: everywhere over the city but the no-fly areas, which routes lead around.
+/// The no-fly areas that are in force at one time, and the routes around them.
 ///
-/// The shortest way around areas bends at their corners only, so routes are searched in the graph of the corners that see each
-/// other (Lozano-Pérez and Wesley, Communications of the ACM 22, 1979), which is worked out once for a city.
-package struct Airspace: Sendable, Hashable {
-    /// Corners that all areas together may have: the graph grows with their square.
-    package static let cornersMax = 400
-    /// How far from a corner a route passes it, metres.
-    private static let clearanceM = 50.0
-    /// Who is so near to a corner, in metres, has passed it.
-    private static let passedM = 0.1
-    /// Areas that are left one after another, at most.
-    private static let exitsMax = 4
+/// Routes are the shortest that keep the margin from every area's original shape and bend only within the bounds.
+package struct Airspace: Sendable {
+    /// A drone this near to the last leg of a route, in metres, is on it.
+    private static let onLegM = 1.0
 
-    private let areas: [GeoPolygon]
-    private let boxes: [GeoBounds]
-    /// Places a little outside the areas' corners.
-    private let corners: [GeoPoint]
-    /// Metres from corner to corner, row by row; infinity where no route leads.
-    private let lengths: [Double]
-    /// The corner that follows on the way from one to another.
-    private let following: [Int]
+    /// The areas that are not above the cruise.
+    package let areas: [NoFlyArea]
+    package let rules: AirspaceRules
+    /// Equal in all processes for the same shapes and the same margin.
+    package let fingerprint: UInt64
+    private let plane: Plane
+    private let box: Box
+    /// The areas that block the cruise.
+    private let closed: Footprints
+    /// The areas that block only take-off and landing.
+    private let overflown: Footprints
+    private let obstacles: Obstacles
 
-    /// The airspace around no-fly areas.
-    /// - Parameter bounds: where routes bend; nil anywhere.
-    package init(_ areas: [GeoPolygon], within bounds: GeoBounds? = nil) {
-        self.areas = areas.filter { $0.corners.count > 2 }
-        boxes = self.areas.compactMap(\.bounds)
-        let isForbidden = { [areas = self.areas] (point: GeoPoint) in areas.contains { $0.contains(point) } }
-        corners = self.areas.flatMap(Self.outerCorners).filter { !isForbidden($0) && bounds?.contains($0) ?? true }
-        let count = corners.count
-        var lengths = [Double](repeating: .infinity, count: count * count)
-        var following = Array(0..<count * count).map { $0 % max(1, count) }
-        for from in 0..<count {
-            lengths[from * count + from] = 0
-            for to in from + 1..<max(from + 1, count)
-            where Self.isClear(corners[from], corners[to], areas: self.areas, boxes: boxes) {
-                let length = corners[from].distance(to: corners[to])
-                lengths[from * count + to] = length
-                lengths[to * count + from] = length
-            }
+    /// Treats all areas as in force, whatever their times of validity.
+    package init(_ areas: [NoFlyArea], within bounds: GeoBounds, rules: AirspaceRules = AirspaceRules()) {
+        self.areas = areas.filter { rules.effect(of: $0.band) != .none }
+        self.rules = rules
+        fingerprint = self.areas.lazy.flatMap(\.shapes).flatMap(\.numbers).reduce(rules.marginM.bitPattern) {
+            bits, number in
+            (bits ^ (bits >> 29) ^ number.bitPattern) &* 0x100_0000_01B3
         }
-        // Floyd and Warshall: shortest ways by way of one more corner each time.
-        for middle in 0..<count {
-            for from in 0..<count where lengths[from * count + middle].isFinite {
-                for to in 0..<count {
-                    let length = lengths[from * count + middle] + lengths[middle * count + to]
-                    guard length < lengths[from * count + to] else { continue }
-                    lengths[from * count + to] = length
-                    following[from * count + to] = following[from * count + middle]
-                }
-            }
-        }
-        self.lengths = lengths
-        self.following = following
+        plane = Plane(over: bounds.widened(byM: NoFlyArea.clipBeltM))
+        box = plane.box(bounds)
+        closed = Footprints(self.areas, plane: plane) { rules.effect(of: $0.band) == .noFlight }
+        overflown = Footprints(self.areas, plane: plane) { rules.effect(of: $0.band) == .noLanding }
+        obstacles = Obstacles(closed.shapes, marginM: rules.marginM, plane: plane, bounds: bounds)
     }
 
-    /// Whether a place lies in a no-fly area.
-    package func isForbidden(_ point: GeoPoint) -> Bool {
-        areas.indices.contains { boxes[$0].contains(point) && areas[$0].contains(point) }
+    // MARK: Places
+
+    /// Whether an area forbids take-off and landing at a place.
+    package func isForbidden(_ point: GeoPoint) -> Bool { closed.contains(point) || overflown.contains(point) }
+
+    /// The areas over a place.
+    package func areas(at point: GeoPoint) -> [NoFlyArea] {
+        Set((closed.parts(at: point) + overflown.parts(at: point)).map(\.area)).sorted().map { areas[$0] }
     }
 
-    /// Whether the straight way between two places leads over no area.
+    /// The metres from a place to the border of an area: positive inside and negative outside.
+    package func depthM(of point: GeoPoint, in area: NoFlyArea) -> Double {
+        area.shapes.map { Self.depthM(of: point, in: $0) }.max() ?? -.infinity
+    }
+
+    /// The nearest area within a distance. A place inside an area is 0 m from it.
+    package func nearestArea(to point: GeoPoint, withinM: Double) -> (area: NoFlyArea, distanceM: Double)? {
+        let probe = [Capsule(at: plane.vector(point), radius: withinM)]
+        return (closed.parts(near: probe) + overflown.parts(near: probe))
+            .map { (area: areas[$0.area], distanceM: max(0, -Self.depthM(of: point, in: $0.shape))) }
+            .filter { $0.distanceM <= withinM }.min { $0.distanceM < $1.distanceM }
+    }
+
+    private static func depthM(of point: GeoPoint, in shape: AreaShape) -> Double {
+        shape.nearestBorder(to: point).distanceM * (shape.contains(point) ? 1 : -1)
+    }
+
+    /// Whether a route can begin or end at a place: it lies in no area, and not too deep between the margins of several.
+    func isAccessible(_ point: GeoPoint) -> Bool { !isForbidden(point) && exits.access(to: plane.vector(point)) != nil }
+
+    // MARK: Routes
+
+    /// Whether the straight leg keeps the margin from every area that blocks the cruise.
     package func isClear(_ from: GeoPoint, _ to: GeoPoint) -> Bool {
-        areas.isEmpty || Self.isClear(from, to, areas: areas, boxes: boxes)
+        areas.isEmpty
+            || obstacles.blocker(from: plane.vector(from), to: plane.vector(to)) == nil && !closed.contains(from)
     }
 
-    /// The places to fly to one after another, the last being `to`; nil when no way leads there.
+    /// The places to fly to one after another, the last being `to`; nil if no route leads there.
     ///
-    /// Who is in an area, since it is new or by an operator's hand, leaves it the shortest way.
-    package func route(from: GeoPoint, to: GeoPoint) -> [GeoPoint]? { route(from: from, to: to, exits: Self.exitsMax) }
+    /// A route from inside an area begins with the shortest way out. An end within the margin is joined by one short leg.
+    package func route(from: GeoPoint, to: GeoPoint) -> [GeoPoint]? {
+        guard !isForbidden(to) else { return nil }
+        return isClear(from, to) || from == to ? [to] : detour(from: from, to: to)
+    }
 
     /// The length of that route in metres.
     package func distance(from: GeoPoint, to: GeoPoint) -> Double? {
-        if isClear(from, to) { return from.distance(to: to) }
-        guard let route = route(from: from, to: to) else { return nil }
-        var (length, last) = (0.0, from)
-        for place in route {
-            length += last.distance(to: place)
-            last = place
-        }
-        return length
-    }
-
-    private func route(from: GeoPoint, to: GeoPoint, exits: Int) -> [GeoPoint]? {
-        if isClear(from, to) { return [to] }
         guard !isForbidden(to) else { return nil }
-        if let area = areas.first(where: { $0.contains(from) }) {
-            guard exits > 0 else { return nil }
-            let outside = Self.exit(of: area, from: from)
-            return route(from: outside, to: to, exits: exits - 1).map { [outside] + $0 }
-        }
-        let ends = corners.indices.compactMap { corner in
-            isClear(corners[corner], to) ? (corner: corner, metres: corners[corner].distance(to: to)) : nil
-        }
-        var best: (length: Double, from: Int, to: Int)?
-        for first in corners.indices where isClear(from, corners[first]) {
-            let start = from.distance(to: corners[first])
-            for end in ends {
-                let length = start + lengths[first * corners.count + end.corner] + end.metres
-                if length < best?.length ?? .infinity { best = (length, first, end.corner) }
-            }
-        }
-        guard let (_, first, last) = best else { return nil }
-        var corner = first
-        var places = [corners[corner]]
-        while corner != last {
-            corner = following[corner * corners.count + last]
-            places.append(corners[corner])
-        }
-        // Else who has come to a corner would be sent there again, for ever.
-        if from.distance(to: places[0]) < Self.passedM { places.removeFirst() }
-        return places + [to]
-    }
-
-    // MARK: Geometry on the plane of longitude and latitude, in which drones fly straight
-
-    private static func isClear(_ a: GeoPoint, _ b: GeoPoint, areas: [GeoPolygon], boxes: [GeoBounds]) -> Bool {
-        for (area, box) in zip(areas, boxes) {
-            if max(a.latitude, b.latitude) < box.minLatitude || min(a.latitude, b.latitude) > box.maxLatitude
-                || max(a.longitude, b.longitude) < box.minLongitude || min(a.longitude, b.longitude) > box.maxLongitude
-            {
-                continue
-            }
-            if crosses(a, b, area) { return false }
-        }
-        return true
-    }
-
-    private static func crosses(_ a: GeoPoint, _ b: GeoPoint, _ area: GeoPolygon) -> Bool {
-        var previous = area.corners[area.corners.count - 1]
-        for corner in area.corners {
-            if GeoPoint.segmentsCross(a, b, previous, corner) { return true }
-            previous = corner
-        }
-        // Inside from end to end, or through two corners exactly.
-        let middle = GeoPoint(latitude: (a.latitude + b.latitude) / 2, longitude: (a.longitude + b.longitude) / 2)
-        return area.contains(middle) || area.contains(a) || area.contains(b)
-    }
-
-    /// Places outside the corners that stick out; around the others no shortest way leads.
-    private static func outerCorners(_ area: GeoPolygon) -> [GeoPoint] {
-        let corners = area.corners
-        return corners.indices.compactMap { index in
-            let corner = corners[index]
-            let plane = LocalPlane(at: corner)
-            let before = plane.direction(to: corners[(index + corners.count - 1) % corners.count])
-            let after = plane.direction(to: corners[(index + 1) % corners.count])
-            var inwards = (x: before.x + after.x, y: before.y + after.y)
-            var length = (inwards.x * inwards.x + inwards.y * inwards.y).squareRoot()
-            if length < 1e-6 {
-                // The border goes straight on: to one side of it is the inside.
-                (inwards, length) = ((-after.y, after.x), 1)
-                if !area.contains(plane.place(x: inwards.x, y: inwards.y)) { inwards = (after.y, -after.x) }
-            }
-            let outside = plane.place(
-                x: -inwards.x / length * clearanceM, y: -inwards.y / length * clearanceM)
-            return area.contains(outside) ? nil : outside
+        if isClear(from, to) || from == to { return from.distance(to: to) }
+        return detour(from: from, to: to).map { route in
+            zip([from] + route, route).reduce(0) { $0 + $1.0.distance(to: $1.1) }
         }
     }
 
-    /// The nearest place outside an area.
-    private static func exit(of area: GeoPolygon, from place: GeoPoint) -> GeoPoint {
-        let plane = LocalPlane(at: place)
-        var nearest = (x: 0.0, y: 0.0, squared: Double.infinity)
-        var previous = plane.metres(to: area.corners[area.corners.count - 1])
-        for corner in area.corners.map(plane.metres) {
-            let (x, y) = (corner.x - previous.x, corner.y - previous.y)
-            let squared = x * x + y * y
-            let share = squared > 0 ? max(0, min(1, -(previous.x * x + previous.y * y) / squared)) : 0
-            let (nearX, nearY) = (previous.x + share * x, previous.y + share * y)
-            if nearX * nearX + nearY * nearY < nearest.squared {
-                nearest = (nearX, nearY, nearX * nearX + nearY * nearY)
-            }
-            previous = corner
+    /// The nearest place outside all margins, for a place inside an area that blocks the cruise; nil for any other place.
+    package func exit(from point: GeoPoint) -> GeoPoint? { exits.escape(from: plane.vector(point)).map(plane.point) }
+
+    /// Polygons that cover the areas within a distance of a path, but not the path itself, nearest first.
+    ///
+    /// An area may be split into several. A shape that the path enters is left out, because the vehicle must be able to leave it.
+    /// - Parameters:
+    ///   - path: the vehicle's position, followed by its route.
+    ///   - cornersMax: the corners of one polygon, at least 4.
+    package func fences(near path: [GeoPoint], withinM: Double, cornersMax: Int) -> [Fence] {
+        guard let start = path.first else { return [] }
+        let places = path.map(plane.vector)
+        let legs = zip([places[0]] + places, places).map { Capsule(a: $0, b: $1) }
+        let builder = FenceBuilder(
+            plane: plane, legs: legs, withinM: withinM, marginM: rules.marginM, cornersMax: max(4, cornersMax))
+        return closed.parts(near: legs.map { Capsule(a: $0.a, b: $0.b, radius: withinM) })
+            .filter { !$0.shape.contains(start) }
+            .flatMap { builder.fences(around: $0.shape, areaID: areas[$0.area].id) }
+            .sorted { $0.distanceM < $1.distanceM }
+    }
+
+    private var exits: ExitSearch {
+        ExitSearch(obstacles: obstacles, footprints: closed, plane: plane, box: box, marginM: rules.marginM)
+    }
+
+    private func detour(from: GeoPoint, to: GeoPoint) -> [GeoPoint]? {
+        let (start, goal, exits) = (plane.vector(from), plane.vector(to), exits)
+        guard let entry = exits.access(to: goal) else { return nil }
+        let isInside = closed.contains(from)
+        // A drone on the last leg is within the margin, and must not be sent out of it again.
+        if entry != goal, !isInside, Capsule(a: entry, b: goal).distance(to: start) <= Self.onLegM,
+            exits.keepsAway(Capsule(a: start, b: goal))
+        {
+            return [to]
         }
-        let length = nearest.squared.squareRoot()
-        let factor = length > 0 ? (length + clearanceM) / length : 0
-        return plane.place(x: nearest.x * factor, y: nearest.y * factor)
+        guard let exit = isInside ? exits.escape(from: start) : exits.access(to: start) else { return nil }
+        if box.contains(exit), box.contains(entry), obstacles.enclosures.separates(exit, from: entry) { return nil }
+        guard let bends = RouteSearch.bends(from: exit, to: entry, around: obstacles) else { return nil }
+        let places = (exit == start ? [] : [exit]) + bends + (entry == goal ? [] : [entry])
+        return places.map(plane.point) + [to]
     }
 }
 
-/// Metres to the east and north of a place, for distances of a city.
-private struct LocalPlane {
-    private let origin: GeoPoint
-    private let metresPerLongitude: Double
-
-    init(at origin: GeoPoint) {
-        self.origin = origin
-        metresPerLongitude = Earth.metresPerDegree * max(1e-6, cos(origin.latitude.radians))
-    }
-
-    func metres(to place: GeoPoint) -> (x: Double, y: Double) {
-        (
-            (place.longitude - origin.longitude) * metresPerLongitude,
-            (place.latitude - origin.latitude) * Earth.metresPerDegree
-        )
-    }
-
-    func direction(to place: GeoPoint) -> (x: Double, y: Double) {
-        let (x, y) = metres(to: place)
-        let length = max(1e-9, (x * x + y * y).squareRoot())
-        return (x / length, y / length)
-    }
-
-    func place(x: Double, y: Double) -> GeoPoint {
-        GeoPoint(
-            latitude: origin.latitude + y / Earth.metresPerDegree, longitude: origin.longitude + x / metresPerLongitude)
+extension AreaShape {
+    fileprivate var numbers: [Double] {
+        switch self {
+        case .circle(let center, let radiusM): return [center.latitude, center.longitude, radiusM]
+        case .polygon(let border, let holes):
+            let corners = ([border] + holes).flatMap(\.corners)
+            return corners.map(\.latitude) + corners.map(\.longitude)
+        }
     }
 }

@@ -1,32 +1,61 @@
 extension City {
-    /// Corners of one border, at most: more than any screen shows. A file with more is simplified.
+    /// Corners of one zone, at most: more than any screen shows. A file with more is simplified.
     package static let cornersMax = 2_000
+    /// Published no-fly areas that reach into the bounds, at most.
+    package static let areasMax = 5_000
+    /// Corners of all no-fly areas together, at most.
+    package static let areaCornersMax = 500_000
 
-    /// What makes a city unusable, as a sentence that names the part; nil when nothing does.
+    /// What makes a city unusable at all times, as a sentence that names the part; nil when nothing does.
     package var problem: String? {
         guard bounds.hasArea else { return "bounds are reversed or empty" }
         if let twice = Self.repeated(zones.map(\.id)) { return "two zones have the id \(twice)" }
-        if let twice = Self.repeated(noFly.map(\.id)) { return "two no-fly areas have the id \(twice)" }
         if let twice = Self.repeated(chargePoints.map(\.id)) { return "two charge points have the id \(twice)" }
-        return areaProblem ?? chargePointProblem
+        return Self.sizeProblem(of: areas, within: bounds) ?? zoneProblem ?? areaProblem ?? chargePointProblem
+            ?? coverageProblem { !$0.isClosure && $0.validity.isEndless }
+    }
+
+    /// A sentence that names the areas in force if they cover every charge point; nil if one is open.
+    package var coverageProblem: String? { coverageProblem { _ in true } }
+
+    /// Sentences about the parts of a usable city that its operator may not expect.
+    package var warnings: [String] {
+        let closed = chargePoints.filter { !airspace.isAccessible($0.position) }.map { point in
+            guard let area = airspace.areas(at: point.position).first else {
+                return "charge point \(point.id) cannot be used: no route to it keeps the margin from the no-fly areas"
+            }
+            return "charge point \(point.id) cannot be used while the no-fly area \(area.label) is in force"
+        }
+        let raised = areas.filter(hasUnknownFloor)
+        guard !raised.isEmpty else { return closed }
+        return closed + ["\(Self.unknownFloor): \(Self.list(raised))"]
+    }
+
+    static func sizeProblem(of areas: [NoFlyArea], within bounds: GeoBounds) -> String? {
+        let published = areas.filter { !$0.isClosure }
+        let count = published.count > areasMax ? published.count { $0.bounds?.intersects(bounds) ?? false } : 0
+        if count > areasMax {
+            return "\(count) no-fly areas lie within the bounds, at most \(areasMax) may: choose smaller bounds"
+        }
+        let corners = published.reduce(0) { $0 + $1.cornerCount }
+        guard corners > areaCornersMax else { return nil }
+        return "the no-fly areas have \(corners) corners together, at most \(areaCornersMax): choose smaller bounds"
+    }
+
+    private var zoneProblem: String? {
+        for zone in zones {
+            let count = zone.polygon.corners.count
+            if count > Self.cornersMax { return "zone \(zone.id) has \(count) corners, at most \(Self.cornersMax)" }
+            if let place = zone.polygon.crossing { return "the border of zone \(zone.id) crosses itself near \(place)" }
+        }
+        return nil
     }
 
     private var areaProblem: String? {
-        for (kind, areas) in [("zone", zones), ("no-fly area", noFly)] {
-            for area in areas {
-                let count = area.polygon.corners.count
-                if count > Self.cornersMax {
-                    return "\(kind) \(area.id) has \(count) corners, at most \(Self.cornersMax)"
-                }
-                if let (first, second) = area.polygon.crossing {
-                    return
-                        "the border of \(kind) \(area.id) crosses itself: its edge at \(first) meets that at \(second)"
-                }
-            }
+        for area in areas {
+            if let problem = area.clipped(to: bounds)?.problem { return "no-fly area \(area.label): \(problem)" }
         }
-        let corners = noFly.reduce(0) { $0 + $1.polygon.corners.count }
-        guard corners > Airspace.cornersMax else { return nil }
-        return "the no-fly areas have \(corners) corners together, at most \(Airspace.cornersMax): simplify them"
+        return nil
     }
 
     private var chargePointProblem: String? {
@@ -34,17 +63,94 @@ extension City {
         for point in chargePoints {
             guard point.position.isValid else { return "charge point \(point.id) is not on the globe" }
             guard bounds.contains(point.position) else { return "charge point \(point.id) lies outside the bounds" }
-            if let area = noFly.first(where: { $0.polygon.contains(point.position) }) {
-                return "charge point \(point.id) lies in the no-fly area \(area.id)"
-            }
             guard point.places ?? 1 > 0 else { return "charge point \(point.id) has no places: give 1 or more" }
         }
         return nil
     }
 
+    private func coverageProblem(counting isCounted: (NoFlyArea) -> Bool) -> String? {
+        var covering: [NoFlyArea] = []
+        for point in chargePoints {
+            guard let area = airspace.areas(at: point.position).last(where: isCounted) else { return nil }
+            if !covering.contains(area) { covering.append(area) }
+        }
+        guard !covering.isEmpty else { return nil }
+        let cause = covering.contains(where: hasUnknownFloor) ? "; \(Self.unknownFloor)" : ""
+        return "every charge point lies in the no-fly area\(covering.count > 1 ? "s" : "") \(Self.list(covering)), "
+            + "so no drone could fly\(cause)"
+    }
+
+    private static let unknownFloor =
+        "without --ground-elevation, an area whose lower limit is not measured from the ground is closed down to the ground"
+
+    private func hasUnknownFloor(_ area: NoFlyArea) -> Bool {
+        guard let lower = area.band.lower, airspace.rules.highestGroundM == nil else { return false }
+        return lower.reference != .ground && lower.metres > airspace.rules.cruiseAltitudeM
+    }
+
+    private static func list(_ areas: [NoFlyArea]) -> String {
+        areas.prefix(3).map(\.label).joined(separator: ", ") + (areas.count > 3 ? " and \(areas.count - 3) more" : "")
+    }
+
     private static func repeated(_ ids: [String]) -> String? {
         var known: Set<String> = []
         return ids.first { !known.insert($0).inserted }
+    }
+}
+
+extension NoFlyArea {
+    /// What makes the area unusable, as a clause to follow its name; nil when nothing does.
+    package var problem: String? {
+        guard !shapes.isEmpty else { return "it has no shape" }
+        for shape in shapes {
+            if let problem = shape.malformation ?? shape.ringProblem { return problem }
+        }
+        return band.problem ?? validity.problem
+    }
+
+    /// Names repeat, so messages add the id. The quoting escapes control characters.
+    fileprivate var label: String {
+        let quoted = { (text: String) in
+            "\"\(text.unicodeScalars.map { $0.value < 0xA0 ? $0.escaped(asASCII: true) : "\($0)" }.joined())\""
+        }
+        return name == id ? quoted(name) : "\(quoted(name)) (id \(quoted(id)))"
+    }
+}
+
+extension AreaShape {
+    private static let radiusMaxM = 1_000_000.0
+
+    /// Why nothing can be computed with the shape; nil if its numbers are in range.
+    var malformation: String? {
+        switch self {
+        case .circle(let center, let radiusM):
+            guard center.isValid else { return "its centre \(center) is not a latitude and longitude" }
+            if radiusM > 0, radiusM <= Self.radiusMaxM { return nil }
+            return "its radius is \(radiusM) m: expected more than 0 and at most \(Int(Self.radiusMaxM))"
+        case .polygon(let border, let holes):
+            for ring in [border] + holes {
+                if let corner = ring.corners.first(where: { !$0.isValid }) {
+                    return "its corner \(corner) is not a latitude and longitude"
+                }
+                if ring.corners.count < 3 { return "it has a ring of fewer than three corners" }
+            }
+            return nil
+        }
+    }
+
+    fileprivate var ringProblem: String? {
+        guard case .polygon(let border, let holes) = self else { return nil }
+        if let place = border.crossing { return "its border crosses itself near \(place)" }
+        for hole in holes {
+            if let place = hole.crossing { return "the border of a hole crosses itself near \(place)" }
+            // The corners of a clipped hole may all lie on the border.
+            guard
+                hole.corners.contains(where: border.contains) || hole.bounds.map({ border.contains($0.center) }) == true
+            else {
+                return "the hole at \(hole.corners[0]) lies outside its border: write separate parts as a MultiPolygon"
+            }
+        }
+        return nil
     }
 }
 
@@ -66,17 +172,20 @@ extension GeoPolygon {
         }
     }
 
-    /// Two corners at which edges begin that cross each other; nil for a border that does not cross itself.
-    var crossing: (GeoPoint, GeoPoint)? {
-        let count = corners.count
-        for first in 0..<count {
-            let (a, b) = (corners[first], corners[(first + 1) % count])
-            for second in first + 1..<max(first + 1, count) {
-                let (c, d) = (corners[second], corners[(second + 1) % count])
-                // Edges far apart need no closer look.
-                if min(c.latitude, d.latitude) > max(a.latitude, b.latitude) { continue }
-                if GeoPoint.segmentsCross(a, b, c, d) { return (a, c) }
+    /// A place at which two edges cross, to six decimals; nil for a border that does not cross itself.
+    var crossing: GeoPoint? {
+        guard let bounds, corners.allSatisfy(\.isValid) else { return nil }
+        let plane = Plane(over: bounds)
+        let grid = CapsuleGrid(Capsule.ring(corners.map(plane.vector)))
+        let ring = corners + [corners[0]]
+        for (index, edge) in grid.capsules.enumerated() {
+            let other = grid.first(near: edge) {
+                $0 > index && GeoPoint.segmentsCross(ring[index], ring[index + 1], ring[$0], ring[$0 + 1])
             }
+            guard let other else { continue }
+            let place = plane.point(edge.crossing(grid.capsules[other]) ?? edge.a)
+            return GeoPoint(
+                latitude: (place.latitude * 1e6).rounded() / 1e6, longitude: (place.longitude * 1e6).rounded() / 1e6)
         }
         return nil
     }
@@ -99,6 +208,8 @@ extension GeoPolygon {
                 if away > most { (farthest, most) = (place, away) }
             }
             guard farthest != first else { continue }
+            // Splitting a long zigzag at its farthest corner would take quadratic time.
+            if last - first > 512 { farthest = (first + last) / 2 }
             isKept[farthest] = true
             spans += [(first, farthest), (farthest, last)]
         }

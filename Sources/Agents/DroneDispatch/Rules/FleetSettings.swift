@@ -17,6 +17,10 @@ package struct FleetSettings: Sendable, Hashable {
     package var cruiseAltitudeM = 60.0
     /// Metres that routes keep from every no-fly area: several times the error of satellite positioning.
     package var marginM = 30.0
+    /// A no-fly area is avoided for this long before it becomes active, in ms: a drone flies 3 km or more in that time.
+    package var areaLeadMs: Int64 = 300_000
+    /// Elevation of the city's highest ground above sea level, in metres; nil if it is not known.
+    package var highestGroundM: Double?
     /// Climb rate in m/s, as in the published trip model of the power fit.
     package var climbSpeedMps = 2.5
     /// Descent rate in m/s, as in the published trip model of the power fit.

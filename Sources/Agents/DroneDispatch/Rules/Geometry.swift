@@ -148,12 +148,17 @@ package struct GeoBounds: Sendable, Hashable {
         self.maxLongitude = maxLongitude
     }
 
+    /// The bounds of one point.
+    package init(at point: GeoPoint) {
+        self.init(
+            minLatitude: point.latitude, minLongitude: point.longitude, maxLatitude: point.latitude,
+            maxLongitude: point.longitude)
+    }
+
     /// The smallest bounds that hold all points; nil when there are none.
     package init?(enclosing points: [GeoPoint]) {
         guard let first = points.first else { return nil }
-        self.init(
-            minLatitude: first.latitude, minLongitude: first.longitude,
-            maxLatitude: first.latitude, maxLongitude: first.longitude)
+        self.init(at: first)
         for point in points.dropFirst() {
             minLatitude = min(minLatitude, point.latitude)
             minLongitude = min(minLongitude, point.longitude)
@@ -164,7 +169,22 @@ package struct GeoBounds: Sendable, Hashable {
 
     /// Whether the point is inside or on an edge.
     package func contains(_ point: GeoPoint) -> Bool {
-        (minLatitude...maxLatitude).contains(point.latitude) && (minLongitude...maxLongitude).contains(point.longitude)
+        intersects(GeoBounds(at: point))
+    }
+
+    /// Whether the two have a point in common.
+    package func intersects(_ other: GeoBounds) -> Bool {
+        minLatitude <= other.maxLatitude && other.minLatitude <= maxLatitude && minLongitude <= other.maxLongitude
+            && other.minLongitude <= maxLongitude
+    }
+
+    /// Counterclockwise from the south-west.
+    package var corners: [GeoPoint] {
+        [
+            (minLatitude, minLongitude), (minLatitude, maxLongitude), (maxLatitude, maxLongitude),
+            (maxLatitude, minLongitude),
+        ]
+        .map(GeoPoint.init)
     }
 
     /// The same with `metres` more on each side.

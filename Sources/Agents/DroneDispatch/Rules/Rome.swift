@@ -30,8 +30,9 @@ extension City {
             ChargePoint(id: "cp-trastevere", position: GeoPoint(latitude: 41.8740, longitude: 12.4560)),
             ChargePoint(id: "cp-eur", position: GeoPoint(latitude: 41.8370, longitude: 12.4680)),
         ],
-        noFly: [
-            zone("ciampino", "Ciampino", [(12.575, 41.790), (12.612, 41.790), (12.612, 41.812), (12.575, 41.812)])
+        areas: [
+            NoFlyArea(
+                zone("ciampino", "Ciampino", [(12.575, 41.790), (12.612, 41.790), (12.612, 41.812), (12.575, 41.812)]))
         ])
 
     /// A zone from (longitude, latitude) pairs, the order GeoJSON uses.
