@@ -6,12 +6,30 @@ enum MapFeature: FleetFeature {
     private static let baseMap = Setting.path(
         .fleet, "base-map",
         "GeoJSON file with rivers, roads, parks and names (property `kind`) that the map shows under the fleet. Default: a small "
-            + "drawing of Rome.")
+            + "drawing of Rome, or a grid of degrees for any other city.")
+    private static let tiles = Setting<TileTemplate>(
+        .fleet, "tiles", type: "text", allowed: "an http or https URL with {z}, {x} and {y}", default: nil,
+        "URL template of a server of raster map tiles, such as `https://tiles.example.org/{z}/{x}/{y}.png`. Browsers load the "
+            + "fleet map's background from it. Default: the built-in drawing, which needs no network."
+    ) { text throws(ValueProblem) in try TileTemplate(text) }
+    private static let tilesAttribution = Setting.text(
+        .fleet, "tiles-attribution",
+        "Credit for the map tiles of --tiles, shown on the map as plain text. Default: the tile server's host.")
+    private static let tilesMaxZoom = Setting.integer(
+        .fleet, "tiles-max-zoom", default: 18, in: 1...18,
+        "Highest zoom level that the tile server of --tiles has. The map enlarges those tiles for closer views.")
 
     static let pages = [Page(path: "/dashboard", title: "Fleet", file: "fleet.html")]
-    static let gatewaySettings = [baseMap.definition]
+    static let gatewaySettings = [
+        baseMap.definition, tiles.definition, tilesAttribution.definition, tilesMaxZoom.definition,
+    ]
 
     static func extend(_ addition: inout GatewayExtension, in context: FleetGateway) throws(ConfigurationError) {
-        addition.routes += MapRoutes(baseMap: try BaseMap(path: try context.settings.optional(baseMap))).routes
+        let settings = context.settings
+        let routes = MapRoutes(
+            baseMap: try BaseMap(path: try settings.optional(baseMap)), tiles: try settings.optional(tiles),
+            tilesAttribution: try settings.optional(tilesAttribution), tilesMaxZoom: try settings.value(tilesMaxZoom))
+        addition.routes += routes.routes
+        if let origin = routes.tiles?.origin { addition.imageOrigins.append(origin) }
     }
 }
