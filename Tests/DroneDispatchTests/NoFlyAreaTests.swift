@@ -5,7 +5,9 @@ import Testing
 struct NoFlyAreaTests {
     private typealias Map = SquareCity
     private let square = Map.area(Map.box(-400...400, -400...400))
-    private let (west, middle, east) = (Map.at(-1_500, 0), Map.at(0, 0), Map.at(1_500, 0))
+    private let west = Map.at(-1_500, 0)
+    private let middle = Map.at(0, 0)
+    private let east = Map.at(1_500, 0)
 
     /// Hours after Monday, 3 June 2024, 00:00 UTC.
     private func hour(_ hours: Double) -> Int64 { 1_717_372_800_000 + Int64((hours * 3_600_000).rounded()) }
@@ -135,7 +137,10 @@ struct NoFlyAreaTests {
     }
 
     @Test func aCrossingIsFoundInALongBorder() {
-        var corners = (0..<4_000).map { Double($0) / 2_000 * .pi }.map { (1_000 * cos($0), 1_000 * sin($0)) }
+        var corners = (0..<4_000).map { (index: Int) -> (Double, Double) in
+            let angle = Double(index) / 2_000 * Double.pi
+            return (1_000 * cos(angle), 1_000 * sin(angle))
+        }
         #expect(Map.area(Map.ring(corners)).problem == nil)
         corners.swapAt(1_500, 1_510)
         #expect(Map.area(Map.ring(corners)).problem?.contains("crosses itself") == true)

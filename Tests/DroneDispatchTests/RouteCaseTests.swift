@@ -75,7 +75,11 @@ struct RouteCaseTests {
     }
 
     @Test func aThinJaggedBorderIsSimplifiedOutwards() throws {
-        let side = (0...400).map { (Double($0) * 5 - 1_000, 300 * sin(Double($0) / 128) + Double($0 % 2)) }
+        let side = (0...400).map { (index: Int) -> (Double, Double) in
+            let (along, tooth) = (Double(index), Double(index % 2))
+            let north: Double = 300 * sin(along / 128)
+            return (along * 5 - 1_000, north + tooth)
+        }
         let line = Map.area(Map.ring(side + side.reversed().map { ($0.0, $0.1 + 0.5) }))
         let kept = try #require(clearance(Map.at(-1_500, 100), Map.at(1_500, 100), [line]))
         #expect(kept >= 30 && kept < 37)
