@@ -5,7 +5,7 @@ import Testing
 
 @Suite("files of orders")
 struct OrderFileTests {
-    func read(_ text: String, seed: UInt64 = 1) throws(OrderFileError) -> OrderFile.Contents {
+    func read(_ text: String, seed: UInt64 = 1) throws(OrderFileError) -> OrderFile.Contents<RecordedOrder> {
         try OrderFile(bytes: Array(text.utf8), path: "orders.csv").orders(
             over: .rome, rules: FleetSettings(), weights: .marketplace, seed: seed)
     }
@@ -68,7 +68,7 @@ struct OrderFileTests {
 
     @Test func filesThatHoldNothingSayWhy() {
         for (text, why) in [
-            ("", "is empty"), ("a,b\n1,2", "expected the columns time"),
+            ("", "is empty"), ("a,b\n1,2", "has no column for origin_lat"),
             (
                 "time,origin_lat,origin_lon,destination_lat,destination_lon,weight_kg\nx,1,1,1,1,1",
                 "no line holds an order"
@@ -112,14 +112,14 @@ struct OrderFileTests {
     }
 
     @Test func percentilesAreRead() throws {
-        let table = try OrderFile.weights(
+        let table = try WeightFile.weights(
             bytes: Array("percentile,weight_g\n0,2\n50,700\n100,40425\n".utf8), path: "p.csv")
         #expect(table.kilograms(atPercent: 50) == 0.7)
         #expect(throws: OrderFileError.self) {
-            try OrderFile.weights(bytes: Array("percentile,weight_g\n0,x\n".utf8), path: "p.csv")
+            try WeightFile.weights(bytes: Array("percentile,weight_g\n0,x\n".utf8), path: "p.csv")
         }
         #expect(throws: OrderFileError.self) {
-            try OrderFile.weights(bytes: Array("percentile,weight_g\n5,9\n1,3\n".utf8), path: "p.csv")
+            try WeightFile.weights(bytes: Array("percentile,weight_g\n5,9\n1,3\n".utf8), path: "p.csv")
         }
     }
 
@@ -163,7 +163,7 @@ struct OrderFileTests {
         let other = City(bounds: south, zones: [], chargePoints: [], noFly: [])
         let changes = [random.change(to: other), once.change(to: other)]
         #expect(changes == [true, false])
-        let next = random.next()?.demand.origin
+        let next = random.next()?.order.demand.origin
         #expect(next.map(south.contains) == true)
     }
 }

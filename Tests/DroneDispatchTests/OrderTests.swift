@@ -79,10 +79,10 @@ struct OrderTests {
         }
         var plan = ReplayPlan([order(70_000, 3), order(10_000, 1), order(10_000, 2)], speedFactor: 60)
         #expect(plan.nextDueMs == 0)
-        #expect(plan.take(upToMs: 0).map(\.weightKg) == [1, 2])
+        #expect(plan.take(upToMs: 0).map(\.demand.weightKg) == [1, 2])
         #expect(plan.nextDueMs == 1_000)
         #expect(plan.take(upToMs: 999).isEmpty && plan.remaining == 1)
-        #expect(plan.take(upToMs: 1_000).map(\.weightKg) == [3])
+        #expect(plan.take(upToMs: 1_000).map(\.demand.weightKg) == [3])
         #expect(plan.nextDueMs == nil)
         var empty = ReplayPlan([], speedFactor: 0)
         #expect(empty.take(upToMs: 5).isEmpty && empty.nextDueMs == nil)

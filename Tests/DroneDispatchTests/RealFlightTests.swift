@@ -8,7 +8,7 @@ import Testing
     @Test(
         .enabled(if: RealData.has("nyc-taxi-od") && RealData.has("parcel-weights"), Comment(rawValue: RealData.hint)))
     func `trips of another city become orders`() throws {
-        let weights = try OrderFile.weights(
+        let weights = try WeightFile.weights(
             bytes: Array(RealData.text("parcel-weights/percentiles.csv").utf8), path: "percentiles.csv")
         let settings = FleetSettings()
         let file = try OrderFile(bytes: Array(RealData.text("nyc-taxi-od/trips.csv.gz").utf8), path: "trips.csv")

@@ -24,25 +24,37 @@ enum OrderFeature: FleetFeature {
         "Stop after this many orders. Default: never.")
     fileprivate static let replay = Setting.path(
         .fleet, "replay",
-        "File of orders (CSV) to replay instead of random ones; deploy/sample-data/orders.csv is an example.")
+        "File of orders (CSV, XLSX or JSON) to replay instead of random ones; deploy/sample-data/orders.csv is an example."
+    )
     fileprivate static let again = Setting.toggle(
         .fleet, "again",
         "Replay the file of orders repeatedly.")
     fileprivate static let weights = Setting.path(
         .fleet, "weights",
         "File with the percentiles of parcel weights (CSV: percentile, weight_g). Default: those of a marketplace.")
+    fileprivate static let replayOptions = OrderFileOptions.Name.allCases.map {
+        (name: $0, setting: Setting<String>.text(.fleet, "replay-\($0.rawValue)", $0.help))
+    }
+    fileprivate static let generatorSettings =
+        [
+            orders.definition, atOnce.definition, pattern.definition, count.definition, replay.definition,
+            again.definition, weights.definition,
+        ] + replayOptions.map(\.setting.definition)
 
-    static let agents: [any Agent.Type] = [OrderGeneratorAgent.self]
+    static let agents: [any Agent.Type] = [OrderGeneratorAgent.self, DeliveryWebhookAgent.self]
     static let commands: [any ParsableCommand.Type] = [
         DeliveryCommand.self, ScenarioCommand.self, ServiceLevelCommand.self,
     ]
-    static let agentSettings = [
-        orders.definition, atOnce.definition, pattern.definition, count.definition, replay.definition, again.definition,
-        weights.definition,
-    ]
+    static let agentSettings = generatorSettings + DeliveryWebhookAgent.settings
+
+    static func configure(_ rules: inout FleetSettings, from settings: ResolvedSettings) throws(ConfigurationError) {
+        // A gateway does not have the agents' `speed`.
+        rules.flightSpeed = (try? settings.flightSpeed()) ?? 1
+    }
 
     static func extend(_ addition: inout GatewayExtension, in context: FleetGateway) throws(ConfigurationError) {
         addition.routes += DeliveryRoutes(gateway: context.gateway, fleet: context.fleet).routes
+        addition.unlistedPages.append((TrackingLink.pathPrefix + "{token}", "track.html"))
     }
 }
 
@@ -50,7 +62,7 @@ enum OrderFeature: FleetFeature {
 enum OrderGeneratorAgent: Agent {
     static let name = "order-gen"
     static let summary = "Place orders: random ones, or those of a file."
-    static let settings = DroneDispatchSettings.rules + OrderFeature.agentSettings
+    static let settings = DroneDispatchSettings.rules + OrderFeature.generatorSettings
 
     static func service(_ context: AgentContext) throws(ConfigurationError) -> any Service {
         let generator = OrderGenerator(
@@ -71,13 +83,17 @@ extension OrderGeneratorConfiguration {
         let speed = try settings.flightSpeed()
         var weights = WeightTable.marketplace
         if let path = try settings.optional(OrderFeature.weights) {
-            do throws(OrderFileError) { weights = try OrderFile.weights(path: path) } catch {
+            do throws(OrderFileError) { weights = try WeightFile.weights(path: path) } catch {
                 throw .refused("\(error)")
             }
         }
         self.init(source: try Self.randomOrders(settings, speed: speed))
         if let path = try settings.optional(OrderFeature.replay) {
-            do throws(OrderFileError) { file = try OrderFile(path: path) } catch { throw .refused("\(error)") }
+            var given: [OrderFileOptions.Name: String] = [:]
+            for (name, setting) in OrderFeature.replayOptions { given[name] = try settings.optional(setting) }
+            do { file = try OrderFile(path: path, options: OrderFileOptions(given, flagPrefix: "--replay-")) } catch {
+                throw .refused("\(error)")
+            }
             source = .replay([], speedFactor: speed, repeats: try settings.value(OrderFeature.again))
         }
         self.weights = weights

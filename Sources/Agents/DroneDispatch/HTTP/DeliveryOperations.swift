@@ -5,14 +5,25 @@ import HTTPTypes
 // Calls of DeliveryRoutes.
 extension Operation {
     private static let noDelivery = Answer.problem(.notFound, "delivery_not_found", "the delivery does not exist")
+    private static let deliveryFilters: [Parameter] = [
+        .query("status", .words(DeliveryStatus.self)),
+        .query("reference", .text, "Only deliveries with this reference, regardless of case."),
+    ]
 
     static func placeOrder(_ rules: FleetSettings) -> Operation {
         Operation(
             "placeOrder", .deliveries, "Orders a delivery.",
-            details: "The origin and the destination must be inside the city and outside its no-fly areas.",
+            details: "The origin and the destination must be inside the city and outside its permanent no-fly areas. "
+                + "An order that a temporary area blocks waits. A time window that no drone could meet is refused.",
             body: .closed([
                 .required("origin", .position, "Where the parcel is picked up."), .required("destination", .position),
                 .required("weight", .number(above: 0, upTo: rules.heaviestPayloadKg), "Kilograms."),
+                .optional(
+                    "reference", Schema.text(1...OrderEntrance.referenceBytesMax).orNull,
+                    "Your own name for the order. It may repeat."),
+                .optional("priority", Schema.words(DeliveryPriority.self).orNull, "Default: `normal`."),
+                .optional("earliest", Schema.time.orNull, "The parcel is not picked up before this time."),
+                .optional("latest", Schema.time.orNull, "The parcel should be dropped off by this time."),
             ]).example(
                 #"{"origin":{"lat":41.9028,"lon":12.4964},"destination":{"lat":41.8902,"lon":12.4922},"weight":0.8}"#),
             idempotencyKey: .isHandled,
@@ -25,9 +36,18 @@ extension Operation {
     static func listDeliveries(_ limits: GatewayLimits) -> Operation {
         Operation(
             "listDeliveries", .deliveries, "Lists deliveries, newest first.",
-            parameters: [.query("status", .words(DeliveryStatus.self)), .limit(limits), .cursor],
+            parameters: deliveryFilters + [.limit(limits), .cursor],
             answers: [.json(.page(of: .delivery, [.required("count", .count, "Items on this page.")]))])
     }
+
+    static let exportDeliveries = Operation(
+        "exportDeliveries", .deliveries, "Exports deliveries as CSV, newest first.", parameters: deliveryFilters,
+        answers: [.text("text/csv", "one line per delivery, with the columns of an order file")])
+
+    static let trackDelivery = Operation(
+        "trackDelivery", .deliveries, "Reads what a delivery's tracking link shows.",
+        parameters: [.path("token", .text(1...255), "The last part of the delivery's `tracking_path`.")],
+        answers: [.json(.tracking), noDelivery])
 
     static let readDelivery = Operation(
         "readDelivery", .deliveries, "Reads a delivery.", answers: [.json(.delivery), noDelivery, damaged])
@@ -52,5 +72,18 @@ extension Schema {
         .optional("reason", text, "Why the delivery is waiting, was cancelled or failed."),
         .optional("refused_by", list(text)),
         .optional("revision", count, "Increases with every change."),
+        .optional("reference", text), .optional("priority", words(DeliveryPriority.self)),
+        .optional("earliest", moment), .optional("latest", moment),
+        .optional("late", flag, "True if `latest` passed before the drop-off."),
+        .optional("tracking_path", text, "The path of a page that shows this delivery without an account."),
     ]).named("Delivery")
+
+    fileprivate static let tracking = object([
+        .required("status", words(DeliveryStatus.self)), .required("reference", text.orNull),
+        .required("origin", position), .required("destination", position), .required("timestamp", moment),
+        .required("earliest", moment.orNull), .required("latest", moment.orNull), .required("late", flag),
+        .required("assigned_at", moment.orNull), .required("picked_up_at", moment.orNull),
+        .required("delivered_at", moment.orNull), .required("eta", moment.orNull),
+        .optional("position", position, "Where the parcel is, while it is on board."),
+    ]).named("Tracking")
 }

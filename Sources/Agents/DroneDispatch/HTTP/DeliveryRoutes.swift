@@ -17,8 +17,10 @@ struct DeliveryRoutes {
             Route(
                 .get, "/deliveries", .client, .listDeliveries(gateway.configuration.limits), touches: .everything,
                 deliveries),
+            Route(.get, "/deliveries.csv", .client, .exportDeliveries, touches: .everything, export),
             Route(.get, "/deliveries/{id}", .client, Operation.readDelivery.quick, touches: .everything, delivery),
             Route(.post, "/deliveries/{id}/cancel", .client, .cancelDelivery, touches: .closed, cancel),
+            Route(.get, "/tracking/{token}", .open, Operation.trackDelivery.quick, track),
         ]
     }
 
@@ -27,17 +29,19 @@ struct DeliveryRoutes {
         let origin = fields.position("origin")
         let destination = fields.position("destination")
         let weight = fields.number("weight")
-        let entrance = OrderEntrance(city: try await fleet.zones(), rules: fleet.rules)
-        for problem in entrance.problems(origin: origin, destination: destination, weightKg: weight) {
-            fields.add(problem.name, problem.problem)
-        }
-        try fields.check()
-        guard let origin, let destination, let weight else {
-            preconditionFailure("fields without errors are all there")
+        let terms = fields.terms()
+        let city = try await fleet.zones()
+        guard let origin, let destination, let weight, fields.errors.isEmpty else {
+            // The response names the other invalid fields too.
+            let entrance = OrderEntrance(city: city, rules: fleet.rules, nowMs: fleet.nowMs())
+            for problem in entrance.problems(origin: origin, destination: destination, weightKg: weight, terms) {
+                fields.add(problem.name, problem.problem)
+            }
+            throw Problem.invalidBody(fields.errors)
         }
         let (delivery, isNew) = try await fleet.createDelivery(
-            DeliveryDemand(origin: origin, destination: destination, weightKg: weight),
-            idempotencyKey: call.header(.idempotencyKey))
+            DeliveryDemand(origin: origin, destination: destination, weightKg: weight), terms: terms,
+            idempotencyKey: call.header(.idempotencyKey), in: city)
         var headers: HTTPFields = [.location: "/deliveries/\(PercentCoding.encoded(delivery.value.id))"]
         if !isNew { headers[.idempotencyReplayed] = "true" }
         return .json(Self.document(delivery.value), status: isNew ? .created : .ok, headers: headers)
@@ -48,13 +52,28 @@ struct DeliveryRoutes {
         let limit = try call.query.integer("limit", in: 1...limits.pageMax) ?? limits.pageDefault
         let status = try call.query.word("status", DeliveryStatus.self)
         let cursor = try PageCursor.place(.deliveries, in: call.query).map { String(decoding: $0, as: UTF8.self) }
-        let page = try await fleet.deliveries(cursor: cursor, limit: limit, statuses: status.map { [$0] })
+        let page = try await fleet.deliveries(
+            cursor: cursor, limit: limit, statuses: status.map { [$0] }, reference: call.query["reference"])
         return Response.object(capacity: 256 + page.deliveries.count * 512) {
             $0.member("count", page.deliveries.count)
             $0.name("items")
             $0.array { for delivery in page.deliveries { $0.raw(Self.document(delivery.value)) } }
             $0.member("next_cursor", page.nextCursor.map { PageCursor.text(.deliveries, Array($0.utf8)) })
         }
+    }
+
+    private func export(_ call: Call) async throws -> Response {
+        let (status, reference) = (try call.query.word("status", DeliveryStatus.self), call.query["reference"])
+        return .download(named: "deliveries.csv", type: "text/csv; charset=utf-8") { [fleet] send in
+            try await fleet.exportDeliveries(status: status, reference: reference, to: send)
+        }
+    }
+
+    private func track(_ call: Call) async throws -> Response {
+        guard let document = try await fleet.tracking(token: call.parameter("token")) else {
+            throw Problem.notFound("delivery", "no delivery has this tracking link")
+        }
+        return .json(document)
     }
 
     private func delivery(_ call: Call) async throws -> Response {
@@ -74,6 +93,16 @@ struct DeliveryRoutes {
 
     private static func document(_ delivery: Delivery) -> [UInt8] {
         StoredJSON.encode(DeliveryDocument.shown(delivery))
+    }
+}
+
+extension FieldReader {
+    fileprivate mutating func terms() -> DeliveryTerms {
+        DeliveryTerms(
+            reference: has("reference") ? string("reference") : nil,
+            priority: has("priority") ? word("priority", DeliveryPriority.self) ?? .normal : .normal,
+            earliestMs: has("earliest") ? time("earliest").map { Int64($0) } : nil,
+            latestMs: has("latest") ? time("latest").map { Int64($0) } : nil)
     }
 }
 

@@ -21,6 +21,8 @@ package struct FleetSettings: Sendable, Hashable {
     package var areaLeadMs: Int64 = 300_000
     /// Elevation of the city's highest ground above sea level, in metres; nil if it is not known.
     package var highestGroundM: Double?
+    /// How much faster than real time simulated drones fly. Time windows are checked with it.
+    package var flightSpeed = 1.0
     /// Climb rate in m/s, as in the published trip model of the power fit.
     package var climbSpeedMps = 2.5
     /// Descent rate in m/s, as in the published trip model of the power fit.

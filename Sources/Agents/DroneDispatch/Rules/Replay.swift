@@ -6,11 +6,19 @@ package struct RecordedOrder: Sendable, Hashable {
     package var timeMs: Int64
     /// What was ordered.
     package var demand: DeliveryDemand
+    /// The ends of the window count from ``timeMs``.
+    package var terms: DeliveryTerms
 
     /// Makes a recorded order.
-    package init(timeMs: Int64, demand: DeliveryDemand) {
+    package init(timeMs: Int64, demand: DeliveryDemand, terms: DeliveryTerms = DeliveryTerms()) {
         self.timeMs = timeMs
         self.demand = demand
+        self.terms = terms
+    }
+
+    /// The terms with a window that is as far from the placing as it was in the recording, at the replay's speed.
+    package func terms(placedAtMs nowMs: Int64, speedFactor: Double) -> DeliveryTerms {
+        terms.mappingWindow { nowMs + Int64(Double($0) / speedFactor) }
     }
 }
 
@@ -41,10 +49,10 @@ package struct ReplayPlan: Sendable {
     }
 
     /// Takes out all orders due up to `elapsedMs` milliseconds after the start of the playback.
-    package mutating func take(upToMs elapsedMs: Double) -> [DeliveryDemand] {
-        var taken: [DeliveryDemand] = []
+    package mutating func take(upToMs elapsedMs: Double) -> [RecordedOrder] {
+        var taken: [RecordedOrder] = []
         while next < orders.count, due(orders[next]) <= elapsedMs {
-            taken.append(orders[next].demand)
+            taken.append(orders[next])
             next += 1
         }
         return taken

@@ -117,7 +117,7 @@ package final class OrderGenerator<Cluster: ApplicationCluster>: Service {
         var left = configuration.count ?? .max
         await withTaskGroup(of: Void.self) { group in
             var running = 0
-            while left > 0, !Task.isCancelled, let (dueMs, demand) = schedule.next(), dueMs.isFinite {
+            while left > 0, !Task.isCancelled, let (dueMs, order) = schedule.next(), dueMs.isFinite {
                 number += 1
                 guard dueMs >= begunMs - Self.placedAfterMs else { continue }
                 try? await Task.sleep(until: start + .milliseconds(Int64(dueMs - begunMs)), clock: clock)
@@ -132,7 +132,7 @@ package final class OrderGenerator<Cluster: ApplicationCluster>: Service {
                     running -= 1
                 }
                 let key = begun.map { "replay-\($0.playback)-\(number)" }
-                group.addTask { [city] in await self.place(demand, in: city, key: key) }
+                group.addTask { [city] in await self.place(order, in: city, key: key) }
                 running += 1
                 left -= 1
                 if let known = progress, Int64(dueMs) >= known.elapsedMs + Self.keptEveryMs {
@@ -150,8 +150,10 @@ package final class OrderGenerator<Cluster: ApplicationCluster>: Service {
         guard let file = configuration.file, case .replay(_, let speedFactor, let repeats) = configuration.source else {
             return configuration.source
         }
-        let contents = try file.orders(over: city, rules: store.rules, weights: configuration.weights, seed: 1)
-        for complaint in contents.complaints { logger.warning("order skipped: \(complaint)") }
+        for line in file.summary { logger.info("\(line)") }
+        let contents = try file.orders(
+            over: city, rules: store.rules, weights: configuration.weights, seed: 1, nowMs: store.nowMs())
+        for complaint in contents.complaints { logger.warning("\(complaint)") }
         logger.info(
             "replaying orders", metadata: ["orders": "\(contents.orders.count)", "skipped": "\(contents.skipped)"])
         return .replay(contents.orders, speedFactor: speedFactor, repeats: repeats)
@@ -159,21 +161,23 @@ package final class OrderGenerator<Cluster: ApplicationCluster>: Service {
 
     /// Stores one order, however long the cluster is out of reach; its id is made once, so that it is one order. With a key it is one however
     /// many generators place it.
-    private func place(_ demand: DeliveryDemand, in city: City, key: String?) async {
-        let id = store.makeDeliveryID()
-        let order = Delivery(
-            id: id, origin: demand.origin, destination: demand.destination, weightKg: demand.weightKg,
-            timestampMs: DeliveryID.timeMs(of: id) ?? store.nowMs(), zone: city.zone(at: demand.origin)?.id)
+    private func place(_ order: RecordedOrder, in city: City, key: String?) async {
+        let terms = order.terms(placedAtMs: store.nowMs(), speedFactor: store.rules.flightSpeed)
+        let delivery = store.makeDelivery(store.makeDeliveryID(), OrderContent(order.demand, terms), in: city)
         try? await retrying(level: .debug) {
             do throws(FleetStoreError) {
                 if let key {
-                    guard try await store.createDelivery(demand, idempotencyKey: key).isNew else { return }
+                    guard try await store.createDelivery(order.demand, terms: terms, idempotencyKey: key).isNew else {
+                        return
+                    }
                 } else {
-                    _ = try await store.insert(order)
+                    _ = try await store.insert(delivery)
                 }
                 counters.add(.placed)
             } catch {
                 if case .cluster(let reason) = error { throw reason }
+                // It was placed before a restart, with the window of that moment.
+                if case .idempotencyKeyReused = error { return }
                 counters.add(.refused)
                 logger.warning("order refused", metadata: ["reason": "\(error)"])
             }
@@ -201,7 +205,7 @@ package struct OrderSchedule: Sendable {
     private var atOnceLeft: Int
     /// When the last order was due, or where the present playback began, ms after the start.
     private var elapsedMs = 0.0
-    private var taken: [DeliveryDemand] = []
+    private var taken: [RecordedOrder] = []
     private var takenDueMs = 0.0
 
     /// The schedule of a source over a city.
@@ -231,12 +235,13 @@ package struct OrderSchedule: Sendable {
     }
 
     /// The next order and when it is due, milliseconds after the start; nil when there is none.
-    package mutating func next() -> (dueMs: Double, demand: DeliveryDemand)? {
+    package mutating func next() -> (dueMs: Double, order: RecordedOrder)? {
         switch kind {
         case .random(var arrivals, let source):
             if atOnceLeft > 0 { atOnceLeft -= 1 } else { elapsedMs += arrivals.nextGapMs(using: &generator) }
             kind = .random(arrivals, source)
-            return elapsedMs.isFinite ? (elapsedMs, source.next(using: &generator)) : nil
+            return elapsedMs.isFinite
+                ? (elapsedMs, RecordedOrder(timeMs: 0, demand: source.next(using: &generator))) : nil
         case .replay(var plan, let orders, let speedFactor, let repeats):
             if taken.isEmpty {
                 if plan.nextDueMs == nil, repeats {

@@ -4,32 +4,6 @@ import StormoClient
 import Wire
 import WireTransport
 
-/// The record that an order stores in its `IdempotencyClaim`: enough for any repetition to store the same delivery.
-private struct OrderRecord: Codable {
-    var id: String
-    var timestampMs: Int64
-    var origin: PositionDocument
-    var destination: PositionDocument
-    var weight: Double
-
-    init(id: String, timestampMs: Int64, demand: DeliveryDemand) {
-        self.id = id
-        self.timestampMs = timestampMs
-        origin = PositionDocument(demand.origin)
-        destination = PositionDocument(demand.destination)
-        weight = demand.weightKg
-    }
-
-    var demand: DeliveryDemand {
-        DeliveryDemand(origin: origin.point, destination: destination.point, weightKg: weight)
-    }
-
-    /// Whether both are the same order, whoever made them.
-    func isSameOrder(as other: OrderRecord) -> Bool {
-        origin == other.origin && destination == other.destination && weight == other.weight
-    }
-}
-
 /// A page of deliveries.
 package struct DeliveryPage: Sendable {
     /// Newest first.
@@ -39,84 +13,6 @@ package struct DeliveryPage: Sendable {
 }
 
 extension FleetStore {
-    // MARK: Ordering
-
-    /// Takes an order.
-    ///
-    /// With an idempotency key the first caller decides the id, and every later caller of the same order gets that
-    /// delivery, through however many gateways and at the same moment.
-    /// - Returns: the delivery and whether this call made it.
-    /// - Throws: `invalid` with every bad field, `idempotencyKeyReused`, or what the cluster says.
-    package func createDelivery(
-        _ demand: DeliveryDemand, idempotencyKey: String? = nil
-    ) async throws(FleetStoreError) -> (delivery: Versioned<Delivery>, isNew: Bool) {
-        let city = try await recentZones()
-        var problems = OrderEntrance(city: city, rules: rules).problems(of: demand)
-        if let count = idempotencyKey?.utf8.count, !IdempotencyClaim.keyBytes.contains(count) {
-            problems.append(
-                .init("Idempotency-Key", "has \(count) bytes, expected 1 to \(IdempotencyClaim.keyBytes.upperBound)"))
-        }
-        guard problems.isEmpty else { throw .invalid(problems) }
-        let id = makeDeliveryID()
-        let timestampMs = DeliveryID.timeMs(of: id) ?? nowMs()
-        guard let idempotencyKey else {
-            return try await insert(delivery(id, timestampMs, demand, city), mayExist: false)
-        }
-        let order = OrderRecord(id: id, timestampMs: timestampMs, demand: demand)
-        guard let first = try await claim(idempotencyKey, for: order) else {
-            // A repetition may have stored the delivery already. It is still this call's, so that exactly one call reports it as new.
-            return (try await insert(delivery(id, timestampMs, demand, city), mayExist: true).delivery, true)
-        }
-        guard first.isSameOrder(as: order) else { throw .idempotencyKeyReused(idempotencyKey) }
-        if let found = try await delivery(first.id) { return (found, false) }
-        // The first call has not stored the delivery yet, or died before it could.
-        let again = delivery(first.id, first.timestampMs, first.demand, city)
-        return (try await insert(again, mayExist: true).delivery, false)
-    }
-
-    /// Claims a key for an order. Returns the order that claimed it first, or nil if that is this one.
-    private func claim(_ key: String, for order: OrderRecord) async throws(FleetStoreError) -> OrderRecord? {
-        let register = FleetNames.idempotency(key)
-        do {
-            let claim = try await cluster.claim(
-                register, for: StoredJSON.encode(order), attemptsMax: settings.unansweredMax)
-            guard case .repeated(let stored) = claim else { return nil }
-            guard let stored else { throw FleetStoreError.contended(register.description) }
-            return try StoredJSON.decode(OrderRecord.self, from: stored.value, key: register.description)
-        } catch {
-            throw Self.storeError(error)
-        }
-    }
-
-    /// Stores a delivery made with ``makeDeliveryID()`` and publishes its order; storing it again changes nothing. Throws
-    /// `invalid` for one that the city does not take.
-    package func insert(_ delivery: Delivery) async throws(FleetStoreError) -> Versioned<Delivery> {
-        let entrance = OrderEntrance(city: try await recentZones(), rules: rules)
-        let problems = entrance.problems(of: DeliveryDemand(delivery))
-        guard problems.isEmpty else { throw .invalid(problems) }
-        return try await insert(delivery, mayExist: true).delivery
-    }
-
-    private func insert(
-        _ delivery: Delivery, mayExist: Bool
-    ) async throws(FleetStoreError) -> (delivery: Versioned<Delivery>, isNew: Bool) {
-        let outcome = try await replace(
-            FleetNames.delivery(delivery.id), .absent, with: StoredJSON.encode(DeliveryDocument(delivery)),
-            value: delivery, read: Self.readDelivery(delivery.id))
-        switch outcome {
-        case .applied(let stored): return (await publishMarks(of: stored), true)
-        case .refused(.some(let found)) where mayExist: return (found, false)
-        case .refused: throw .contended(FleetNames.delivery(delivery.id).description)
-        }
-    }
-
-    private func delivery(_ id: String, _ timestampMs: Int64, _ demand: DeliveryDemand, _ city: City) -> Delivery {
-        Delivery(
-            id: id, origin: PositionDocument(demand.origin).point,
-            destination: PositionDocument(demand.destination).point, weightKg: demand.weightKg,
-            timestampMs: timestampMs, zone: city.zone(at: demand.origin)?.id)
-    }
-
     // MARK: Reading
 
     /// One delivery; nil when there is none of that id.
@@ -134,8 +30,9 @@ extension FleetStore {
     ///   - cursor: `nextCursor` of the page before; any other text is `invalid`.
     ///   - limit: 1 to 1,000.
     ///   - statuses: nil for all.
+    ///   - reference: only deliveries with this one, regardless of case.
     package func deliveries(
-        cursor: String? = nil, limit: Int = 100, statuses: Set<DeliveryStatus>? = nil
+        cursor: String? = nil, limit: Int = 100, statuses: Set<DeliveryStatus>? = nil, reference: String? = nil
     ) async throws(FleetStoreError) -> DeliveryPage {
         if let cursor, DeliveryID.timeMs(of: cursor) == nil {
             throw .invalid([.init("cursor", "expected the next_cursor of a page, found \"\(cursor.prefix(64))\"")])
@@ -144,12 +41,18 @@ extension FleetStore {
         let pageSize = statuses == nil ? wanted : WireLimits.scanItemsMax
         var found: [Versioned<Delivery>] = []
         var lookedAt = 0
-        var after: [UInt8]? = cursor.map { FleetNames.delivery($0).bytes } ?? []
+        let prefix = reference.map(ReferenceIndex.prefix(of:)) ?? FleetNames.deliveryPrefix
+        func id(_ key: Key) -> String { String(key.description.dropFirst(prefix.count)) }
+        var after: [UInt8]? = cursor.map { Array((prefix + $0).utf8) } ?? []
         while let from = after {
             let page = try await scan(
-                prefix: FleetNames.deliveryPrefix, after: from, limit: pageSize, isDescending: true)
+                prefix: prefix, after: from, limit: pageSize, isDescending: true)
             for item in page.items {
-                guard let delivery = readable(item), statuses?.contains(delivery.value.status) ?? true else { continue }
+                let stored =
+                    reference == nil ? VersionedValue(item.cell) : try await get(FleetNames.delivery(id(item.key)))
+                guard let delivery = readable(stored, id: id(item.key)),
+                    statuses?.contains(delivery.value.status) ?? true
+                else { continue }
                 // One more than wanted: there is another page.
                 if found.count == wanted { return DeliveryPage(deliveries: found, nextCursor: found.last?.value.id) }
                 found.append(delivery)
@@ -157,8 +60,7 @@ extension FleetStore {
             lookedAt += page.items.count
             after = page.resumeAfter
             if let after, lookedAt >= settings.deliveriesLookedAtMax {
-                let id = Key(after).description.dropFirst(FleetNames.deliveryPrefix.count)
-                return DeliveryPage(deliveries: found, nextCursor: String(id))
+                return DeliveryPage(deliveries: found, nextCursor: id(Key(after)))
             }
         }
         return DeliveryPage(deliveries: found, nextCursor: nil)
@@ -171,7 +73,8 @@ extension FleetStore {
         let after = from.isEmpty ? [] : Array((FleetNames.deliveryPrefix + from.dropLast()).utf8)
         try await forEachPage(prefix: FleetNames.deliveryPrefix, after: after, isPaced: isPaced) { items in
             for item in items {
-                if let delivery = readable(item), delivery.value.id >= from { body(delivery) }
+                let id = String(item.key.description.dropFirst(FleetNames.deliveryPrefix.count))
+                if id >= from, let delivery = readable(VersionedValue(item.cell), id: id) { body(delivery) }
             }
             return true
         }
@@ -207,10 +110,9 @@ extension FleetStore {
     }
 
     /// A listed delivery; nil, with a warning, for a document that cannot be read.
-    private func readable(_ item: ScanItem) -> Versioned<Delivery>? {
-        guard let stored = VersionedValue(item.cell) else { return nil }
+    private func readable(_ stored: VersionedValue?, id: String) -> Versioned<Delivery>? {
+        guard let stored else { return nil }
         do {
-            let id = String(item.key.description.dropFirst(FleetNames.deliveryPrefix.count))
             return Versioned(try Self.readDelivery(id)(stored), version: stored.version)
         } catch {
             warn(error)
@@ -297,13 +199,16 @@ extension FleetStore {
     package func publishMarks(of delivery: Versioned<Delivery>) async -> Versioned<Delivery> {
         guard let last = delivery.value.marks.last else { return delivery }
         do throws(FleetStoreError) {
-            for mark in delivery.value.marks {
-                let event = FleetEvent.record(delivery, mark: mark, publisher: publisher, nowMs: nowMs())
-                do {
+            do throws(ClientError) {
+                // This topic comes first. A dispatcher that has read one of the others overwrites the marks with its next change.
+                let events = delivery.value.marks.map { DeliveryEvent.record(of: $0, delivery.value) }
+                try await cluster.publish(FleetNames.deliveryEvents, events)
+                for mark in delivery.value.marks {
+                    let event = FleetEvent.record(delivery, mark: mark, publisher: publisher, nowMs: nowMs())
                     try await cluster.publish(event.topic, [event.record])
-                } catch {
-                    throw FleetStoreError.cluster(error)
                 }
+            } catch {
+                throw FleetStoreError.cluster(error)
             }
             return try await updateDelivery(delivery) { delivery throws(DeliveryRefusal) in
                 delivery.withoutMarks(through: last.revision)

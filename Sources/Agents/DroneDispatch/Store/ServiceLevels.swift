@@ -7,7 +7,9 @@ package struct ServiceLevels: Sendable {
     private struct Entry: Sendable {
         var revision: Int
         var status: DeliveryStatus
-        var timestampMs: Int64
+        /// Waiting counts from here, so an order that is scheduled ahead does not look slow.
+        var readyMs: Int64
+        var latestMs: Int64?
         var assignedAtMs: Int64?
         var deliveredAtMs: Int64?
         var etaMs: Int64?
@@ -25,6 +27,8 @@ package struct ServiceLevels: Sendable {
             case late
             /// It has no drone.
             case waiting
+            /// Its latest time has passed.
+            case windowMissed = "window_missed"
         }
 
         package var kind: Kind
@@ -117,20 +121,21 @@ package struct ServiceLevels: Sendable {
         let known = entries[delivery.id]
         if let known, known.revision >= delivery.revision { return }
         entries[delivery.id] = Entry(
-            revision: delivery.revision, status: delivery.status, timestampMs: delivery.timestampMs,
+            revision: delivery.revision, status: delivery.status, readyMs: delivery.readyMs,
+            latestMs: delivery.terms.latestMs,
             assignedAtMs: delivery.assignedAtMs, deliveredAtMs: delivery.deliveredAtMs, etaMs: delivery.etaMs,
             droneID: delivery.droneID, reason: delivery.reason, heardMs: nowMs)
         if known == nil { count(at: delivery.timestampMs, nowMs) { $0.placed += 1 } }
         if let atMs = delivery.assignedAtMs, known?.assignedAtMs == nil {
             count(at: atMs, nowMs) {
                 $0.assigned += 1
-                if $0.assignments.count < Minute.durationsMax { $0.assignments.append(atMs - delivery.timestampMs) }
+                if $0.assignments.count < Minute.durationsMax { $0.assignments.append(max(0, atMs - delivery.readyMs)) }
             }
         }
         if delivery.status == .delivered, let atMs = delivery.deliveredAtMs, known?.deliveredAtMs == nil {
             count(at: atMs, nowMs) {
                 $0.delivered += 1
-                if $0.deliveries.count < Minute.durationsMax { $0.deliveries.append(atMs - delivery.timestampMs) }
+                if $0.deliveries.count < Minute.durationsMax { $0.deliveries.append(atMs - delivery.readyMs) }
             }
         }
         if entries.count > deliveriesMax { forget(nowMs) }
@@ -165,9 +170,14 @@ package struct ServiceLevels: Sendable {
     /// Open deliveries that somebody should look at, longest first.
     package func alerts(nowMs: Int64) -> [Alert] {
         entries.compactMap { id, entry -> Alert? in
-            switch entry.status {
-            case .pending where nowMs - entry.timestampMs > Self.waitingMs:
-                Alert(kind: .waiting, deliveryID: id, droneID: nil, sinceMs: entry.timestampMs, reason: entry.reason)
+            if !entry.status.isClosed, let latestMs = entry.latestMs, nowMs > latestMs {
+                return Alert(
+                    kind: .windowMissed, deliveryID: id, droneID: entry.droneID, sinceMs: latestMs, reason: entry.reason
+                )
+            }
+            return switch entry.status {
+            case .pending where nowMs - entry.readyMs > Self.waitingMs:
+                Alert(kind: .waiting, deliveryID: id, droneID: nil, sinceMs: entry.readyMs, reason: entry.reason)
             case .assigned, .inFlight:
                 entry.etaMs.flatMap { eta in
                     nowMs - eta > Self.lateMs
@@ -189,9 +199,9 @@ package struct ServiceLevels: Sendable {
         var deliveries: [Int64] = []
         for entry in entries.values {
             counts[entry.status, default: 0] += 1
-            if let at = entry.assignedAtMs, at >= since { assignments.append(at - entry.timestampMs) }
+            if let at = entry.assignedAtMs, at >= since { assignments.append(max(0, at - entry.readyMs)) }
             if entry.status == .delivered, let at = entry.deliveredAtMs, at >= since {
-                deliveries.append(at - entry.timestampMs)
+                deliveries.append(at - entry.readyMs)
             }
         }
         return Summary(
@@ -202,8 +212,8 @@ package struct ServiceLevels: Sendable {
 
     private mutating func forget(_ nowMs: Int64) {
         let oldestFirst = entries.sorted {
-            ($0.value.status.isClosed ? 0 : 1, $0.value.timestampMs, $0.key)
-                < ($1.value.status.isClosed ? 0 : 1, $1.value.timestampMs, $1.key)
+            ($0.value.status.isClosed ? 0 : 1, $0.value.readyMs, $0.key)
+                < ($1.value.status.isClosed ? 0 : 1, $1.value.readyMs, $1.key)
         }
         // A tenth at once, so that sorting is rare.
         for entry in oldestFirst.prefix(max(1, deliveriesMax / 10)) { entries[entry.key] = nil }

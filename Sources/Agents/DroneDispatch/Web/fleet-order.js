@@ -1,6 +1,6 @@
-// Placing a delivery: two places, by clicks on the map or typed, and a weight.
+// Placing a delivery: two places, by clicks on the map or typed, a weight, and the business's terms.
 
-import { byId, setText } from "./dom.js";
+import { byId, el, setText } from "./dom.js";
 import { call } from "./api.js";
 
 /**
@@ -19,6 +19,7 @@ export class OrderForm {
     constructor({ onChange, onPlaced }) {
         this.#onChange = onChange;
         this.#onPlaced = onPlaced;
+        this.#message.before(...termFields());
         this.#opener.addEventListener("click", () => (this.isOpen ? this.close() : this.#open()));
         byId("order-cancel").addEventListener("click", () => this.close());
         this.#form.addEventListener("input", () => this.#changed());
@@ -73,6 +74,18 @@ export class OrderForm {
         return [parsePlace(origin.value), parsePlace(destination.value)];
     }
 
+    /** Members that are undefined are left out of the request. */
+    #terms() {
+        const { reference, priority, earliest, latest } = this.#form.elements;
+        const time = (input) => (input.value ? new Date(input.value).toISOString() : undefined);
+        return {
+            reference: reference.value.trim() || undefined,
+            priority: priority.value,
+            earliest: time(earliest),
+            latest: time(latest),
+        };
+    }
+
     async #place() {
         const [origin, destination] = this.#places();
         if (!origin || !destination) return this.#say("Give both places, as in 41.89020, 12.49220.", true);
@@ -80,7 +93,7 @@ export class OrderForm {
         submit.disabled = true;
         try {
             const { body } = await call("POST", "/deliveries", {
-                body: { origin, destination, weight: this.#form.elements.weight.valueAsNumber },
+                body: { origin, destination, weight: this.#form.elements.weight.valueAsNumber, ...this.#terms() },
                 headers: { "Idempotency-Key": this.#key },
             });
             this.close();
@@ -97,6 +110,17 @@ export class OrderForm {
         setText(this.#message, text);
         this.#message.classList.toggle("alarm", isProblem);
     }
+}
+
+/** The optional inputs. Their times are in the viewer's zone. */
+function termFields() {
+    const priorities = ["low", "normal", "high", "urgent"].map((name) => el("option", { selected: name === "normal" }, name));
+    return [
+        ["Reference", el("input", { name: "reference", placeholder: "optional", autocomplete: "off", maxlength: 128 })],
+        ["Priority", el("select", { name: "priority" }, ...priorities)],
+        ["Pick up after", el("input", { name: "earliest", type: "datetime-local" })],
+        ["Deliver by", el("input", { name: "latest", type: "datetime-local" })],
+    ].map(([title, input]) => el("label", {}, title, input));
 }
 
 /** A place written as latitude and longitude in degrees; null for anything else. */

@@ -1,0 +1,121 @@
+import CSV
+import Tables
+
+/// Which columns of a table hold which field of an order.
+struct OrderColumns: Sendable {
+    /// A table with all of these may have any other columns, so nothing in those can make it unreadable.
+    private static let basic: [OrderField] = [.time, .originLat, .originLon, .destinationLat, .destinationLon, .weight]
+
+    /// One column each, or for times a date and a time of day.
+    private var chosen: [OrderField: [TableColumn]] = [:]
+    /// The units that the user gave after the names.
+    private(set) var units: [OrderField: String] = [:]
+    /// Whether the table has the six basic columns under their documented names.
+    let isBasic: Bool
+
+    /// Throws if a required column is missing, or if several could hold one field.
+    init(_ table: Table, options: OrderFileOptions) throws(FileProblem) {
+        isBasic = Self.basic.allSatisfy { table.column(named: $0.rawValue) != nil }
+        for (field, text) in options.columns { try assign(text, to: field, in: table, options: options) }
+        let taken = Set(chosen.values.joined().map(\.index))
+        let candidates = table.columns.filter { !taken.contains($0.index) }.compactMap(Candidate.init)
+        for field in OrderField.allCases where chosen[field] == nil {
+            chosen[field] = try choose(among: candidates.filter { $0.field == field }, options: options)
+        }
+        let places: [OrderField] =
+            (self[.origin].isEmpty ? [.originLat, .originLon] : [])
+            + (self[.destination].isEmpty ? [.destinationLat, .destinationLon] : [])
+        let missing = (places + [.weight]).filter { self[$0].isEmpty }.map(\.rawValue)
+        guard let first = missing.first else { return }
+        throw FileProblem(
+            "has no column for \(missing.joined(separator: ", ")) among \(Self.names(table.columns)): name it, as in "
+                + "\(options.flag(.columns)) \(first)=NAME. Places must be coordinates, not addresses")
+    }
+
+    subscript(_ field: OrderField) -> [TableColumn] { chosen[field] ?? [] }
+
+    /// Which column is read as what, and which are not read.
+    func summary(of table: Table) -> [String] {
+        let fields = OrderField.allCases.filter { !self[$0].isEmpty }
+        let read = fields.map { "\($0.rawValue) = \(self[$0].map(\.name.quoted).joined(separator: " + "))" }
+        let used = Set(chosen.values.joined().map(\.index))
+        let others = table.columns.filter { !used.contains($0.index) && $0.filled > 0 }
+        return ["columns: \(read.joined(separator: ", "))"]
+            + (others.isEmpty ? [] : ["not read: \(Self.names(others))"])
+    }
+
+    /// The index of the first row with the most known column names, and their number.
+    static func header(in head: [TableRow], options: OrderFileOptions) -> (row: Int, names: Int)? {
+        let given = Set(options.columns.values.flatMap { $0.lowercased().split { "+:".contains($0) } })
+        let counts = head.map { row in
+            row.record.fields.prefix(256).count { cell in
+                given.contains(cell.lowercased()[...]) || cell.first?.isLetter == true && OrderLabel(cell) != nil
+            }
+        }
+        guard let most = counts.max(), most >= 2, let row = counts.firstIndex(of: most) else { return nil }
+        return (row, most)
+    }
+
+    private struct Candidate {
+        let column: TableColumn
+        let field: OrderField
+        /// 0 for the documented name.
+        let rank: Int
+
+        init?(_ column: TableColumn) {
+            guard let found = OrderLabel(column.name)?.field(of: column) else { return nil }
+            (self.column, field) = (column, found.field)
+            rank = column.name.lowercased() == field.rawValue ? 0 : found.rank
+        }
+    }
+
+    private func choose(among all: [Candidate], options: OrderFileOptions) throws(FileProblem) -> [TableColumn] {
+        guard let field = all.first?.field else { return [] }
+        // In a basic table, a column such as delivery_time is more likely a record of the past than a wish.
+        let candidates = isBasic && field.holdsTimes && field != .time ? all.filter { $0.rank < 2 } : all
+        if field.holdsTimes, let pair = dateAndClock(among: candidates.map(\.column)) { return pair }
+        let rank = candidates.map(\.rank).min()
+        let best = candidates.filter { $0.rank == rank }.map(\.column)
+        guard best.count > 1 else { return best }
+        if isBasic { return rank == 0 ? [best[0]] : [] }
+        throw FileProblem(
+            "the columns \(Self.names(best)) could each be \(field.rawValue): choose one, as in "
+                + "\(options.flag(.columns)) '\(field.rawValue)=\(best[0].name)'")
+    }
+
+    private func dateAndClock(among columns: [TableColumn]) -> [TableColumn]? {
+        let dates = columns.filter { $0.dates.days > 0 && !$0.dates.hasTimeOfDay }
+        let clocks = columns.filter { $0.dates.days == 0 && $0.dates.clocks > 0 }
+        guard columns.count == 2, dates.count == 1, clocks.count == 1 else { return nil }
+        if isBasic, clocks[0].name.lowercased() == OrderField.time.rawValue, case .open = dates[0].dates.order {
+            return nil
+        }
+        return dates + clocks
+    }
+
+    private mutating func assign(
+        _ text: String, to field: OrderField, in table: Table, options: OrderFileOptions
+    ) throws(FileProblem) {
+        var name = text
+        if table.column(named: text) == nil, let colon = text.lastIndex(of: ":") {
+            name = String(text[..<colon])
+            let unit = String(text[colon...].dropFirst())
+            let allowed =
+                field == .weight ? WeightUnit.allCases.map(\.rawValue) : field.holdsTimes ? ["s", "days"] : []
+            guard allowed.contains(unit) else {
+                throw FileProblem("\(field.rawValue) cannot have the unit \(unit.quoted): expected one of \(allowed)")
+            }
+            units[field] = unit
+        }
+        let isJoined = field.holdsTimes && table.column(named: name) == nil
+        let names = name == "none" ? [] : isJoined ? name.split(separator: "+").map(String.init) : [name]
+        chosen[field] = names.compactMap(table.column(named:))
+        guard self[field].count < names.count else { return }
+        throw FileProblem(
+            "has no column \(name.quoted) for \(options.flag(.columns)), only \(Self.names(table.columns))")
+    }
+
+    private static func names(_ columns: [TableColumn]) -> String {
+        columns.prefix(20).map(\.name.quoted).joined(separator: ", ") + (columns.count > 20 ? ", …" : "")
+    }
+}
