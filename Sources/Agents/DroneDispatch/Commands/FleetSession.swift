@@ -4,13 +4,18 @@ import Settings
 import StormoClient
 import WireTransport
 
+/// The settings of a client, and those that decide which areas and routes matter.
+enum FleetScope: SettingScope {
+    static let definitions = ClientScope.definitions + RoutingFeature.ruleSettings
+}
+
 /// The fleet's documents for a command.
 struct FleetSession: Sendable {
     private let session: ClientSession
     private let context: CommandContext
 
     /// Finds the cluster.
-    init(_ flags: ClientFlags) throws {
+    init<Scope>(_ flags: SettingFlags<Scope>) throws {
         context = try CommandContext(flags)
         session = try ClientSession(context, name: "fleet")
     }

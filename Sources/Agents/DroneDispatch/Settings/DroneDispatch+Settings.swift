@@ -23,12 +23,15 @@ extension FleetStore where Cluster == StormoClient {
     init(
         _ settings: ResolvedSettings, client: StormoClient, publisher: String, logger: Logger
     ) throws(ConfigurationError) {
+        let rules = try FleetSettings(settings)
         var city = City.rome
         if let path = try settings.optional(DroneDispatchSettings.city) {
-            do throws(DocumentError) { city = try CityFile.city(path: path) } catch { throw .refused("\(error)") }
+            do throws(DocumentError) { city = try CityFile.city(path: path, rules: rules.airspace) } catch {
+                throw .refused("\(error)")
+            }
         }
         self.init(
-            cluster: client, publisher: publisher, logger: logger, rules: try FleetSettings(settings), defaultCity: city
+            cluster: client, publisher: publisher, logger: logger, rules: rules, defaultCity: city
         )
     }
 

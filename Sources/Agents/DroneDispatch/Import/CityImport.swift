@@ -1,0 +1,103 @@
+package import ApplicationKit
+package import DroneDispatchRules
+import Tables
+
+/// The city that a set of files makes, and what became of each restriction in them.
+package struct CityImport: Sendable {
+    /// The choices of the operator, and the circumstances in which the files are read.
+    package struct Options: Sendable {
+        package var rules: AirspaceRules
+        package var nowMs: Int64
+        /// The radius of the restrictions that are points or lines and have none.
+        package var radiusM: Double?
+        /// The ids, names or numbers (`#7`) of restrictions that the operator is exempt from.
+        package var exceptions: [String] = []
+
+        package init(rules: AirspaceRules = AirspaceRules(), nowMs: Int64) {
+            self.rules = rules
+            self.nowMs = nowMs
+        }
+    }
+
+    package let city: City
+    /// Whether the files describe a city of their own.
+    package let isNewCity: Bool
+    /// One report for each file.
+    package let reports: [AirspaceReport]
+
+    /// Combines files. If none of them describes a city, their areas are added to `stored`.
+    /// - Throws: an error that names the file and the features, unless every feature was used or accounted for.
+    package init(_ files: [CityFile], stored: City? = nil, options: Options) throws(DocumentError) {
+        let paths = files.map(\.path).joined(separator: ", ")
+        func refusal(_ problem: String) -> DocumentError { DocumentError(key: paths, problem: problem, isFile: true) }
+        isNewCity = files.contains(where: \.isCity)
+        guard let base = isNewCity ? try CityGround(files).city(orRefusal: refusal) : stored else {
+            throw refusal("there is no charge point; drones need one at least")
+        }
+        var airspace = AirspaceImport(within: base.bounds, keeping: base.areas, options: options)
+        reports = try files.map { file throws(DocumentError) in try airspace.add(file) }
+        if let name = airspace.unusedException { throw refusal("--except \(name) matches no restriction") }
+        let published = zip(files, reports).filter { !$0.0.isCity }.map(\.1)
+        if published.contains(where: { $0.count(.outside) > 0 }), published.allSatisfy(\.hasNothingInside) {
+            throw refusal(
+                "none of the airspace lies in the city around \(base.bounds.center.rounded): "
+                    + "give the file of the right city too, and check that longitudes come before latitudes")
+        }
+        city = base.with(areas: airspace.areas, rules: options.rules, atMs: options.nowMs)
+        if let problem = city.problem ?? city.coverageProblem {
+            let hint = reports.contains { $0.silentCount > 0 } ? "; a polygon that is a zone needs the kind zone" : ""
+            throw refusal(problem + hint)
+        }
+    }
+
+    /// Checks files of airspace where no city is known, so that every area counts as inside.
+    static func reportsWithoutCity(_ files: [CityFile], options: Options) throws(DocumentError) -> [AirspaceReport] {
+        let world = GeoBounds(minLatitude: -90, minLongitude: -180, maxLatitude: 90, maxLongitude: 180)
+        var airspace = AirspaceImport(within: world, keeping: [], options: options)
+        return try files.map { file throws(DocumentError) in try airspace.add(file) }
+    }
+}
+
+extension CityFile {
+    /// The features that one error names.
+    private static let problemsMax = 10
+
+    /// Passes each feature with its role to `body`, and then throws the problems of all features as one error.
+    func forEachFeature(
+        _ body: (GeoFeature, RoleEvidence, FeatureRole) throws(FileProblem) -> Void
+    ) throws(DocumentError) {
+        var problems: [String] = []
+        for (feature, evidence) in features {
+            do { try body(feature, evidence, evidence.role(inCity: isCity)) } catch {
+                problems.append("\(feature.label): \(error)")
+            }
+        }
+        guard !problems.isEmpty else { return }
+        let more = problems.count > Self.problemsMax ? ["and \(problems.count - Self.problemsMax) more"] : []
+        let list = (problems.prefix(Self.problemsMax) + more).joined(separator: "\n  ")
+        throw DocumentError(key: path, problem: list, isFile: true)
+    }
+}
+
+/// Hands out ids that differ, by adding `-2`, `-3` and so on to a repeated one.
+struct UniqueIDs {
+    /// The last suffix that was tried for each id in use.
+    private var suffixes: [String: Int] = [:]
+
+    mutating func claim(_ wanted: String) -> String {
+        var id = wanted
+        while suffixes[id] != nil {
+            suffixes[wanted, default: 1] += 1
+            id = "\(wanted)-\(suffixes[wanted, default: 1])"
+        }
+        suffixes[id] = 1
+        return id
+    }
+}
+
+extension GeoPoint {
+    /// The point to about 100 m, for messages.
+    var rounded: GeoPoint {
+        GeoPoint(latitude: latitude.rounded(decimals: 3), longitude: longitude.rounded(decimals: 3))
+    }
+}
