@@ -91,18 +91,20 @@ struct AssignmentTests {
         #expect(flown > 100)
     }
 
-    @Test func theSoonestPickUpWinsAndTiesGoToTheSmallerID() {
+    @Test func theSoonestDropOffWinsAndTiesGoToTheEarlierDrone() {
+        func chosen(_ fleet: [Drone], _ demand: DeliveryDemand) -> String? {
+            rule.match([WaitingDelivery(demand)], among: fleet, free: Array(fleet.indices))[0].map {
+                fleet[$0.index].id
+            }
+        }
         let fleet = [
-            drone("d9", north: 0.01), drone("d3", north: 0.004), drone("d2", north: 0.004), drone("d1", north: 0.02),
+            drone("d9", north: 0.01), drone("d2", north: 0.004), drone("d3", north: 0.004), drone("d1", north: 0.02),
         ]
-        #expect(rule.choose(among: fleet, for: demand).map { fleet[$0.index].id } == "d2")
-        #expect(
-            rule.choose(among: fleet, for: demand, isFree: { fleet[$0].id != "d2" }).map { fleet[$0.index].id } == "d3")
-        // A faster class farther away may be there sooner: 18 m/s against 14 m/s over much the same way.
-        let mixed = [drone("d1", .light, north: 0.030), drone("d2", .heavy, north: 0.031)]
-        #expect(rule.choose(among: mixed, for: demand).map { mixed[$0.index].id } == "d2")
-        #expect(rule.choose(among: fleet, for: weighing(3)) == nil)
-        #expect(rule.choose(among: [], for: demand) == nil)
+        #expect(chosen(fleet, demand) == "d2")
+        #expect(chosen(fleet.filter { $0.id != "d2" }, demand) == "d3")
+        // At 18 m/s against 14 m/s, the farther drone picks up later and still drops off sooner.
+        #expect(chosen([drone("d1", .light, north: 0.001), drone("d2", .heavy, north: 0.004)], demand) == "d2")
+        #expect(chosen(fleet, weighing(3)) == nil && chosen([], demand) == nil)
     }
 
     @Test func whatNobodyCanEverCarryIsReported() {
@@ -166,11 +168,16 @@ struct AssignmentTests {
         #expect(size.charging(underway, waiting: both) == [DroneOrder(droneID: "b", status: .charging)])
     }
 
-    @Test func whoHasChargedEnoughForADeliveryThatWaitsIsFreeAgain() {
-        let charging = [drone("a", .light, .charging, battery: 85), drone("b", .light, .charging, battery: 95)]
-        let one = WaitingDelivery(demand)
-        #expect(size.charging(charging, waiting: [one]) == [DroneOrder(droneID: "b", status: .idle)])
-        #expect(size.charging(charging, waiting: [one, one]) == [DroneOrder(droneID: "b", status: .idle)])
+    @Test func aNearlyChargedDroneTakesADeliveryAndTheNextOneIsAwaited() {
+        let charging = [drone("a", .light, .charging, battery: 85), drone("b", .light, .charging, battery: 95)].map {
+            var drone = $0
+            drone.isAtCharge = true
+            return drone
+        }
+        var policy = DispatchPolicy(settings: settings, city: .rome)
+        let round = policy.match((0..<3).map { _ in WaitingDelivery(demand) }, among: charging, nowMs: 0)
+        #expect(round.assigned.map(\.offer.departure.index) == [1])
+        #expect(round.deferred.count == 1 && round.unserved.count == 1)
         #expect(size.charging(charging, waiting: []).isEmpty)
     }
 

@@ -155,7 +155,7 @@ struct FleetRulesTests {
             DeliveryDemand(origin: airport, destination: destination, weightKg: 0.5),
             DeliveryDemand(origin: destination, destination: airport, weightKg: 0.5),
         ] {
-            #expect(rule.choose(among: [near], for: demand) == nil)
+            #expect(rule.estimate(near, demand) == .failure(.noWay))
             #expect(rule.match([WaitingDelivery(demand)], among: [near], free: [0]) == [nil])
             #expect(rule.impossibility(of: demand) == "no_fly")
         }
@@ -165,7 +165,7 @@ struct FleetRulesTests {
     }
 
     /// The round's matching against the solver over all pairs: its distance from the optimum is 0.
-    @Test func aRoundIsOptimalAlthoughItLooksAtFewDrones() {
+    @Test func aRoundIsOptimalAlthoughItLooksAtFewDrones() throws {
         var generator = SplitMix64(seed: 12)
         let source = OrderSource(city: .rome, weights: .marketplace, maxWeightKg: 5)
         let rule = Assignment(settings: settings, city: .rome)
@@ -185,11 +185,15 @@ struct FleetRulesTests {
             var costs = CostMatrix(rows: waiting.count, columns: drones.count)
             for (row, delivery) in waiting.enumerated() {
                 let estimates = drones.map { try? rule.estimate($0, delivery.demand).get() }
-                let soonest = estimates.compactMap(\.self).min { $0.pickUpMs < $1.pickUpMs }
-                let fixed = soonest.map { $0.dropOffMs - $0.pickUpMs } ?? 0
+                let (demand, policy) = (delivery.demand, settings.policy)
+                let msPerMetre = 1_000 / settings.heavy.cruiseSpeedMps
+                let loadedMs =
+                    try #require(City.rome.airspace.distance(from: demand.origin, to: demand.destination)) * msPerMetre
+                let homeMs = try #require(City.rome.nearestChargePoint(to: demand.destination)).distanceM * msPerMetre
+                let fixed = policy.loadedWeight * loadedMs + homeMs - Double(delivery.waitedMs) * policy.ageing
                 for (column, estimate) in estimates.enumerated() {
                     guard let estimate else { continue }
-                    costs[row, column] = estimate.pickUpMs + fixed - Double(delivery.waitedMs) * settings.ageing
+                    costs[row, column] = (1 + policy.flightWeight) * (estimate.dropOffMs - loadedMs) + fixed
                 }
             }
             let found = rule.match(waiting, among: drones, free: Array(drones.indices)).map { $0?.index }

@@ -20,9 +20,11 @@ extension Dispatcher {
                 try await reassign(delivery, from: old, to: new, etaMs: etaMs)
             case .explain(let delivery, let reason): try await change(delivery, .wait(reason: reason))
             case .record(let snapshot): try await store.record(snapshot)
-            case .recordCity(let city, let atMs): try await store.record([.city(ZonesConfig(city), atMs: atMs)])
+            case .recordCity(_, let atMs): try await store.recordCity(atMs: atMs)
             case .advance(let delivery, let drone): try await advance(delivery, by: drone)
             case .fail(let delivery, let reason): try await fail(delivery, reason: reason)
+            case .withdraw(let delivery, let drone): try await withdraw(delivery, from: drone)
+            case .markLate(let delivery): try await change(delivery, .markLate)
             case .free(let drone): try await write(drone, drone.value.freed())
             case .order(let drone, let order):
                 counters.add(.statusOrders)
@@ -112,6 +114,14 @@ extension Dispatcher {
         }
         await store.publishDrone(taken, document: taking)
         counters.add(.reassigned)
+    }
+
+    /// Frees the drone first. A drone that has reached the pick-up in the meantime keeps its delivery.
+    private func withdraw(_ delivery: Versioned<Delivery>, from drone: Versioned<Drone>) async throws(FleetStoreError) {
+        let freed = try await store.takeBack(delivery.value.id, from: drone)
+        feed(.drone(freed))
+        guard freed.value.deliveryID != delivery.value.id else { return }
+        try await change(delivery, .release(reason: WaitReason.areaClosed.rawValue))
     }
 
     /// Changes a delivery unless it has got on since it was judged, and reports it.

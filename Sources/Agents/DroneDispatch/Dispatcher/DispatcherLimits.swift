@@ -1,9 +1,13 @@
+import DroneDispatchRules
+
 /// Bounds and rhythms of the dispatcher's decisions.
 package struct DispatcherLimits: Sendable, Hashable {
     /// Actions being carried out at once; more wait for the next round. It bounds the requests in flight.
     package var actionsMax = 512
-    /// Waiting deliveries that one round looks at, oldest first: what two cores decide well within a round of 250 ms.
-    package var consideredPerRound = 256
+    /// Waiting deliveries that one round matches; see `RoundLimits`.
+    package var consideredPerRound = RoundLimits().consideredMax
+    /// Routes that one job plans around no-fly areas in a round.
+    package var searchesPerRound = RoundLimits().searchesMax
     /// How old a mark gets, in ms, before the dispatcher publishes its event itself: whoever made the change comes
     /// first.
     package var markGraceMs: Int64 = 2_000

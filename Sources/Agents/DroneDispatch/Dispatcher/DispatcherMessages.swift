@@ -35,6 +35,10 @@ extension DispatcherState {
         case advance(Versioned<Delivery>, by: Drone)
         /// Fail a delivery that no drone can carry, ever or any more.
         case fail(Versioned<Delivery>, reason: String)
+        /// Take a delivery from the drone that flies to its pick-up, because an area has closed its way.
+        case withdraw(Versioned<Delivery>, from: Versioned<Drone>)
+        /// Record that a delivery has missed its latest time.
+        case markLate(Versioned<Delivery>)
         /// Take its mission from a drone whose delivery is closed.
         case free(Versioned<Drone>)
         /// Set a drone's status for the fleet's sake.
@@ -60,9 +64,11 @@ extension DispatcherState.Output {
     /// The documents that are held while the action runs.
     var documents: (droneIDs: [String], deliveryID: String?) {
         switch self {
-        case .assign(let delivery, let drone, _): ([drone.value.id], delivery.value.id)
+        case .assign(let delivery, let drone, _), .withdraw(let delivery, let drone):
+            ([drone.value.id], delivery.value.id)
         case .reassign(let delivery, let old, let new, _): ([old.value.id, new.value.id], delivery.value.id)
-        case .advance(let delivery, _), .fail(let delivery, _), .publish(let delivery), .explain(let delivery, _):
+        case .advance(let delivery, _), .fail(let delivery, _), .publish(let delivery), .explain(let delivery, _),
+            .markLate(let delivery):
             ([], delivery.value.id)
         case .free(let drone): ([drone.value.id], drone.value.deliveryID)
         case .order(let drone, _), .stand(let drone, _): ([drone.value.id], nil)

@@ -10,6 +10,8 @@ extension DispatcherState.Output: CustomStringConvertible {
         case .explain(let delivery, _): "explain why delivery \(delivery.value.id) waits"
         case .advance(let delivery, _): "advance delivery \(delivery.value.id)"
         case .fail(let delivery, _): "fail delivery \(delivery.value.id)"
+        case .withdraw(let delivery, let drone): "withdraw delivery \(delivery.value.id) from drone \(drone.value.id)"
+        case .markLate(let delivery): "mark delivery \(delivery.value.id) as late"
         case .free(let drone): "free drone \(drone.value.id)"
         case .order(let drone, _): "send an order to drone \(drone.value.id)"
         case .stand(let drone, _): "record where drone \(drone.value.id) stands"

@@ -14,7 +14,7 @@ package struct DispatcherState: Sendable {
 
     // One property for each job. A job reads the view and starts its actions there.
     private var scheduler: DeliveryScheduler
-    private let upkeep: FleetUpkeep
+    private var upkeep: FleetUpkeep
     private var history: HistoryRecorder
 
     /// An empty picture, standing by.
@@ -57,9 +57,11 @@ package struct DispatcherState: Sendable {
         case .leads(let token):
             self.token = token
             history.invalidateCity()
+            upkeep.recheckRoutes(in: view)
         case .city(let city):
             self.city = city
             history.invalidateCity()
+            upkeep.recheckRoutes(in: view)
             scheduler.change(city: city)
         case .drone(let drone):
             stepDown = stepDownIfSuperseded(by: drone.value.token)
@@ -69,13 +71,14 @@ package struct DispatcherState: Sendable {
             if let id = drone.value.deliveryID { attend(to: id, nowMs: nowMs) }
         case .delivery(let delivery):
             stepDown = stepDownIfSuperseded(by: delivery.value.token)
-            scheduler.observe(delivery.value)
-            if view.update(delivery) { attend(to: delivery.value.id, nowMs: nowMs) }
+            let isNewer = view.update(delivery)
+            scheduler.observe(deliveryID: delivery.value.id, in: view)
+            if isNewer { attend(to: delivery.value.id, nowMs: nowMs) }
         case .droneGone(let id):
             view.removeDrone(id)
         case .deliveryGone(let id):
             view.removeDelivery(id)
-            scheduler.forget(id)
+            scheduler.observe(deliveryID: id, in: view)
         case .finished(let output):
             view.finish(output)
             if let id = output.documents.deliveryID { attend(to: id, nowMs: nowMs) }

@@ -3,11 +3,13 @@ import DroneDispatchRules
 /// Keeps deliveries in step with their drones, and finds the documents that disagree with each other or with the city.
 struct FleetUpkeep: Sendable {
     private let reconcile: Reconcile
-    private let markGraceMs: Int64
+    private let limits: DispatcherLimits
+    /// Deliveries that may have been assigned under another airspace.
+    private var unchecked: Set<String> = []
 
     init(settings: FleetSettings, limits: DispatcherLimits) {
         reconcile = Reconcile(settings)
-        markGraceMs = limits.markGraceMs
+        self.limits = limits
     }
 
     /// Advances a delivery as far as its drone has come, or frees the drone of a closed one.
@@ -35,15 +37,49 @@ struct FleetUpkeep: Sendable {
         }
     }
 
-    func checkDeliveries(_ view: inout FleetView, city: City, token: String?, nowMs: Int64) {
+    /// Makes the next checks plan the routes of all assigned deliveries again.
+    mutating func recheckRoutes(in view: FleetView) { unchecked = Set(view.openDeliveryIDs) }
+
+    /// Withdraws the deliveries whose pick-up or drop-off their drones can no longer reach. They wait or fail like new ones then.
+    private mutating func checkRoutes(_ view: inout FleetView, city: City) {
+        guard !unchecked.isEmpty else { return }
+        var (searchesLeft, left) = (limits.searchesPerRound, Set<String>())
+        for id in view.openDeliveryIDs where unchecked.contains(id) {
+            guard searchesLeft > 0, let delivery = view.unheldDelivery(id) else {
+                left.insert(id)
+                continue
+            }
+            guard delivery.value.status == .assigned, let place = delivery.value.droneID.flatMap({ view.place(of: $0) })
+            else { continue }
+            let (drone, origin, destination) = (view.drones[place], delivery.value.origin, delivery.value.destination)
+            if !city.airspace.isClear(drone.position, origin) || !city.airspace.isClear(origin, destination) {
+                searchesLeft -= 1
+            }
+            let isTrapped = drone.altitudeM <= 0 && city.airspace.isForbidden(drone.position)
+            guard
+                isTrapped || city.blockage(from: origin, to: destination) != nil
+                    || city.blockage(ofWayFrom: drone.position, to: origin) != nil
+            else { continue }
+            left.insert(id)
+            view.start(.withdraw(delivery, from: view.stored(at: place)))
+        }
+        unchecked = left
+    }
+
+    mutating func checkDeliveries(_ view: inout FleetView, city: City, token: String?, nowMs: Int64) {
+        // A delivery that fails below is held by then.
+        defer { checkRoutes(&view, city: city) }
+        let permanent = city.permanent
         for id in view.openDeliveryIDs {
             guard let delivery = view.unheldDelivery(id) else { continue }
-            if let mark = delivery.value.marks.first, nowMs - mark.atMs >= markGraceMs {
+            if let mark = delivery.value.marks.first, nowMs - mark.atMs >= limits.markGraceMs {
                 view.start(.publish(delivery))
                 continue
             }
             follow(id, in: &view, token: token, nowMs: nowMs)
-            if let reason = Self.obstacle(to: delivery.value, in: city) {
+            if delivery.value.isOverdue(nowMs: nowMs) {
+                view.start(.markLate(delivery))
+            } else if let reason = Self.obstacle(to: delivery.value, in: permanent) {
                 view.start(.fail(delivery, reason: reason))
             } else if reconcile.delivery(delivery.value, drone: delivery.value.droneID.flatMap { view.drone($0) })
                 != nil
@@ -56,8 +92,8 @@ struct FleetUpkeep: Sendable {
     /// Why a delivery under way cannot be finished since the city has changed.
     private static func obstacle(to delivery: Delivery, in city: City) -> String? {
         switch delivery.status {
-        case .assigned: city.obstacle(at: delivery.origin) ?? city.obstacle(at: delivery.destination)
-        case .inFlight: city.obstacle(at: delivery.destination)
+        case .assigned: (city.blockage(at: delivery.origin) ?? city.blockage(at: delivery.destination))?.reason
+        case .inFlight: city.blockage(at: delivery.destination)?.reason
         case .pending, .delivered, .cancelled, .failed: nil
         }
     }

@@ -12,6 +12,13 @@ enum AssignmentFeature: FleetFeature {
     private static let retireAfter = Setting.duration(
         .fleet, "retire-after", default: "10m", in: 1_000...86_400_000,
         "An idle drone that was not needed for this long is deactivated.")
+    private static let reposition = Setting.toggle(
+        .fleet, "reposition", default: true,
+        "Send drones to the charge points near recent pick-ups. This shortens deliveries and costs some empty flights.")
+    private static let lookAhead = Setting.duration(
+        .fleet, "look-ahead", default: "5m", in: 0...3_600_000,
+        "A delivery may wait for a better drone that will be free within this flight time. 0 assigns a free drone at once."
+    )
     fileprivate static let round = Setting.duration(
         .fleet, "round", default: "250ms", in: 10...60_000, unit: "ms",
         "How often waiting deliveries are assigned. New ones are also considered on arrival.")
@@ -22,12 +29,16 @@ enum AssignmentFeature: FleetFeature {
 
     static let agents: [any Agent.Type] = [DispatcherAgent.self]
     static let benchmarks: [any ParsableCommand.Type] = [AssignmentBenchCommand.self, DispatchBenchCommand.self]
-    static let ruleSettings = [wakeAfter.definition, retireAfter.definition]
+    static let ruleSettings = [
+        wakeAfter.definition, retireAfter.definition, reposition.definition, lookAhead.definition,
+    ]
     static let agentSettings = [round.definition, lease.definition]
 
     static func configure(_ rules: inout FleetSettings, from settings: ResolvedSettings) throws(ConfigurationError) {
         rules.wakeAfterMs = Int64(clamping: try settings.value(wakeAfter))
         rules.quietBeforeRetiringMs = Int64(clamping: try settings.value(retireAfter))
+        rules.policy.repositions = try settings.value(reposition)
+        rules.policy.lookAheadMs = Double(try settings.value(lookAhead))
     }
 }
 

@@ -20,16 +20,41 @@ package struct DeliveryDemand: Sendable, Hashable {
     }
 }
 
-/// A delivery that waits for a drone.
+/// The legs of a delivery that are the same for every drone, in metres around the no-fly areas.
+package struct Trip: Sendable, Hashable {
+    var loadedM: Double
+    /// From the drop-off to the nearest charge point.
+    var homeM: Double
+}
+
+/// Whether a delivery can be flown over the city as it is now.
+package enum Prospect: Sendable, Hashable {
+    case open(Trip)
+    /// Only temporary areas are in its way, so it waits.
+    case closed
+    /// It fails with this `reason`, unless there is a trip and a drone happens to stand near enough to fly it.
+    case impossible(reason: String, Trip?)
+}
+
+/// A delivery that waits for a drone. Its durations are in flight time.
 package struct WaitingDelivery: Sendable, Hashable {
-    /// What it asks for.
+    package var id = ""
     package var demand: DeliveryDemand
-    /// How long it has waited, milliseconds.
+    /// The time since it became due, in milliseconds.
     package var waitedMs: Int64
     /// Drones that refused it.
     package var refusedBy: [String]
+    package var priority = DeliveryPriority.normal
+    /// The time left until its latest drop-off, in milliseconds.
+    package var dueInMs: Double?
+    /// What would be left of that time after the fastest straight flight with the parcel.
+    var spareMs: Double?
+    /// Whether it may wait for a drone that is not free yet.
+    var mayDefer = true
+    /// Nil if the trip has not been planned yet.
+    var trip: Trip?
 
-    /// Makes one from its parts.
+    /// Makes a delivery of normal priority without a latest time.
     package init(_ demand: DeliveryDemand, waitedMs: Int64 = 0, refusedBy: [String] = []) {
         self.demand = demand
         self.waitedMs = waitedMs
@@ -61,11 +86,11 @@ package struct MissionEstimate: Sendable, Hashable {
     package var percent: Double
 }
 
-/// Which drone carries which delivery: feasibility and choice.
+/// Which drone can carry which delivery, and what the mission would take. ``Matching`` chooses among them.
 package struct Assignment: Sendable {
-    private let settings: FleetSettings
+    package let settings: FleetSettings
+    package let city: City
     private let energy: EnergyModel
-    private let city: City
 
     /// Makes the rule for a fleet over a city.
     package init(settings: FleetSettings, city: City) {
@@ -76,24 +101,21 @@ package struct Assignment: Sendable {
 
     // MARK: Feasibility
 
-    /// What is the same for all drones: the loaded leg, and the one from the drop-off to the nearest charge point.
-    private struct Trip {
-        var loadedM: Double
-        var homeM: Double
-    }
-
-    private func trip(_ demand: DeliveryDemand) -> Result<Trip, Unfit> {
-        guard city.obstacle(at: demand.origin) == nil, city.obstacle(at: demand.destination) == nil else {
-            return .failure(.noWay)
-        }
+    func trip(_ demand: DeliveryDemand) -> Result<Trip, Unfit> {
+        guard city.blockage(at: demand.origin) == nil, city.blockage(at: demand.destination) == nil,
+            let loadedM = city.airspace.distance(from: demand.origin, to: demand.destination)
+        else { return .failure(.noWay) }
         guard let charge = city.nearestChargePoint(to: demand.destination)?.chargePoint else {
             return .failure(.noChargePoint)
         }
-        guard let loadedM = city.airspace.distance(from: demand.origin, to: demand.destination),
-            let homeM = city.airspace.distance(from: demand.destination, to: charge.position)
-        else { return .failure(.noWay) }
+        guard let homeM = city.airspace.distance(from: demand.destination, to: charge.position) else {
+            return .failure(.noWay)
+        }
         return .success(Trip(loadedM: loadedM, homeM: homeM))
     }
+
+    /// The trip of a waiting delivery, planned here only if it has none yet.
+    func trip(of order: WaitingDelivery) -> Trip? { order.trip ?? (try? trip(order.demand).get()) }
 
     /// What the mission would take of this drone from where it is, or why it cannot fly it.
     ///
@@ -101,250 +123,65 @@ package struct Assignment: Sendable {
     /// charge point, each around the no-fly areas; after all three the reserve must be left.
     package func estimate(_ drone: Drone, _ demand: DeliveryDemand) -> Result<MissionEstimate, Unfit> {
         trip(demand).flatMap { trip in
-            let profile = settings.profile(of: drone)
-            guard demand.weightKg <= profile.payloadLimitKg else { return .failure(.tooHeavy) }
             guard let emptyM = city.airspace.distance(from: drone.position, to: demand.origin) else {
                 return .failure(.noWay)
             }
-            return estimate(drone, profile, demand, trip, emptyM: emptyM)
+            return estimate(Departure(drone, settings: settings), weightKg: demand.weightKg, trip, emptyM: emptyM)
         }
     }
 
-    private func estimate(
-        _ drone: Drone, _ profile: ClassProfile, _ demand: DeliveryDemand, _ trip: Trip, emptyM: Double
+    /// The same without planning any route. Times count from the departure.
+    func estimate(
+        _ departure: Departure, weightKg: Double, _ trip: Trip, emptyM: Double
     ) -> Result<MissionEstimate, Unfit> {
-        let empty = energy.leg(profile, distanceM: emptyM, payloadKg: 0, altitudeM: drone.altitudeM)
-        let loaded = energy.leg(profile, distanceM: trip.loadedM, payloadKg: demand.weightKg)
+        let profile = departure.profile
+        guard weightKg <= profile.payloadLimitKg else { return .failure(.tooHeavy) }
+        let empty = energy.leg(profile, distanceM: emptyM, payloadKg: 0, altitudeM: departure.altitudeM)
+        let loaded = energy.leg(profile, distanceM: trip.loadedM, payloadKg: weightKg)
         let home = energy.leg(profile, distanceM: trip.homeM, payloadKg: 0)
         let percent = energy.percent(profile, wattHours: empty.energyWh + loaded.energyWh + home.energyWh)
-        if percent + settings.reservePercent > settings.chargedPercent { return .failure(.tooFar) }
-        if percent + settings.reservePercent > drone.battery { return .failure(.needsCharge) }
+        guard percent + settings.reservePercent <= settings.chargedPercent else { return .failure(.tooFar) }
+        guard percent + settings.reservePercent <= departure.battery else { return .failure(.needsCharge) }
         return .success(
             MissionEstimate(
                 pickUpMs: empty.durationMs, dropOffMs: empty.durationMs + loaded.durationMs, percent: percent))
     }
 
+    /// Plans a delivery's trip, and tells a temporary obstacle from a permanent one.
+    package func prospect(of demand: DeliveryDemand) -> Prospect {
+        let now = prospectUnderAreasInForce(demand)
+        guard case .impossible(_, let trip) = now, city.hasTemporaryAreas else { return now }
+        let later = Assignment(settings: settings, city: city.permanent).prospectUnderAreasInForce(demand)
+        guard case .impossible(let reason, _) = later else { return .closed }
+        return .impossible(reason: reason, trip)
+    }
+
     /// Why no drone of any class could ever carry it, as a stable word for the delivery's `reason`; nil when one could.
-    ///
-    /// The yardstick is a fully charged drone of each class at the charge point nearest to the origin.
     package func impossibility(of demand: DeliveryDemand) -> String? {
-        if demand.weightKg > settings.heaviestPayloadKg { return "too_heavy" }
-        if let obstacle = city.obstacle(at: demand.origin) ?? city.obstacle(at: demand.destination) { return obstacle }
-        guard let start = city.nearestChargePoint(to: demand.origin) else { return "no_charge_point" }
-        if case .failure(.noWay) = trip(demand) { return "no_way" }
-        let isPossible = DroneClass.allCases.contains { type in
-            let drone = Drone(
-                id: "", type: type, status: .idle, battery: settings.chargedPercent,
-                position: start.chargePoint.position)
-            if case .success = estimate(drone, demand) { return true }
-            return false
-        }
-        return isPossible ? nil : "out_of_range"
+        if case .impossible(let reason, _) = prospect(of: demand) { reason } else { nil }
     }
 
-    // MARK: Choice
-
-    /// The outcome of a choice among drones.
-    package struct Choice: Sendable, Hashable {
-        /// Place of the chosen drone in the list that was given.
-        package var index: Int
-        /// What the mission will take of it.
-        package var estimate: MissionEstimate
-    }
-
-    /// The fit drone with the soonest pick-up; of two equally soon the one with the smaller id. Nil when none is fit.
-    /// - Parameters:
-    ///   - drones: those to choose among; their status is the caller's matter.
-    ///   - isFree: whether the drone at a place in `drones` may be chosen; it is asked before anything is computed.
-    package func choose(
-        among drones: [Drone], for demand: DeliveryDemand, isFree: (Int) -> Bool = { _ in true }
-    ) -> Choice? {
-        let free = FreeDrones(drones, drones.indices.filter(isFree), settings: settings, over: city)
-        return soonest(of: free, among: drones, for: demand, most: 1).first
-    }
-
-    /// Where the drones are that may be chosen, so that most of them can be skipped at a look.
-    private struct FreeDrones {
-        let places: [Int]
-        private let east: [Double]
-        private let north: [Double]
-        private let center: GeoPoint
-        private let metresPerLongitude: Double
-        /// Metres that the fastest of them makes in a millisecond, and a little more, since the ground is no plane.
-        let reach: Double
-
-        init(_ drones: [Drone], _ places: [Int], settings: FleetSettings, over city: City) {
-            self.places = places
-            center = city.bounds.center
-            metresPerLongitude = Earth.metresPerDegree * city.bounds.longitudeShrink
-            east = places.map { [center, metresPerLongitude] in
-                (drones[$0].position.longitude - center.longitude) * metresPerLongitude
-            }
-            north = places.map { [center] in (drones[$0].position.latitude - center.latitude) * Earth.metresPerDegree }
-            var fastest = DroneClass.allCases.map { settings.profile(of: $0).cruiseSpeedMps }.max() ?? 0
-            for place in places { if let speed = drones[place].cruiseSpeedMps { fastest = max(fastest, speed) } }
-            reach = fastest / 1_000 * 1.01
+    /// The yardstick is a fully charged drone of each class at the charge point nearest to the origin.
+    private func prospectUnderAreasInForce(_ demand: DeliveryDemand) -> Prospect {
+        let trip = try? trip(demand).get()
+        if demand.weightKg > settings.heaviestPayloadKg { return .impossible(reason: "too_heavy", trip) }
+        if let blockage = city.blockage(at: demand.origin) ?? city.blockage(at: demand.destination) {
+            return .impossible(reason: blockage.reason, nil)
         }
-
-        /// The square of the distance from each of them to a place, one after the other, in m².
-        func forEachSquaredDistance(to place: GeoPoint, _ body: (_ place: Int, _ squared: Double) -> Void) {
-            let x = (place.longitude - center.longitude) * metresPerLongitude
-            let y = (place.latitude - center.latitude) * Earth.metresPerDegree
-            for index in places.indices {
-                let (away, up) = (east[index] - x, north[index] - y)
-                body(places[index], away * away + up * up)
-            }
+        guard let start = city.nearestChargePoint(to: demand.origin) else {
+            return .impossible(reason: "no_charge_point", nil)
         }
-    }
-
-    /// The fit drones with the soonest pick-ups, soonest first.
-    private func soonest(
-        of free: FreeDrones, among drones: [Drone], for demand: DeliveryDemand, most: Int,
-        except refusing: [String] = []
-    ) -> [Choice] {
-        guard case .success(let trip) = trip(demand) else { return [] }
-        var found: [Choice] = []
-        var farthest = Double.infinity
-        free.forEachSquaredDistance(to: demand.origin) { index, squared in
-            // Most drones of a fleet are too far away to be there in time.
-            guard squared <= farthest else { return }
-            let profile = settings.profile(of: drones[index])
-            guard demand.weightKg <= profile.payloadLimitKg, !refusing.contains(drones[index].id),
-                let emptyM = city.airspace.distance(from: drones[index].position, to: demand.origin),
-                case .success(let estimate) = estimate(drones[index], profile, demand, trip, emptyM: emptyM)
-            else { return }
-            var place = found.count
-            while place > 0 {
-                let held = found[place - 1]
-                let isSooner = estimate.pickUpMs < held.estimate.pickUpMs
-                let isTie = estimate.pickUpMs == held.estimate.pickUpMs && drones[index].id < drones[held.index].id
-                if !isSooner && !isTie { break }
-                place -= 1
-            }
-            guard place < most else { return }
-            if found.count == most { found.removeLast() }
-            found.insert(Choice(index: index, estimate: estimate), at: place)
-            if found.count == most, let last = found.last {
-                let metres = last.estimate.pickUpMs * free.reach
-                farthest = metres * metres
-            }
+        guard let trip else { return .impossible(reason: "no_way", nil) }
+        let isInRange = DroneClass.allCases.contains { type in
+            let charged = Departure(
+                profile: settings.profile(of: type), position: start.chargePoint.position,
+                battery: settings.chargedPercent)
+            return (try? estimate(charged, weightKg: demand.weightKg, trip, emptyM: start.distanceM).get()) != nil
         }
-        return found
-    }
-
-    /// Drones that each delivery is matched with at first; more follow only where they could change the outcome.
-    private static let offersAtFirst = 4
-
-    /// Gives waiting deliveries drones so that the sum of their costs is the least there is: as many as possible get one.
-    ///
-    /// A mission costs the time until its drone is free again, and less the longer its delivery has waited. The loaded leg counts
-    /// alike for all drones, so that among them the soonest pick-up decides.
-    /// - Parameter free: places in `drones` of those that may be chosen.
-    /// - Returns: the choice for each delivery, nil where there is none.
-    package func match(_ waiting: [WaitingDelivery], among drones: [Drone], free: [Int]) -> [Choice?] {
-        guard !waiting.isEmpty, !free.isEmpty else { return Array(repeating: nil, count: waiting.count) }
-        let candidates = FreeDrones(drones, free, settings: settings, over: city)
-        // With one delivery its soonest drone is the best; with more, those that all of them could want have to be looked at.
-        var counts = Array(repeating: waiting.count == 1 ? 1 : Self.offersAtFirst, count: waiting.count)
-        var offers: [[Choice]] = Array(repeating: [], count: waiting.count)
-        var isOpen = Array(repeating: true, count: waiting.count)
-        while true {
-            for row in waiting.indices where isOpen[row] {
-                offers[row] = soonest(
-                    of: candidates, among: drones, for: waiting[row].demand, most: counts[row],
-                    except: waiting[row].refusedBy)
-            }
-            let (choices, limits) = match(waiting, offers)
-            // A drone that was left out is no better than the last that was offered: it matters only to who pays more than that.
-            for row in waiting.indices {
-                let last = offers[row].last?.estimate.pickUpMs ?? .infinity
-                isOpen[row] = waiting.count > 1 && offers[row].count == counts[row] && last < limits[row]
-                if isOpen[row] { counts[row] *= 4 }
-            }
-            if !isOpen.contains(true) { return choices }
-        }
-    }
-
-    /// The best among what is offered, and what each delivery pays for it, as a time to the pick-up.
-    private func match(_ waiting: [WaitingDelivery], _ offers: [[Choice]]) -> (choices: [Choice?], limits: [Double]) {
-        var columns: [Int: Int] = [:]
-        for offer in offers.joined() where columns[offer.index] == nil { columns[offer.index] = columns.count }
-        var costs = CostMatrix(rows: waiting.count, columns: columns.count)
-        var fixed: [Double] = []
-        for (row, delivery) in waiting.enumerated() {
-            let loadedMs = offers[row].first.map { $0.estimate.dropOffMs - $0.estimate.pickUpMs } ?? 0
-            fixed.append(loadedMs - Double(delivery.waitedMs) * settings.ageing)
-            for offer in offers[row] { costs[row, columns[offer.index] ?? 0] = offer.estimate.pickUpMs + fixed[row] }
-        }
-        let (found, limits) = LinearAssignment.solution(costs)
-        let choices = found.enumerated().map { row, column in
-            column.flatMap { column in offers[row].first { columns[$0.index] == column } }
-        }
-        return (choices, limits.enumerated().map { $0.element - fixed[$0.offset] })
-    }
-
-    // MARK: Relief
-
-    /// A drone that flies to a pick-up, and its delivery.
-    package struct Approach: Sendable {
-        /// What it carries out.
-        package var demand: DeliveryDemand
-        /// When it lands there, in milliseconds from now.
-        package var pickUpMs: Double
-        /// Drones that refused the delivery.
-        package var refusedBy: [String]
-
-        /// Makes one from its parts.
-        package init(_ demand: DeliveryDemand, pickUpMs: Double, refusedBy: [String] = []) {
-            self.demand = demand
-            self.pickUpMs = pickUpMs
-            self.refusedBy = refusedBy
-        }
-    }
-
-    /// A free drone that is at a pick-up sooner than the one that flies there.
-    package struct Relief: Sendable {
-        /// Its place in the list of drones.
-        package var drone: Int
-        /// Place of the delivery in the list of approaches.
-        package var approach: Int
-        /// What the mission will take of it.
-        package var estimate: MissionEstimate
-    }
-
-    /// Finds for each free drone the delivery that it brings on most, if that is enough; each delivery goes to one.
-    /// - Parameter free: places in `drones` of those that may be chosen.
-    package func relief(of approaches: [Approach], among drones: [Drone], free: [Int]) -> [Relief] {
-        let candidates = FreeDrones(drones, free, settings: settings, over: city)
-        var gains: [Int: [(gainMs: Double, relief: Relief)]] = [:]
-        for (index, approach) in approaches.enumerated() where approach.pickUpMs > settings.reassignGainMs {
-            // From farther away nobody is there soon enough.
-            let metres = (approach.pickUpMs - settings.reassignGainMs) * candidates.reach
-            candidates.forEachSquaredDistance(to: approach.demand.origin) { place, squared in
-                guard squared <= metres * metres, !approach.refusedBy.contains(drones[place].id),
-                    case .success(let estimate) = estimate(drones[place], approach.demand)
-                else { return }
-                let gainMs = approach.pickUpMs - estimate.pickUpMs
-                guard gainMs >= settings.reassignGainMs else { return }
-                gains[place, default: []].append((gainMs, Relief(drone: place, approach: index, estimate: estimate)))
-            }
-        }
-        var relieved: Set<Int> = []
-        return free.compactMap { place in
-            let left = gains[place]?.filter { !relieved.contains($0.relief.approach) } ?? []
-            guard let best = left.max(by: { $0.gainMs < $1.gainMs })?.relief else { return nil }
-            relieved.insert(best.approach)
-            return best
-        }
+        return isInRange ? .open(trip) : .impossible(reason: "out_of_range", trip)
     }
 
     // MARK: Missions under way
-
-    /// Milliseconds until a drone lands at the pick-up of its mission; nil when it is past it, or has none.
-    package func pickUpMs(of drone: Drone) -> Double? {
-        guard let mission = drone.mission, mission.stage == .toOrigin else { return nil }
-        return durationMs(of: drone, to: mission.origin)
-    }
 
     /// Milliseconds until a drone's mission lands at its drop-off; nil without a mission, 0 once it has arrived.
     package func remainingMs(of drone: Drone) -> Double? {

@@ -1,65 +1,90 @@
-/// Which charge point a drone is sent to: the nearest one with a free place that it reaches. Counts those that stand there and those
-/// that are on their way.
+/// Which charge point a drone is sent to: the nearest open one with a free place that it reaches. Counts those that stand there and
+/// those that are on their way.
 struct ChargePlaces {
     private let city: City
-    private let settings: FleetSettings
     private let energy: EnergyModel
-    /// Free places of each charge point, in the order of the city's; below 0 so many wait there.
+    private let points: [ChargePoint]
+    /// Free places of each point; below 0 so many wait there.
     private var free: [Int]
 
     /// The places of a moment.
     init(_ drones: [Drone], city: City, settings: FleetSettings) {
         self.city = city
-        self.settings = settings
         energy = EnergyModel(settings)
-        free = city.chargePoints.map { settings.chargingPlaces(at: $0, in: city, fleet: drones.count) }
+        points = city.openChargePoints
+        free = points.map { settings.chargingPlaces(at: $0, in: city, fleet: drones.count) }
         for drone in drones where drone.status == .charging || drone.status == .retiring {
-            if let point = city.chargePoint(for: drone) { take(at: point.id) }
+            if let point = city.likelyChargePoint(of: drone) { take(at: point.id) }
         }
     }
 
     /// Whether a place is free anywhere.
     var hasFree: Bool { free.contains { $0 > 0 } }
 
+    /// The points that have a free place.
+    var withFreePlace: [ChargePoint] { points.indices.filter { free[$0] > 0 }.map { points[$0] } }
+
     /// Takes a place at a charge point, or one in its queue.
     mutating func take(at id: String) {
-        if let index = city.chargePoints.firstIndex(where: { $0.id == id }) { free[index] -= 1 }
+        if let index = points.firstIndex(where: { $0.id == id }) { free[index] -= 1 }
     }
 
     /// Takes a place for a drone: at the nearest point with a free one, else where the queue is shortest. Nil when it reaches no
     /// point but the nearest, where it goes by itself.
-    mutating func take(for drone: Drone) -> ChargePoint? {
-        guard let index = best(for: drone, besides: nil) else {
-            if let point = city.nearestChargePoint(to: drone.position) { take(at: point.chargePoint.id) }
+    /// - Parameter bonusM: metres by which a point counts as nearer than it is.
+    mutating func take(for drone: Drone, bonusM: (ChargePoint) -> Double) -> ChargePoint? {
+        guard let index = best(for: drone, among: Array(points.indices), bonusM: bonusM) else {
+            if let point = city.likelyChargePoint(of: drone) { take(at: point.id) }
             return nil
         }
         free[index] -= 1
-        return city.chargePoints[index]
+        return points[index]
     }
 
     /// Takes a free place for a drone that queues elsewhere; nil when it reaches none.
     mutating func change(_ drone: Drone) -> ChargePoint? {
-        guard let index = best(for: drone, besides: drone.chargePointID), free[index] > 0 else { return nil }
+        let others = points.indices.filter { free[$0] > 0 && points[$0].id != drone.chargePointID }
+        guard let index = best(for: drone, among: others, bonusM: { _ in 0 }) else { return nil }
         free[index] -= 1
-        if let old = city.chargePoints.firstIndex(where: { $0.id == drone.chargePointID }) { free[old] += 1 }
-        return city.chargePoints[index]
+        if let old = points.firstIndex(where: { $0.id == drone.chargePointID }) { free[old] += 1 }
+        return points[index]
     }
 
-    private func best(for drone: Drone, besides left: String?) -> Int? {
-        var best: (index: Int, queue: Int, metres: Double)?
-        for index in city.chargePoints.indices where city.chargePoints[index].id != left {
-            let queue = max(0, 1 - free[index])
-            // The way around no-fly areas is looked for only where the straight one would do.
-            guard queue <= best?.queue ?? .max else { continue }
-            let position = city.chargePoints[index].position
-            let straight = drone.position.distance(to: position)
-            if let best, queue == best.queue, straight >= best.metres { continue }
-            guard let metres = city.airspace.distance(from: drone.position, to: position),
-                queue < best?.queue ?? .max || metres < best?.metres ?? .infinity,
-                energy.reaches(metres, drone, reservePercent: energy.settings.reservePercent)
-            else { continue }
-            best = (index, queue, metres)
+    private func best(for drone: Drone, among indices: [Int], bonusM: (ChargePoint) -> Double) -> Int? {
+        let bounds = indices.map { index in
+            let (straightM, bonusM) = (drone.position.distance(to: points[index].position), bonusM(points[index]))
+            return (queue: max(0, 1 - free[index]), metres: straightM - bonusM, index: index, bonusM: bonusM)
         }
-        return best?.index
+        var best = (queue: Int.max, metres: Double.infinity, index: Int?.none)
+        // A route is planned only while the straight line could still win.
+        for bound in bounds.sorted(by: <) where (bound.queue, bound.metres) < (best.queue, best.metres) {
+            guard
+                let metres = energy.distanceInReach(
+                    of: drone, to: points[bound.index].position, through: city.airspace),
+                (bound.queue, metres - bound.bonusM) < (best.queue, best.metres)
+            else { continue }
+            best = (bound.queue, metres - bound.bonusM, bound.index)
+        }
+        return best.index
+    }
+}
+
+extension EnergyModel {
+    /// The length of the route to a place; nil if there is none, or the drone would land there without its reserve.
+    func distanceInReach(of drone: Drone, to place: GeoPoint, through airspace: Airspace) -> Double? {
+        func isInReach(_ metres: Double) -> Bool { reaches(metres, drone, reservePercent: settings.reservePercent) }
+        guard isInReach(drone.position.distance(to: place)) else { return nil }
+        return airspace.distance(from: drone.position, to: place).flatMap { isInReach($0) ? $0 : nil }
+    }
+}
+
+extension City {
+    /// Where a drone charges, estimated without planning a route: where it was sent, where it stands, or the nearest point by air.
+    func likelyChargePoint(of drone: Drone) -> ChargePoint? {
+        let wanted = drone.sentToID ?? drone.chargePointID
+        return openChargePoints.first { $0.id == wanted }
+            ?? openChargePoints.min {
+                drone.position.distance(to: $0.position) < drone.position.distance(to: $1.position)
+            }
     }
 }

@@ -1,41 +1,49 @@
 /// A fleet that works off recorded orders on virtual time, to compare ways of dispatching: no cluster, nothing random.
+///
+/// Drones move by the simulator's ``DroneMotion`` and ``ChargeQueues``, and charge by the same rules under every policy.
 package struct DispatchDay: Sendable {
     /// Which drone gets which order.
     package enum Policy: String, Sendable, Hashable, CaseIterable {
-        /// Each order in its turn gets the drone with the soonest pick-up.
+        /// A baseline: each order in its turn, oldest first, gets the free drone with the soonest pick-up.
         case nearestFirst = "nearest_first"
-        /// All waiting orders together get the drones with which they cost least: what the dispatcher does.
+        /// The dispatcher's ``DispatchPolicy``.
         case leastCost = "least_cost"
+        /// A baseline: each free drone takes its nearest order, the nearest pair first.
+        case nearestOrder = "nearest_order"
     }
 
-    /// How the day went.
+    /// How one or more days went.
     package struct Outcome: Sendable, Hashable {
-        /// From order to drop-off, milliseconds, shortest first.
+        /// From order to drop-off, in milliseconds. An order that was not delivered counts with its wait until the day's end.
         package var durationsMs: [Int64] = []
         /// Orders that were not delivered before the day's end.
         package var left = 0
+        /// The distance that all drones flew, with or without a parcel.
+        package var flownM = 0.0
+        /// The energy that those flights took.
+        package var energyWh = 0.0
         /// The lowest charge of any drone, percent.
         package var lowestBattery = 100.0
         /// Drones whose battery ran out in flight.
         package var emptied = 0
 
-        /// The mean duration in milliseconds; nil when nothing was delivered.
+        package init() {}
+
+        /// The mean duration in milliseconds; nil without orders.
         package var meanMs: Double? {
             durationsMs.isEmpty ? nil : durationsMs.reduce(0) { $0 + Double($1) } / Double(durationsMs.count)
         }
-    }
 
-    private struct Waiting {
-        var id: Int
-        var demand: DeliveryDemand
-        var orderedMs: Int64
+        /// Pools the orders and flights of another day with these.
+        package mutating func add(_ other: Outcome) {
+            durationsMs += other.durationsMs
+            left += other.left
+            flownM += other.flownM
+            energyWh += other.energyWh
+            lowestBattery = min(lowestBattery, other.lowestBattery)
+            emptied += other.emptied
+        }
     }
-
-    private static let stepMs: Int64 = 5_000
-    /// How often drones are sent to charge.
-    private static let chargingStepMs: Int64 = 10_000
-    /// Waiting orders that are looked at together, as by the dispatcher.
-    private static let consideredMax = 256
 
     private let city: City
     private let settings: FleetSettings
@@ -43,7 +51,7 @@ package struct DispatchDay: Sendable {
     private let drones: [Drone]
 
     /// A day over a city.
-    /// - Parameter orders: in the order of their times.
+    /// - Parameter orders: in the order of their times, which count from the start of the day.
     package init(city: City, settings: FleetSettings, drones: [Drone], orders: [RecordedOrder]) {
         self.city = city
         self.settings = settings
@@ -51,79 +59,142 @@ package struct DispatchDay: Sendable {
         self.orders = orders
     }
 
+    /// For each order, the loaded flight alone by the fastest class. No policy can deliver it sooner.
+    package var lowerBoundsMs: [Int64] {
+        orders.map { order in
+            let (origin, destination) = (order.demand.origin, order.demand.destination)
+            let metres = city.airspace.distance(from: origin, to: destination) ?? origin.distance(to: destination)
+            return Int64(EnergyModel(settings).shortestFlightMs(metres))
+        }
+    }
+
     /// Plays the day until all orders are delivered, or for at most `hours` after the last one.
     package func run(_ policy: Policy, hours: Int64 = 24) -> Outcome {
-        let motion = DroneMotion(settings: settings, city: city)
-        let assignment = Assignment(settings: settings, city: city)
-        let size = FleetSize(settings: settings, city: city)
-        var (drones, waiting, next) = (drones, [Waiting](), 0)
-        var orderedMs: [String: Int64] = [:]
-        var outcome = Outcome()
-        var nowMs = orders.first?.timeMs ?? 0
+        var run = Run(policy, city: city, settings: settings, drones: drones)
+        var next = 0
         let endMs = (orders.last?.timeMs ?? 0) + hours * 3_600_000
-        while next < orders.count || !waiting.isEmpty || !orderedMs.isEmpty, nowMs < endMs {
-            nowMs += Self.stepMs
-            let queues = ChargeQueues(
-                drones.filter { $0.isAtCharge && $0.status == .charging }, city: city, settings: settings,
-                fleet: drones.count)
-            for index in drones.indices where drones[index].isUnderWay || drones[index].isQueued {
-                let (moved, events) = motion.step(
-                    drones[index], milliseconds: Self.stepMs, mayCharge: queues.mayCharge(drones[index]))
-                drones[index] = moved
-                outcome.lowestBattery = min(outcome.lowestBattery, moved.battery)
-                if events.contains(where: \.isLandingAtCharge) { drones[index].atChargeSinceMs = nowMs }
-                if events.contains(.emptied) { outcome.emptied += 1 }
-                if moved.mission?.stage == .arrived, let id = moved.deliveryID {
-                    if let ordered = orderedMs.removeValue(forKey: id) { outcome.durationsMs.append(nowMs - ordered) }
-                    drones[index] = moved.freed()
-                }
-            }
-            while next < orders.count, orders[next].timeMs <= nowMs {
-                waiting.append(Waiting(id: next, demand: orders[next].demand, orderedMs: orders[next].timeMs))
+        while next < orders.count || (!run.orderedMs.isEmpty && run.nowMs < endMs) {
+            run.fly()
+            while next < orders.count, orders[next].timeMs <= run.nowMs {
+                run.place(orders[next], number: next)
                 next += 1
             }
-            let chosen = Array(waiting.prefix(Self.consideredMax))
-            var given: Set<Int> = []
-            for (order, choice) in zip(chosen, choices(policy, assignment, chosen, drones, nowMs)) {
-                guard let choice else { continue }
-                let mission = Mission(
-                    deliveryID: "\(order.id)", origin: order.demand.origin, destination: order.demand.destination,
-                    weightKg: order.demand.weightKg)
-                drones[choice] = drones[choice].assigned(mission, token: nil)
-                orderedMs["\(order.id)"] = order.orderedMs
-                given.insert(order.id)
-            }
-            waiting.removeAll { given.contains($0.id) }
-            guard nowMs % Self.chargingStepMs < Self.stepMs else { continue }
-            let demands = waiting.prefix(Self.consideredMax).map { WaitingDelivery($0.demand) }
-            for order in size.charging(drones, waiting: demands) {
-                guard let index = drones.firstIndex(where: { $0.id == order.droneID }) else { continue }
-                drones[index] = order.carriedOut(by: drones[index])
-            }
+            run.dispatch()
         }
-        outcome.left = orders.count - outcome.durationsMs.count
+        var outcome = run.outcome
+        outcome.left = run.orderedMs.count
+        outcome.durationsMs += run.orderedMs.values.map { run.nowMs - $0 }
         outcome.durationsMs.sort()
         return outcome
     }
+}
 
-    /// The place of the drone for each order; nil for those that wait on.
-    private func choices(
-        _ policy: Policy, _ assignment: Assignment, _ waiting: [Waiting], _ drones: [Drone], _ nowMs: Int64
-    ) -> [Int?] {
-        guard !waiting.isEmpty else { return [] }
-        var free = drones.indices.filter { drones[$0].status == .idle }
-        guard !free.isEmpty else { return Array(repeating: nil, count: waiting.count) }
-        switch policy {
-        case .leastCost:
-            let wishes = waiting.map { WaitingDelivery($0.demand, waitedMs: nowMs - $0.orderedMs) }
-            return assignment.match(wishes, among: drones, free: free).map { $0?.index }
-        case .nearestFirst:
-            return waiting.map { order in
-                guard !free.isEmpty else { return nil }
-                let candidates = free.map { drones[$0] }
-                guard let choice = assignment.choose(among: candidates, for: order.demand) else { return nil }
-                return free.remove(at: choice.index)
+/// A day in progress.
+private struct Run {
+    /// The dispatcher decides more often. The step adds about five seconds to every delivery, under every policy.
+    private static let stepMs: Int64 = 5_000
+
+    private let kind: DispatchDay.Policy
+    private let city: City
+    private let settings: FleetSettings
+    private let motion: DroneMotion
+    private let size: FleetSize
+    private var policy: DispatchPolicy
+    private var baseline: Baseline
+    private var drones: [Drone]
+    /// The drones that have become idle in this step.
+    private var freed: [Int] = []
+
+    private(set) var nowMs: Int64 = 0
+    /// When each order was placed that is not delivered yet.
+    private(set) var orderedMs: [String: Int64] = [:]
+    private(set) var outcome = DispatchDay.Outcome()
+
+    init(_ kind: DispatchDay.Policy, city: City, settings: FleetSettings, drones: [Drone]) {
+        self.kind = kind
+        self.city = city
+        self.settings = settings
+        self.drones = drones
+        motion = DroneMotion(settings: settings, city: city)
+        size = FleetSize(settings: settings, city: city)
+        policy = DispatchPolicy(settings: settings, city: city)
+        baseline = Baseline(settings: settings, city: city, servesOldestFirst: kind == .nearestFirst)
+    }
+
+    mutating func fly() {
+        nowMs += Self.stepMs
+        freed = []
+        let charging = drones.filter { $0.isAtCharge && ($0.status == .charging || $0.status == .retiring) }
+        let queues = ChargeQueues(charging, city: city, settings: settings, fleet: drones.count)
+        for index in drones.indices where drones[index].isUnderWay || drones[index].isQueued {
+            let old = drones[index]
+            var (moved, events) = motion.step(old, milliseconds: Self.stepMs, mayCharge: queues.mayCharge(old))
+            if moved.position != old.position { outcome.flownM += old.position.distance(to: moved.position) }
+            outcome.energyWh += max(0, old.battery - moved.battery) / 100 * settings.profile(of: old).batteryWh
+            outcome.lowestBattery = min(outcome.lowestBattery, moved.battery)
+            if events.contains(where: \.isLandingAtCharge) { moved.atChargeSinceMs = nowMs }
+            if events.contains(.emptied) { outcome.emptied += 1 }
+            if moved.mission?.stage == .arrived, let id = moved.deliveryID {
+                if let ordered = orderedMs.removeValue(forKey: id) { outcome.durationsMs.append(nowMs - ordered) }
+                moved = moved.freed()
+            }
+            write(events.contains(.outOfReach) ? moved.stopped(by: .outOfReach) : moved.checked(), at: index)
+        }
+    }
+
+    mutating func place(_ order: RecordedOrder, number: Int) {
+        // Ids of equal length sort in the order of creation.
+        let id = String(1_000_000_000 + number)
+        orderedMs[id] = order.timeMs
+        policy.add(
+            Delivery(
+                id: id, origin: order.demand.origin, destination: order.demand.destination,
+                weightKg: order.demand.weightKg, timestampMs: order.timeMs, zone: nil))
+    }
+
+    /// One round and one housekeeping of the dispatcher. A baseline keeps every drone awake, and neither moves nor relieves any.
+    mutating func dispatch() {
+        let waiting = policy.select(nowMs: nowMs).considered
+        let round =
+            kind == .leastCost
+            ? policy.match(waiting, among: drones, nowMs: nowMs)
+            : baseline.match(waiting, among: drones, isFree: policy.isFree)
+        for (id, offer) in round.assigned {
+            guard let demand = waiting.first(where: { $0.id == id })?.demand else { continue }
+            let mission = Mission(
+                deliveryID: id, origin: demand.origin, destination: demand.destination, weightKg: demand.weightKg)
+            write(drones[offer.departure.index].assigned(mission, token: nil), at: offer.departure.index)
+            policy.remove(id)
+        }
+        let orders =
+            kind == .leastCost
+            ? policy.fleetOrders(drones, after: round, nowMs: nowMs)
+            : size.placed(size.chargingOrders(drones, waiting: round.unserved), among: drones)
+        for order in orders {
+            if let index = drones.firstIndex(where: { $0.id == order.droneID }) {
+                write(order.carriedOut(by: drones[index]), at: index)
             }
         }
+        if kind == .leastCost, round.unserved.isEmpty, round.deferred.isEmpty { relieve() }
+    }
+
+    private mutating func relieve() {
+        let relievers = freed.filter { drones[$0].status == .idle }
+        guard !relievers.isEmpty else { return }
+        let flights = drones.indices.filter { drones[$0].mission?.stage == .toOrigin }.map { ($0, [String]()) }
+        for (from, to, _) in policy.reliefs(by: relievers, of: flights, among: drones) {
+            guard let mission = drones[from].mission else { continue }
+            write(drones[to].assigned(mission, token: nil), at: to)
+            write(drones[from].freed(), at: from)
+        }
+    }
+
+    private mutating func write(_ drone: Drone, at index: Int) {
+        if drone.status != drones[index].status {
+            policy.observe(drone.id, old: drones[index].status, new: drone.status)
+            if drone.status == .idle { freed.append(index) }
+        }
+        drones[index] = drone
+        drones[index].updatedAtMs = nowMs
     }
 }

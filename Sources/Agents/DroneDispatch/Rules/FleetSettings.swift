@@ -60,9 +60,9 @@ package struct FleetSettings: Sendable, Hashable {
 
     // MARK: Missions
 
-    /// How much an order gains over others for each second that it waits, in seconds of flight, so that none waits for ever.
-    package var ageing = 0.2
-    /// A delivery changes to another drone before its pick-up when that brings the pick-up forward by so much, in ms.
+    /// How the dispatcher chooses drones and moves them.
+    package var policy = PolicySettings()
+    /// A delivery changes to another drone before its pick-up when that brings the drop-off forward by so much, in ms.
     package var reassignGainMs = 30_000.0
     /// A drone under way that has not reported for so long, in ms, is silent: what it has not picked up goes to another.
     package var silentAfterMs: Int64 = 30_000

@@ -22,30 +22,11 @@ package struct DroneOrder: Sendable, Hashable {
     }
 }
 
-/// Drones that waiting deliveries choose from, each drone once.
-private struct Candidates {
-    private let drones: [Drone]
-    private var isTaken: [Bool]
-
-    init(_ drones: [Drone]) {
-        self.drones = drones
-        isTaken = [Bool](repeating: false, count: drones.count)
-    }
-
-    /// The best drone for a delivery, of those that are left and have not refused it; nil when none could fly it.
-    mutating func take(for delivery: WaitingDelivery, by assignment: Assignment) -> Drone? {
-        guard
-            let choice = assignment.choose(
-                among: drones, for: delivery.demand,
-                isFree: { !isTaken[$0] && !delivery.refusedBy.contains(drones[$0].id) })
-        else { return nil }
-        isTaken[choice.index] = true
-        return drones[choice.index]
-    }
-}
-
 /// How many drones are awake, by class, and which of them charge.
 package struct FleetSize: Sendable {
+    /// The waiting deliveries for which one call plans routes in search of a drone to relocate.
+    private static let relocationsMax = 4
+
     private let settings: FleetSettings
     private let assignment: Assignment
     private let city: City
@@ -57,8 +38,19 @@ package struct FleetSize: Sendable {
         assignment = Assignment(settings: settings, city: city)
     }
 
-    /// Idle drones that go charging: all under the low mark, and for each delivery that waits for nothing but energy
-    /// one. Charging drones that are nearly full are free again for a delivery that waits.
+    /// All idle drones that go charging now, of need or to top up.
+    func chargingOrders(_ drones: [Drone], waiting: [WaitingDelivery]) -> [DroneOrder] {
+        let needed = charging(drones, waiting: waiting)
+        return needed + toppingUp(drones, except: needed)
+    }
+
+    /// The deliveries that are left when each of the drones at `indices` takes one that it could fly.
+    func uncovered(_ waiting: [WaitingDelivery], by indices: [Int], of drones: [Drone]) -> [WaitingDelivery] {
+        var free = Candidates(indices.map { Departure(drones[$0], index: $0, settings: settings) }, over: city)
+        return waiting.filter { take(from: &free, for: $0, drones) == nil }
+    }
+
+    /// Idle drones that go charging: all under the low mark, and for each delivery that waits for nothing but energy one.
     ///
     /// The second rule keeps a delivery from waiting for ever while every idle drone is above the mark and too low for
     /// it. A drone that charges already and will be able to fly it counts, so a waiting delivery sends one drone, not
@@ -79,39 +71,53 @@ package struct FleetSize: Sendable {
         }.map { DroneOrder(droneID: $0.id, status: .retiring) }
         // Most of the time nothing waits, and fleets are large.
         guard !waiting.isEmpty else { return orders }
-        var spare: [Drone] = []
-        var coming: [Drone] = []
-        for drone in drones where canCharge(drone) {
-            if isLow(drone) {
-                coming.append(charged(drone))
-            } else if drone.status == .charging {
-                coming.append(charged(drone))
+        var (coming, spare) = ([Departure](), [Departure]())
+        for (index, drone) in drones.enumerated() where canCharge(drone) {
+            if isLow(drone) || drone.status == .charging {
+                coming.append(departureOnceCharged(drone, index: index))
             } else if drone.status == .idle && drone.battery < settings.chargedPercent {
-                spare.append(charged(drone))
+                spare.append(departureOnceCharged(drone, index: index))
             }
         }
-        var ready = Candidates(drones.filter { $0.status == .charging && $0.battery >= settings.readyPercent })
-        var charging = Candidates(coming)
-        var idle = Candidates(spare)
-        for delivery in waiting {
-            if let drone = ready.take(for: delivery, by: assignment) {
-                orders.append(DroneOrder(droneID: drone.id, status: .idle))
-            } else if charging.take(for: delivery, by: assignment) != nil {
-                continue
-            } else if let drone = idle.take(for: delivery, by: assignment) {
+        var (charging, idle) = (Candidates(coming, over: city), Candidates(spare, over: city))
+        var relocationsLeft = Self.relocationsMax
+        for delivery in waiting where take(from: &charging, for: delivery, drones) == nil {
+            if let drone = take(from: &idle, for: delivery, drones) {
                 orders.append(DroneOrder(droneID: drone.id, status: .charging))
-            } else if let order = relocation(of: drones, for: delivery, except: orders) {
+            } else if relocationsLeft > 0,
+                let order = relocation(of: drones, for: delivery, except: orders, &relocationsLeft)
+            {
                 orders.append(order)
             }
         }
         return orders
     }
 
+    /// Removes and returns the candidate with the soonest pick-up that could fly a delivery and has not refused it.
+    ///
+    /// The way to the pick-up counts as straight. A drone that then falls short is no candidate in the next call, because it has
+    /// been charged or woken by then.
+    private func take(from candidates: inout Candidates, for delivery: WaitingDelivery, _ drones: [Drone]) -> Drone? {
+        guard !candidates.departures.isEmpty, let trip = assignment.trip(of: delivery) else { return nil }
+        let demand = delivery.demand
+        let soonest = candidates.cheapest(1, for: demand.origin, costPerMs: 1) { departure in
+            let emptyM = departure.position.distance(to: demand.origin)
+            guard !delivery.refusedBy.contains(drones[departure.index].id),
+                case .success(let estimate) = assignment.estimate(
+                    departure, weightKg: demand.weightKg, trip, emptyM: emptyM)
+            else { return nil }
+            return Offer(departure: departure, estimate: estimate, cost: estimate.pickUpMs)
+        }
+        guard let index = soonest.first?.departure.index else { return nil }
+        candidates.remove(index: index)
+        return drones[index]
+    }
+
     /// Idle drones that use a quiet moment to charge, the emptiest first: else many run low at the same time, and orders wait for all
     /// of them. No more go than places are free, and half of those that are idle stay.
     /// - Parameter orders: what they are ordered already.
     package func toppingUp(_ drones: [Drone], except orders: [DroneOrder]) -> [DroneOrder] {
-        let places = city.chargePoints.reduce(0) {
+        let places = city.openChargePoints.reduce(0) {
             $0 + settings.chargingPlaces(at: $1, in: city, fleet: drones.count)
         }
         let busy = drones.count { $0.status == .charging || $0.status == .retiring } + orders.count
@@ -124,45 +130,47 @@ package struct FleetSize: Sendable {
             .map { DroneOrder(droneID: $0.id, status: .charging) }
     }
 
-    /// The drone as it will be once charged.
-    private func charged(_ drone: Drone) -> Drone {
-        var drone = drone
-        drone.battery = settings.chargedPercent
-        if let point = city.chargePoint(for: drone) { drone.position = point.position }
-        return drone
+    private func departureOnceCharged(_ drone: Drone, index: Int) -> Departure {
+        Departure(
+            index: index, profile: settings.profile(of: drone),
+            position: city.likelyChargePoint(of: drone)?.position ?? drone.position, battery: settings.chargedPercent)
     }
 
     /// Sends the nearest idle drone that could fly the delivery from the charge point nearest to its pick-up there; nil when one
     /// is under way already, or none can.
+    /// - Parameter triesLeft: is lowered if routes were planned.
     private func relocation(
-        of drones: [Drone], for delivery: WaitingDelivery, except orders: [DroneOrder]
+        of drones: [Drone], for delivery: WaitingDelivery, except orders: [DroneOrder], _ triesLeft: inout Int
     ) -> DroneOrder? {
         let demand = delivery.demand
-        guard let point = city.nearestChargePoint(to: demand.origin)?.chargePoint,
-            !orders.contains(where: { $0.chargePointID == point.id }),
-            !drones.contains(where: {
-                guard $0.status == .charging, $0.sentToID == point.id else { return false }
-                if case .success = assignment.estimate(charged($0), demand) { return true }
-                return false
-            })
+        let idle = drones.filter { drone in
+            drone.status == .idle && demand.weightKg <= settings.profile(of: drone).payloadLimitKg
+                && !delivery.refusedBy.contains(drone.id) && !orders.contains { $0.droneID == drone.id }
+        }
+        guard !idle.isEmpty else { return nil }
+        triesLeft -= 1
+        guard let trip = assignment.trip(of: delivery), let (point, emptyM) = city.nearestChargePoint(to: demand.origin)
+        else { return nil }
+        func fliesFromThere(_ drone: Drone) -> Bool {
+            let there = Departure(
+                profile: settings.profile(of: drone), position: point.position, battery: settings.chargedPercent)
+            return (try? assignment.estimate(there, weightKg: demand.weightKg, trip, emptyM: emptyM).get()) != nil
+        }
+        guard !orders.contains(where: { $0.chargePointID == point.id }),
+            !drones.contains(where: { $0.status == .charging && $0.sentToID == point.id && fliesFromThere($0) })
         else { return nil }
         let energy = EnergyModel(settings)
-        var best: (id: String, metres: Double)?
-        for drone in drones where drone.status == .idle && drone.chargePointID != point.id {
-            var there = drone
-            (there.battery, there.position, there.altitudeM) = (settings.chargedPercent, point.position, 0)
-            guard !orders.contains(where: { $0.droneID == drone.id }), !delivery.refusedBy.contains(drone.id),
-                let metres = city.airspace.distance(from: drone.position, to: point.position),
-                metres < best?.metres ?? .infinity, case .success = assignment.estimate(there, demand)
-            else { continue }
-            guard energy.reaches(metres, drone, reservePercent: settings.reservePercent) else { continue }
-            best = (drone.id, metres)
-        }
-        return best.map { DroneOrder(droneID: $0.id, status: .charging, chargePointID: point.id) }
+        return idle.filter { $0.chargePointID != point.id && fliesFromThere($0) }
+            .sorted { $0.position.distance(to: point.position) < $1.position.distance(to: point.position) }
+            .first { energy.distanceInReach(of: $0, to: point.position, through: city.airspace) != nil }
+            .map { DroneOrder(droneID: $0.id, status: .charging, chargePointID: point.id) }
     }
 
     /// The same orders, each with a charge point that has a place, and orders to change to one for drones that queue elsewhere.
-    package func placed(_ orders: [DroneOrder], among drones: [Drone]) -> [DroneOrder] {
+    /// - Parameter bonusM: how much farther a drone may fly to a point than to another one, for the demand around it.
+    package func placed(
+        _ orders: [DroneOrder], among drones: [Drone], bonusM: (Drone, ChargePoint) -> Double = { _, _ in 0 }
+    ) -> [DroneOrder] {
         var orders = orders
         let queued = drones.filter(\.isQueued)
         let sent = orders.indices.filter { index in
@@ -174,7 +182,9 @@ package struct FleetSize: Sendable {
         for order in orders { if let point = order.chargePointID { places.take(at: point) } }
         let wanted = Set(sent.map { orders[$0].droneID })
         var found: [String: ChargePoint] = [:]
-        for drone in drones where wanted.contains(drone.id) { found[drone.id] = places.take(for: drone) }
+        for drone in drones where wanted.contains(drone.id) {
+            found[drone.id] = places.take(for: drone) { bonusM(drone, $0) }
+        }
         for index in sent { orders[index].chargePointID = found[orders[index].droneID]?.id }
         for drone in queued where places.hasFree {
             guard let point = places.change(drone) else { continue }
@@ -188,9 +198,11 @@ package struct FleetSize: Sendable {
     ///   - drones: the fleet, in a fixed order.
     ///   - waiting: deliveries without a drone, the longest wait first.
     package func waking(_ drones: [Drone], waiting: [WaitingDelivery]) -> [DroneOrder] {
-        var inactive = Candidates(drones.filter { $0.status == .inactive && $0.fault == nil })
+        guard !waiting.isEmpty else { return [] }
+        let asleep = drones.indices.filter { drones[$0].status == .inactive && drones[$0].fault == nil }
+        var inactive = Candidates(asleep.map { Departure(drones[$0], index: $0, settings: settings) }, over: city)
         return waiting.filter { $0.waitedMs >= settings.wakeAfterMs }
-            .compactMap { inactive.take(for: $0, by: assignment) }
+            .compactMap { take(from: &inactive, for: $0, drones) }
             .map { DroneOrder(droneID: $0.id, status: .idle) }
     }
 
