@@ -7,6 +7,7 @@ package struct AltitudeBand: Sendable, Hashable {
         case ellipsoid = "WGS84"
     }
 
+    /// A height with the level that it is measured from.
     package struct Limit: Sendable, Hashable {
         package var metres: Double
         package var reference: Reference
@@ -92,6 +93,7 @@ package struct AirspaceRules: Sendable, Hashable {
         self.highestGroundM = highestGroundM
     }
 
+    /// A band counts with ``verticalMarginM`` more at both ends.
     package func effect(of band: AltitudeBand) -> Effect {
         if band.floorM(highestGroundM: highestGroundM) > cruiseAltitudeM + Self.verticalMarginM { return .none }
         return band.ceilingM < cruiseAltitudeM - Self.verticalMarginM ? .noLanding : .noFlight

@@ -210,12 +210,14 @@ package struct City: Sendable {
 
 /// Two cities are equal if they have the same parts and the same areas in force, whatever their times.
 extension City: Hashable {
+    /// Ignores the time itself, so a difference means that the airspace or the ground has changed.
     package static func == (a: City, b: City) -> Bool {
         a.bounds == b.bounds && a.zones == b.zones && a.chargePoints == b.chargePoints && a.areas == b.areas
             && a.inForce == b.inForce && a.permanentAirspace.areas.count == b.permanentAirspace.areas.count
             && a.airspace.rules == b.airspace.rules
     }
 
+    /// Hashes only a few parts, because the areas can be large.
     package func hash(into hasher: inout Hasher) {
         hasher.combine(bounds)
         hasher.combine(chargePoints)

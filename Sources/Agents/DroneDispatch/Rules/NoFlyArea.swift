@@ -29,6 +29,7 @@ package struct NoFlyArea: Sendable, Hashable {
         self.isClosure = isClosure
     }
 
+    /// Tests the ground under the area, whatever its band and times.
     package func contains(_ point: GeoPoint) -> Bool { shapes.contains { $0.contains(point) } }
 
     package var bounds: GeoBounds? { GeoBounds(enclosing: shapes.compactMap(\.bounds).flatMap(\.corners)) }
@@ -75,6 +76,7 @@ package enum AreaShape: Sendable, Hashable {
         }
     }
 
+    /// Tests the exact shape, without a margin.
     package func contains(_ point: GeoPoint) -> Bool {
         switch self {
         case .circle(let center, let radiusM): center.distance(to: point) <= radiusM

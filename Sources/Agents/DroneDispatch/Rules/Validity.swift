@@ -46,6 +46,7 @@ package struct Validity: Sendable, Hashable {
         self.periods = periods
     }
 
+    /// Follows the published times, without the lead time.
     package func isActive(atMs: Int64) -> Bool { nextActive(fromMs: atMs) == atMs }
 
     /// The first active moment at or after `fromMs`; nil once the area has expired.

@@ -1,5 +1,6 @@
 /// A polygon of few corners and without holes that covers a no-fly area or a piece of one, as an autopilot's geofence needs it.
 package struct Fence: Sendable, Hashable {
+    /// Several fences may cover the same area.
     package var areaID: String
     package var polygon: GeoPolygon
     /// From the path for which it was made.

@@ -3,11 +3,13 @@ package struct RandomAreas<Generator: RandomNumberGenerator> {
     package let bounds: GeoBounds
     private var generator: Generator
 
+    /// The same generator state draws the same areas and places.
     package init(center: GeoPoint, sideM: Double, using generator: Generator) {
         bounds = GeoBounds(at: center).widened(byM: sideM / 2)
         self.generator = generator
     }
 
+    /// A uniformly random place within the bounds, which may lie in an area.
     package mutating func place() -> GeoPoint {
         GeoPoint(
             latitude: .random(in: bounds.minLatitude...bounds.maxLatitude, using: &generator),
