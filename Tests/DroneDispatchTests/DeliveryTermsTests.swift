@@ -94,6 +94,17 @@ import Wire
         }
     }
 
+    @Test func `an idempotency record of the release is honoured`() async throws {
+        let id = store.makeDeliveryID()
+        let record = """
+            {"destination":{"lat":41.885,"lon":12.5},"id":"\(id)","origin":{"lat":41.905,"lon":12.47},\
+            "timestampMs":\(DeliveryID.timeMs(of: id) ?? 0),"weight":0.5}
+            """
+        try await cluster.put(FleetNames.idempotency("k"), Array(record.utf8), ttlMs: nil, consistency: .quorum)
+        let placed = try await store.createDelivery(demand, idempotencyKey: "k")
+        #expect(placed.delivery.value.id == id && !placed.isNew)
+    }
+
     @Test func `a reference finds all its deliveries regardless of case`() async throws {
         var ids: [String] = []
         for reference in ["A-1", "A-10", "a-1", "A-1"] {

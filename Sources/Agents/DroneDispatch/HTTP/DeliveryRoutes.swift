@@ -98,9 +98,12 @@ struct DeliveryRoutes {
 
 extension FieldReader {
     fileprivate mutating func terms() -> DeliveryTerms {
-        DeliveryTerms(
+        // A number gets the list of words too, since other systems count priorities.
+        let words = "one of " + DeliveryPriority.allCases.map(\.rawValue).joined(separator: ", ")
+        let isWord = has("priority") && member("priority", words) { if case .string = $0 { true } else { nil } } == true
+        return DeliveryTerms(
             reference: has("reference") ? string("reference") : nil,
-            priority: has("priority") ? word("priority", DeliveryPriority.self) ?? .normal : .normal,
+            priority: isWord ? word("priority", DeliveryPriority.self) ?? .normal : .normal,
             earliestMs: has("earliest") ? time("earliest").map { Int64($0) } : nil,
             latestMs: has("latest") ? time("latest").map { Int64($0) } : nil)
     }

@@ -123,8 +123,9 @@ struct OrderLabel {
     /// The field of a column with this label. Of several columns for one field, that of the lowest rank is read.
     func field(of column: TableColumn) -> (field: OrderField, rank: Int)? {
         if has(.latitude) != has(.longitude) {
-            // A title over a group of columns may name the end.
-            guard let isOrigin = isOrigin ?? column.notes.first.flatMap({ OrderLabel($0)?.isOrigin }) else {
+            // A title over a group of columns may name the end. It is the first note after the unit.
+            guard let isOrigin = isOrigin ?? column.notes.prefix(2).compactMap({ OrderLabel($0)?.isOrigin }).first
+            else {
                 return nil
             }
             let (latitude, longitude): (OrderField, OrderField) =

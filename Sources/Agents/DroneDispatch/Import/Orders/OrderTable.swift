@@ -31,7 +31,7 @@ struct OrderTable: Sendable {
     var summary: [String] {
         let unit = weightUnit?.rawValue ?? "kg, since the column names no unit"
         let cut = table.shortLastCell.map { "the file may be truncated: it ends in the short cell \($0.quoted)" }
-        return ["\(table.rowCount) rows, \(table.format); weights in \(unit)"] + columns.summary(of: table)
+        return ["\(table.format), rows: \(table.rowCount), weights in \(unit)"] + columns.summary(of: table)
             + [timeDoubt.map { "times are read as seconds; \($0)" }, cut].compactMap(\.self)
     }
 
