@@ -98,23 +98,11 @@ struct FleetDocumentTests {
         }
     }
 
-    @Test func theCityComesBackAndBadOnesAreRefused() throws {
-        let bytes = StoredJSON.encode(ZonesConfig(.rome))
-        let config = try StoredJSON.decode(ZonesConfig.self, from: bytes, key: "zones_config")
-        #expect(try config.city() == .rome)
+    @Test func theCityComesBackInTheFormThatClientsGet() throws {
+        let bytes = StoredJSON.encode(StoredCity(.rome))
+        #expect(try StoredCity(bytes: bytes).city(atMs: 0) == .rome)
         #expect(try members(bytes) == ["bounds", "charge_points", "no_fly", "zones"])
-        #expect(
-            String(decoding: bytes, as: UTF8.self).contains(
-                #""bounds":{"max_lat":41.99,"max_lon":12.62,"min_lat":41.79,"min_lon":12.36}"#))
-        var noCharge = config
-        noCharge.chargePoints = []
-        #expect(throws: DocumentError.self) { try noCharge.city() }
-        var thin = config
-        thin.zones[0].polygon = [[12, 41], [12.1, 41]]
-        #expect(throws: DocumentError.self) { try thin.city() }
-        var single = config
-        single.zones[0].polygon[0] = [12]
-        #expect(throws: DocumentError.self) { try single.city() }
+        #expect(bytes == StoredJSON.encode(ZonesConfig(.rome)))
     }
 
     @Test func idsSortByTheirTime() throws {

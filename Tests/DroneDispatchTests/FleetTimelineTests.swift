@@ -41,13 +41,14 @@ struct FleetTimelineTests {
     @Test func theCityIsTheOneOfItsTime() {
         var timeline = FleetTimeline()
         #expect(timeline.city(atMs: 5) == nil)
-        var changed = ZonesConfig(.rome)
-        changed.chargePoints.removeLast()
-        timeline.handle(.city(ZonesConfig(.rome), atMs: 1_000))
+        var smaller = City.rome
+        smaller.chargePoints.removeLast()
+        let changed = StoredCity(smaller)
+        timeline.handle(.city(StoredCity(.rome), atMs: 1_000))
         timeline.handle(.city(changed, atMs: 5_000))
         timeline.handle(.city(changed, atMs: 605_000))
-        #expect(timeline.city(atMs: 4_999) == ZonesConfig(.rome) && timeline.city(atMs: 5_000) == changed)
-        timeline.handle(.city(ZonesConfig(.rome), atMs: 5_000 + FleetTimeline.spanMs))
+        #expect(timeline.city(atMs: 4_999) == StoredCity(.rome) && timeline.city(atMs: 5_000) == changed)
+        timeline.handle(.city(StoredCity(.rome), atMs: 5_000 + FleetTimeline.spanMs))
         #expect(timeline.city(atMs: 4_999) == changed, "what nobody can look back to is forgotten")
     }
 

@@ -114,16 +114,18 @@ struct MotionTests {
 
     @Test func aBatteryThatHoldsExactlyTheLegReachesItsEnd() {
         let model = EnergyModel(settings)
+        // No charge point is within reach, or the drone would charge first.
+        let start = origin.stepped(towards: start, metres: 300)
         let needed = model.leg(.light, distanceM: start.distance(to: origin), payloadKg: 0)
         let exact = model.percent(.light, wattHours: needed.energyWh)
         let (end, events) = motion.step(
-            busy(battery: exact), milliseconds: Int64(needed.durationMs.rounded(.up)))
+            busy(battery: exact, at: start), milliseconds: Int64(needed.durationMs.rounded(.up)))
         #expect(events.first == .reachedOrigin)
         #expect(end.battery < 0.01)
     }
 
     @Test func anEmptyBatteryStopsTheDroneOnceAndForGood() {
-        let (down, events) = motion.step(busy(battery: 5), milliseconds: 600_000)
+        let (down, events) = motion.step(busy(battery: 5, at: destination), milliseconds: 600_000)
         #expect(events == [.emptied])
         #expect(down.battery == 0 && down.altitudeM == 0 && down.speed == 0)
         #expect(down.position != origin)

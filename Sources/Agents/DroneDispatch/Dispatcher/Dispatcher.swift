@@ -92,7 +92,8 @@ package final class Dispatcher<Cluster: ApplicationCluster>: Service {
                 }
             }
             group.addTask { await self.keepLease() }
-            group.addTask { await self.store.followCity(from: city) { self.feed(.city($0)) } }
+            group.addTask { await self.store.followCity(from: city, self.adopt) }
+            group.addTask { await every(ms: self.configuration.housekeepingMs) { await self.clearEndedClosures() } }
             group.addTask { await every(ms: self.configuration.roundMs) { self.feed(.round) } }
             group.addTask { await every(ms: self.configuration.housekeepingMs) { self.feed(.housekeeping) } }
             group.addTask {
@@ -104,6 +105,20 @@ package final class Dispatcher<Cluster: ApplicationCluster>: Service {
                 }
             }
         }
+    }
+
+    // MARK: The city
+
+    /// Decides by a changed city from now on, and announces the change. Pages also poll, so a lost event is not repeated.
+    private func adopt(_ city: City) async {
+        feed(.city(city))
+        guard isLeading else { return }
+        do { try await store.announceCity() } catch { counters.add(.clusterErrors) }
+    }
+
+    private func clearEndedClosures() async {
+        guard isLeading else { return }
+        do { try await store.clearEndedClosures() } catch { counters.add(.clusterErrors) }
     }
 
     // MARK: Inputs

@@ -46,7 +46,7 @@ extension Dispatcher {
     private func handle(_ error: FleetStoreError, of output: DispatcherState.Output) async {
         switch error {
         case .refused, .notFound, .contended, .invalid, .idempotencyKeyReused, .notAVehicle, .onMission,
-            .missionGone:
+            .missionGone, .closure:
             counters.add(.refused)
             logger.debug("refused", metadata: ["action": "\(output)", "reason": "\(error)"])
         case .damaged:

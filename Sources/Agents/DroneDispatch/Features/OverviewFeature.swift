@@ -17,7 +17,7 @@ enum OverviewFeature: FleetFeature {
         }
         let history = FleetHistory(client: gateway.client, logger: gateway.logger)
         addition.routes += HistoryRoutes(history: history, fleet: context.fleet).routes
-        addition.routes += FleetRoutes(fleet: context.fleet, statistics: statistics, stream: stream).routes
+        addition.routes += FleetRoutes(statistics: statistics, stream: stream).routes
         addition.streams.append(stream)
         addition.metrics = { statistics.write(to: &$0) }
         addition.background.append { await statistics.run() }

@@ -1,3 +1,4 @@
+import ApplicationKit
 import DroneDispatchRules
 import Gateway
 import JSON
@@ -17,7 +18,12 @@ struct FleetComputedKeys: ComputedKeys {
 
     func check(_ value: [UInt8], for key: Key) throws(Problem) {
         guard key == FleetNames.zonesConfig else { return }
-        do throws(FleetStoreError) { _ = try fleet.city(value) } catch {
+        // An edited `no_fly` would have no effect beside `version`, and the areas in `upcoming` would be lost.
+        if let root = try? JSONValue(parsing: value), root["version"] != nil || root["upcoming"] != nil {
+            let detail = "only a city without `version` and `upcoming` can be written as a key; use `stormo fleet city`"
+            throw .invalidBody([FieldError(field: "value", detail: detail)])
+        }
+        do throws(DocumentError) { _ = try StoredCity(bytes: value).city(atMs: fleet.nowMs()) } catch {
             throw .invalidBody([FieldError(field: "value", detail: "\(error)")])
         }
     }

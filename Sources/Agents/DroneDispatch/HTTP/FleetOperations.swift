@@ -8,10 +8,6 @@ extension Operation {
     static let starting = Answer.problem(
         .serviceUnavailable, "starting", "the gateway is still loading the deliveries")
 
-    static let readCity = Operation(
-        "readCity", .fleet, "Returns the city's bounds, zones, charge points and no-fly areas.",
-        answers: [.json(.city)])
-
     static let fleetStatistics = Operation(
         "getFleetStatistics", .fleet, "Returns the fleet's current counts and the statistics of the last 5 minutes.",
         answers: [
@@ -43,17 +39,27 @@ extension Operation {
         ])
 
     static let followFleet = Operation(
-        "followFleet", .fleet, "Streams every change of a drone or a delivery.", parameters: Parameter.lastEventID,
-        answers: [.events([("drone", .drone), ("delivery", .delivery), ("reset", .map(.any))])])
+        "followFleet", .fleet, "Streams every change of a drone, a delivery or the city.",
+        parameters: Parameter.lastEventID,
+        answers: [
+            .events([
+                ("drone", .drone), ("delivery", .delivery), ("city", .object([.required("at", .moment)])),
+                ("reset", .map(.any)),
+            ])
+        ])
 
     static let fleetHistory = Operation(
         "getFleetHistory", .fleet, "Lists the fleet's snapshots of the last hour, or returns one of them.",
-        parameters: [.query("at", .time, "Returns the snapshot for this time, with every drone.")],
+        parameters: [
+            .query("at", .time, "Returns the snapshot for this time, with every drone."),
+            .query("known_city", .text, "A `city_tag`. The response omits `city` if it has this tag."),
+        ],
         answers: [
             .json(
                 .object([
                     .optional("at", .moment), .optional("count", .count), .optional("deliveries", .map(.count)),
-                    .optional("drones", .map(.count)), .optional("city", .city, "The city at that time."),
+                    .optional("drones", .map(.count)), .optional("city", .city, "The city at that time, simplified."),
+                    .optional("city_tag", .text),
                     .required("items", .list(.map(.any))),
                 ])), .problem(.notFound, "moment_not_found", "the history has no snapshot for this time"),
         ])

@@ -14,6 +14,10 @@ extension FleetStoreError: ProblemConvertible {
         case .invalid(let fields):
             return .invalidBody(fields.map { FieldError(field: $0.name, detail: $0.problem) })
         case .refused(let refusal): return .conflict("conflict", refusal.description)
+        case .closure(.invalid(let field, let problem)):
+            return .invalidBody([FieldError(field: field, detail: problem)])
+        case .closure(.tooMany): return .conflict("too_many_closures", description)
+        case .closure(.unknown): return .notFound("closure", description)
         case .idempotencyKeyReused:
             return Problem(
                 .unprocessableContent, "idempotency_key_reused", "The idempotency key was used for another order",

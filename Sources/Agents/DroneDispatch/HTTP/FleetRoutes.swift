@@ -3,18 +3,15 @@ import DroneDispatchRules
 import Gateway
 import HTTPTypes
 import JSON
-import StormoClient
 import Wire
 
-/// Calls of the fleet as a whole: its city, its statistics, its events.
+/// Calls of the fleet as a whole: its statistics and its events.
 struct FleetRoutes {
-    let fleet: FleetStore<StormoClient>
     let statistics: FleetStatistics
     let stream: StreamFeed
 
     var routes: [Route] {
         [
-            Route(.get, "/zones", .open, .readCity, zones),
             Route(.get, "/fleet/stats", .client, .fleetStatistics, touches: .everything, showStatistics),
             Route(.get, "/fleet/service-levels", .client, .serviceLevels, touches: .everything, serviceLevels),
             Route(.get, "/fleet/stream", .client, .followFleet, touches: .filtered(.drone)) {
@@ -32,11 +29,8 @@ struct FleetRoutes {
         StreamSource(topic: FleetNames.deliveryStatus, event: "delivery") {
             FleetEvent.header(FleetEvent.idHeader, of: $0)
         },
+        StreamSource(topic: FleetNames.cityUpdates, event: "city"),
     ]
-
-    private func zones(_ call: Call) async throws -> Response {
-        .json(StoredJSON.encode(ZonesConfig(try await fleet.zones())))
-    }
 
     private func showStatistics(_ call: Call) async throws -> Response {
         let drones = try await statistics.drones()

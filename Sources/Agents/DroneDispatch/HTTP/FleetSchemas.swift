@@ -18,25 +18,6 @@ extension Schema {
 
     static let percent = number(0...100)
 
-    static let city: Schema = {
-        let area = object([
-            .required("id", text), .required("name", text),
-            .required("polygon", list(list(number)), "`[longitude, latitude]` corners."),
-        ]).named("Area")
-        return object([
-            .required(
-                "bounds",
-                object([
-                    .required("min_lat", number), .required("min_lon", number), .required("max_lat", number),
-                    .required("max_lon", number),
-                ])), .required("zones", list(area)),
-            .required(
-                "charge_points",
-                list(object([.required("id", text), .required("position", position), .optional("places", count)]))),
-            .required("no_fly", list(area)),
-        ]).named("City")
-    }()
-
     static let quantiles = object([
         .required("p50", count.orNull), .required("p95", count.orNull), .required("p99", count.orNull),
         .required("count", count),

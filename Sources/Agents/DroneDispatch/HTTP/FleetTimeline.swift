@@ -47,7 +47,7 @@ struct FleetTimeline: Sendable {
     private let placesMax: Int
     private(set) var frames: [Frame] = []
     /// The city and its changes, each with when it began, oldest first.
-    private var cities: [(atMs: Int64, city: ZonesConfig)] = []
+    private var cities: [(atMs: Int64, city: StoredCity)] = []
     private var placesCount = 0
     private var numbers: [String: Int32] = [:]
     private var drones: [(id: String, type: DroneClass)] = []
@@ -139,7 +139,7 @@ struct FleetTimeline: Sendable {
     func frame(atMs: Int64) -> Frame? { index(before: atMs).map { frames[$0] } }
 
     /// The city as it was at a moment; nil when nobody has written it down.
-    func city(atMs: Int64) -> ZonesConfig? { (cities.last { $0.atMs <= atMs } ?? cities.first)?.city }
+    func city(atMs: Int64) -> StoredCity? { (cities.last { $0.atMs <= atMs } ?? cities.first)?.city }
 
     /// The places of a drone since a moment, oldest first.
     func trail(of id: String, sinceMs: Int64) -> [(atMs: Int64, place: Place)] {

@@ -11,6 +11,7 @@ import WireTransport
 struct HistoryRoutes {
     let history: FleetHistory
     let fleet: FleetStore<StormoClient>
+    let shown = ShownCity(isSimplified: true)
 
     var routes: [Route] {
         [
@@ -21,7 +22,7 @@ struct HistoryRoutes {
 
     /// Without a time all moments with their counts; with `at` the fleet as it was then.
     private func overview(_ call: Call) async throws -> Response {
-        if let atMs = try call.query.moment("at") { return try fleet(atMs) }
+        if let atMs = try call.query.moment("at") { return try await fleet(atMs, knownCity: call.query["known_city"]) }
         return history.look { timeline in
             Response.object(capacity: 256 + timeline.frames.count * 200) {
                 $0.member("count", timeline.frames.count)
@@ -38,15 +39,32 @@ struct HistoryRoutes {
         }
     }
 
-    private func fleet(_ atMs: Int64) throws -> Response {
+    /// The city at the time of the snapshot for `atMs`; nil if the history has none, or its areas are gone.
+    private func city(atMs: Int64) async throws -> ShownCity.Encoded? {
+        let found = history.look { timeline in
+            timeline.frame(atMs: atMs).flatMap { frame in timeline.city(atMs: frame.atMs).map { ($0, frame.atMs) } }
+        }
+        guard let (document, frameMs) = found else { return nil }
+        do throws(FleetStoreError) {
+            return try await shown.encoded(document, atMs: frameMs) { () async throws(FleetStoreError) in
+                try await fleet.city(of: document, atMs: frameMs)
+            }
+        } catch .damaged {
+            return nil
+        }
+    }
+
+    private func fleet(_ atMs: Int64, knownCity: String?) async throws -> Response {
+        let city = try await city(atMs: atMs)
         let response = history.look { timeline -> Response? in
             guard let frame = timeline.frame(atMs: atMs) else { return nil }
             return Response.object(capacity: 512 + frame.places.count * 160) {
                 $0.member("at", Self.text(frame.atMs))
                 $0.counts(of: frame)
-                if let city = timeline.city(atMs: frame.atMs) {
+                if let city { $0.member("city_tag", city.tag) }
+                if let city, city.tag != knownCity {
                     $0.name("city")
-                    $0.raw(StoredJSON.encode(city))
+                    $0.raw(city.json)
                 }
                 $0.name("items")
                 $0.array { items in

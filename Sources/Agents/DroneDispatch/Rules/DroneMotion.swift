@@ -21,10 +21,10 @@ package enum DroneEvent: Sendable, Hashable {
 package struct DroneMotion: Sendable {
     private let settings: FleetSettings
     private let energy: EnergyModel
-    private let city: City
+    private let planner: FlightPlanner
 
     /// A step never loops longer than this: climb, the turns of a route, descend and charge, for each of two mission legs.
-    private static let segmentsPerStep = 64
+    private static let segmentsPerStep = 512
 
     /// Below this share of a watt-hour a battery counts as empty: it absorbs rounding, not energy.
     private static let roundingWh = 1e-6
@@ -33,7 +33,7 @@ package struct DroneMotion: Sendable {
     package init(settings: FleetSettings, city: City) {
         self.settings = settings
         energy = EnergyModel(settings)
-        self.city = city
+        planner = FlightPlanner(settings: settings, city: city)
     }
 
     /// The drone after `milliseconds` more, and what happened meanwhile, in order.
@@ -46,17 +46,31 @@ package struct DroneMotion: Sendable {
     package func step(
         _ drone: Drone, milliseconds: Int64, mayCharge: Bool = true, mayPickUp: Bool = true
     ) -> (drone: Drone, events: [DroneEvent]) {
+        var plan: FlightPlan?
+        return step(drone, following: &plan, milliseconds: milliseconds, mayCharge: mayCharge, mayPickUp: mayPickUp)
+    }
+
+    /// The same with the plan that the previous step left, which saves a search for the route.
+    package func step(
+        _ drone: Drone, following plan: inout FlightPlan?, milliseconds: Int64, mayCharge: Bool, mayPickUp: Bool
+    ) -> (drone: Drone, events: [DroneEvent]) {
         var flight = Flight(
-            drone: drone, secondsLeft: max(0, Double(milliseconds) / 1000), mayCharge: mayCharge, mayPickUp: mayPickUp)
+            drone: drone, plan: plan, secondsLeft: max(0, Double(milliseconds) / 1000), mayCharge: mayCharge,
+            mayPickUp: mayPickUp)
         for _ in 0..<Self.segmentsPerStep {
-            if advance(&flight) == .done { break }
+            let progress = advance(&flight)
+            if flight.drone.altitudeM <= 0 { flight.plan = nil }
+            if progress == .done { break }
         }
+        plan = flight.plan
         return (flight.drone, flight.events)
     }
 
     /// A drone in the middle of a step.
     private struct Flight {
         var drone: Drone
+        /// Nil on the ground: every take-off is planned anew.
+        var plan: FlightPlan?
         var secondsLeft: Double
         let mayCharge: Bool
         let mayPickUp: Bool
@@ -70,34 +84,29 @@ package struct DroneMotion: Sendable {
 
     /// Carries out the next segment: one phase of a leg, or the arrival at its end.
     private func advance(_ flight: inout Flight) -> Progress {
-        guard let target = target(of: flight.drone) else { return settle(&flight) }
-        let distance = flight.drone.position.distance(to: target.position)
-        if distance > settings.arrivalToleranceM {
-            if target.chargePointID != nil, !reaches(target.position, flight.drone),
-                flight.drone.altitudeM <= 0 || !city.airspace.isForbidden(flight.drone.position)
-            {
-                // Down in time is better than out of the sky.
-                if flight.drone.altitudeM > 0 { return descend(&flight) }
-                flight.drone.speed = 0
-                flight.events.append(.outOfReach)
-                return .done
-            }
-            let next = target.next
-            return fly(&flight, to: next, distance: flight.drone.position.distance(to: next))
+        var plan = flight.plan ?? planner.plan(for: flight.drone)
+        let position = flight.drone.position
+        while plan.waypoints.count > 1, plan.waypoints[0] == position { plan.waypoints.removeFirst() }
+        flight.plan = plan
+        if let next = plan.waypoints.first,
+            plan.waypoints.count > 1 || position.distance(to: next) > settings.arrivalToleranceM
+        {
+            return fly(&flight, to: next, distance: position.distance(to: next))
         }
         if flight.drone.altitudeM > 0 {
             let progress = descend(&flight)
             // Without an order to charge there is nothing left to do, but it stands there.
-            if flight.drone.altitudeM <= 0, let id = target.chargePointID { land(&flight, atCharge: id) }
+            if flight.drone.altitudeM <= 0, case .chargePoint(let id) = plan.goal { land(&flight, atCharge: id) }
             return progress
         }
-        return arrive(&flight, at: target)
-    }
-
-    /// Whether the battery lasts for the way to a place, with nothing on board.
-    private func reaches(_ place: GeoPoint, _ drone: Drone) -> Bool {
-        let metres = city.airspace.distance(from: drone.position, to: place) ?? drone.position.distance(to: place)
-        return energy.reaches(metres, drone, reservePercent: 0)
+        flight.drone.speed = 0
+        switch plan.goal {
+        case .stop: return arriveAtStop(&flight)
+        case .chargePoint(let id): return arrive(&flight, atCharge: id)
+        case .stranded: flight.events.append(.outOfReach)
+        case .ground: break
+        }
+        return .done
     }
 
     private func land(_ flight: inout Flight, atCharge chargePointID: String) {
@@ -106,38 +115,6 @@ package struct DroneMotion: Sendable {
         flight.drone.chargePointID = chargePointID
         flight.drone.sentToID = nil
         flight.events.append(.reachedCharge(chargePointID: chargePointID))
-    }
-
-    /// Where a drone wants to be, and why.
-    private struct Target {
-        var position: GeoPoint
-        /// Where the way there leads first, around the no-fly areas.
-        var next: GeoPoint
-        var chargePointID: String?
-    }
-
-    /// A mission's next stop. Without one, or where no way leads there any more, a drone in the air lands at a charge point, not
-    /// where it happens to be.
-    private func target(of drone: Drone) -> Target? {
-        if drone.status == .busy, let mission = drone.mission, mission.stage != .arrived {
-            let stop = mission.stage == .toOrigin ? mission.origin : mission.destination
-            if let next = city.airspace.route(from: drone.position, to: stop)?.first {
-                return Target(position: stop, next: next)
-            }
-        }
-        let isSent = drone.status == .charging || drone.status == .retiring
-        guard isSent || drone.altitudeM > 0, let point = city.chargePoint(for: drone) else {
-            return nil
-        }
-        let next = city.airspace.route(from: drone.position, to: point.position)?.first ?? point.position
-        return Target(position: point.position, next: next, chargePointID: point.id)
-    }
-
-    /// A drone with nowhere to go lands where it is.
-    private func settle(_ flight: inout Flight) -> Progress {
-        if flight.drone.altitudeM > 0 { return descend(&flight) }
-        flight.drone.speed = 0
-        return .done
     }
 
     private func fly(_ flight: inout Flight, to target: GeoPoint, distance: Double) -> Progress {
@@ -173,8 +150,7 @@ package struct DroneMotion: Sendable {
         move: (_ drone: inout Drone, _ seconds: Double, _ isWhole: Bool) -> Void
     ) -> Progress {
         let profile = settings.profile(of: flight.drone)
-        let payload = flight.drone.mission.map { $0.stage == .toDestination ? $0.weightKg : 0 } ?? 0
-        let watts = energy.power(profile, phase, payloadKg: payload)
+        let watts = energy.power(profile, phase, payloadKg: flight.drone.carriedKg)
         let available = energy.wattHours(profile, percent: flight.drone.battery)
         let seconds = min(needed, flight.secondsLeft)
         let cost = watts * seconds / 3600
@@ -196,26 +172,26 @@ package struct DroneMotion: Sendable {
         return .goesOn
     }
 
-    private func arrive(_ flight: inout Flight, at target: Target) -> Progress {
-        flight.drone.speed = 0
-        guard let chargePointID = target.chargePointID else {
-            flight.drone.leaveCharge()
-            switch flight.drone.mission?.stage {
-            case .toOrigin:
-                guard flight.mayPickUp else { return .done }
-                flight.drone.mission?.stage = .toDestination
-                flight.events.append(.reachedOrigin)
-                return .goesOn
-            case .toDestination:
-                flight.drone.mission?.stage = .arrived
-                flight.events.append(.reachedDestination)
-                return .goesOn
-            case .arrived, nil:
-                return .done
-            }
+    private func arriveAtStop(_ flight: inout Flight) -> Progress {
+        flight.drone.leaveCharge()
+        switch flight.drone.mission?.stage {
+        case .toOrigin:
+            guard flight.mayPickUp else { return .done }
+            flight.drone.mission?.stage = .toDestination
+            flight.events.append(.reachedOrigin)
+            return .goesOn
+        case .toDestination:
+            flight.drone.mission?.stage = .arrived
+            flight.events.append(.reachedDestination)
+            return .goesOn
+        case .arrived, nil:
+            return .done
         }
+    }
+
+    private func arrive(_ flight: inout Flight, atCharge chargePointID: String) -> Progress {
         land(&flight, atCharge: chargePointID)
-        guard flight.drone.status == .charging || flight.drone.status == .retiring else { return .done }
+        guard flight.drone.isUnderWay || flight.drone.isQueued else { return .done }
         flight.drone.isQueued = !flight.mayCharge && flight.drone.battery < settings.chargedPercent
         return flight.drone.isQueued ? .done : charge(&flight)
     }
@@ -231,6 +207,8 @@ package struct DroneMotion: Sendable {
             return .done
         }
         flight.drone.battery = max(flight.drone.battery, settings.chargedPercent)
+        // A drone that has interrupted its mission keeps it.
+        guard flight.drone.status != .busy else { return .done }
         flight.drone.status = flight.drone.status == .retiring ? .inactive : .idle
         flight.secondsLeft -= seconds
         flight.events.append(.charged)

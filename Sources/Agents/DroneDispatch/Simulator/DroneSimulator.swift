@@ -121,9 +121,6 @@ package final class DroneSimulator<Cluster: ApplicationCluster>: Service {
             group.addTask { await every(ms: max(100, self.configuration.leaseMs / 3)) { await self.keepShares() } }
             group.addTask { await every(ms: self.configuration.rescanMs) { await self.rescan(publishing: []) } }
             group.addTask { await self.publishWaiting() }
-            group.addTask {
-                await self.store.followCity(from: city) { city in self.state.withLock { $0?.change(city: city) } }
-            }
             group.addTask { await self.tickForever() }
         }
     }
@@ -154,8 +151,10 @@ package final class DroneSimulator<Cluster: ApplicationCluster>: Service {
 
     /// Moves everything that moves in a part of the fleet, once.
     private func tick(part: Int, of parts: Int) async {
-        dropExpiredShares()
         let now = monotonicMs()
+        // Read after the clock: no drone flies into an area that was closed before the moment to which it is moved.
+        if let city = await store.refreshCity() { state.withLock { $0?.change(city: city) } }
+        dropExpiredShares()
         let moves = state.withLock { $0?.moves(nowMs: now, part: part, of: parts) ?? [] }
         if part == 0 { counters.add(.ticks) }
         guard !moves.isEmpty else { return }
@@ -191,7 +190,7 @@ package final class DroneSimulator<Cluster: ApplicationCluster>: Service {
                 let (outcome, document) = try await store.replaceDrone(move.old, with: move.new)
                 switch outcome {
                 case .applied(let written):
-                    state.withLock { $0?.written(written, at: now) }
+                    state.withLock { $0?.written(written, at: now, plan: written.value == move.new ? move.plan : nil) }
                     publish(move, version: written, document: document)
                     backoff.reset()
                     return true

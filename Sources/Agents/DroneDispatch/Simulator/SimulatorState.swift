@@ -14,6 +14,8 @@ package struct SimulatorState: Sendable {
         package var events: [DroneEvent]
         /// Whether there was a place for it at its charge point.
         package var mayCharge: Bool
+        /// The plan by which `new` flies on.
+        package var plan: FlightPlan?
 
         /// The drone as it picks its parcel up, if it does.
         package var pickingUp: Drone? {
@@ -34,6 +36,10 @@ package struct SimulatorState: Sendable {
         var flownToMs: Int64
         /// Whether the version is known to be stale: it is read again before the next move.
         var isStale = false
+        /// The plan of `stored`, if this process wrote it under the present city.
+        var plan: FlightPlan?
+        /// When this process last wrote it, by the monotonic clock, ms.
+        var writtenAtMs: Int64?
     }
 
     private let settings: FleetSettings
@@ -74,10 +80,12 @@ package struct SimulatorState: Sendable {
         ownedSlots[FleetShare.slot(of: droneID, slots: slotCount)]
     }
 
-    /// The city has changed: from now on drones fly by it.
+    /// Takes in the present city. If it has changed, every flight is planned again.
     package mutating func change(city: City) {
+        guard city != self.city else { return }
         self.city = city
         motion = DroneMotion(settings: settings, city: city)
+        for place in entries.indices { entries[place].plan = nil }
     }
 
     /// Takes in the whole fleet as a scan has found it, for the queues at the charge points.
@@ -114,6 +122,7 @@ package struct SimulatorState: Sendable {
         guard drone.version > entries[place].stored.version || entries[place].isStale else { return }
         if !Self.hasToMove(entries[place].stored.value) { entries[place].flownToMs = nowMs }
         entries[place].stored = drone
+        entries[place].plan = nil
         entries[place].isStale = false
     }
 
@@ -139,16 +148,26 @@ package struct SimulatorState: Sendable {
         where !entries[place].isStale
             && (Self.hasToMove(entries[place].stored.value) || isAtPointThatIsGone(entries[place].stored.value))
         {
-            let stored = entries[place].stored
-            let mayCharge = queues.mayCharge(stored.value)
-            // Who queues gains nothing by the time that passes.
-            if stored.value.isQueued, !mayCharge { entries[place].flownToMs = nowMs }
-            let milliseconds = simulated(nowMs - entries[place].flownToMs)
-            guard let move = move(stored, milliseconds: milliseconds, mayCharge: mayCharge), Self.isWorthWriting(move)
-            else { continue }
-            moves.append(move)
+            if let move = dueMove(at: place, queues: queues, nowMs: nowMs) { moves.append(move) }
         }
         return moves
+    }
+
+    private mutating func dueMove(at place: Int, queues: ChargeQueues, nowMs: Int64) -> Move? {
+        let entry = entries[place]
+        let drone = entry.stored.value
+        let mayCharge = queues.mayCharge(drone)
+        // Who queues gains nothing by the time that passes.
+        let milliseconds = drone.isQueued && !mayCharge ? 0 : simulated(nowMs - entry.flownToMs)
+        let move = move(entry.stored, milliseconds: milliseconds, mayCharge: mayCharge, plan: entry.plan)
+        // A drone that waits on the ground must not fly that time later.
+        if move == nil, milliseconds > 0 || drone.isQueued { entries[place].flownToMs = nowMs }
+        // The dispatcher gives up a mission whose drone is silent, so one that waits for an area to open keeps reporting.
+        let isReportDue =
+            drone.status == .busy && entry.writtenAtMs.map { nowMs - $0 >= settings.silentAfterMs / 4 } ?? true
+        if let move { return isReportDue || Self.isWorthWriting(move) ? move : nil }
+        guard isReportDue, milliseconds > 0 else { return nil }
+        return Move(old: entry.stored, new: drone, milliseconds: milliseconds, events: [], mayCharge: mayCharge)
     }
 
     private static func isWorthWriting(_ move: Move) -> Bool {
@@ -162,7 +181,8 @@ package struct SimulatorState: Sendable {
     /// The same flight from another starting state: what to write when somebody else wrote first. Nil when that state
     /// does not fly.
     package func move(
-        _ stored: Versioned<Drone>, milliseconds: Int64, mayCharge: Bool = true, mayPickUp: Bool = true
+        _ stored: Versioned<Drone>, milliseconds: Int64, mayCharge: Bool = true, mayPickUp: Bool = true,
+        plan: FlightPlan? = nil
     ) -> Move? {
         guard milliseconds > 0, !stored.value.isVehicle else { return nil }
         var start = stored.value
@@ -172,12 +192,13 @@ package struct SimulatorState: Sendable {
             start.status = .idle
         }
         if isAtPointThatIsGone(start) { start = start.awayFromCharge() }
+        var plan = plan
         var (new, events) = motion.step(
-            start, milliseconds: milliseconds, mayCharge: mayCharge, mayPickUp: mayPickUp)
+            start, following: &plan, milliseconds: milliseconds, mayCharge: mayCharge, mayPickUp: mayPickUp)
         // One that ran empty on its way to a charge point is out of service like any other.
         new = events.contains(.outOfReach) ? new.stopped(by: .outOfReach) : new.checked()
         guard new != stored.value else { return nil }
-        return Move(old: stored, new: new, milliseconds: milliseconds, events: events, mayCharge: mayCharge)
+        return Move(old: stored, new: new, milliseconds: milliseconds, events: events, mayCharge: mayCharge, plan: plan)
     }
 
     /// The same flight without the parcel, which the drone does not get, or not yet: it waits at the pick-up. Nil when it stands there
@@ -188,8 +209,9 @@ package struct SimulatorState: Sendable {
     }
 
     /// A move was written.
-    package mutating func written(_ drone: Versioned<Drone>, at nowMs: Int64) {
+    package mutating func written(_ drone: Versioned<Drone>, at nowMs: Int64, plan: FlightPlan? = nil) {
         guard let place = places[drone.value.id] else { return }
+        (entries[place].plan, entries[place].writtenAtMs) = (plan, nowMs)
         entries[place].stored = drone
         entries[place].flownToMs = nowMs
         entries[place].isStale = false

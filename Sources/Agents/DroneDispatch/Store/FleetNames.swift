@@ -6,6 +6,8 @@ package import Wire
 package enum FleetNames {
     /// Topic: a delivery was ordered. Key: the delivery's id. Value: the delivery.
     package static let deliveryRequests = "delivery_requests"
+    /// Topic: the city changed, or one of its areas began or ended. Value: `{"at"}`.
+    package static let cityUpdates = "city_updates"
     /// Topic: a drone's document changed. Key: the drone's id. Value: the drone.
     package static let droneUpdates = "drone_updates"
     /// Topic: a delivery changed after its order. Key: the delivery's id. Value: the delivery.
@@ -18,6 +20,7 @@ package enum FleetNames {
     /// The topics as whoever comes first makes them. Positions are good for an hour; what was ordered and done is kept as long as
     /// the cluster keeps topics.
     package static let topics: [(name: String, configuration: TopicConfiguration)] = [
+        (cityUpdates, TopicConfiguration(partitions: 1, retentionMs: 3_600_000)),
         (deliveryRequests, TopicConfiguration()),
         (deliveryStatus, TopicConfiguration()),
         (deliveryEvents, TopicConfiguration()),
@@ -33,6 +36,9 @@ package enum FleetNames {
     package static let idempotencyPrefix = "delivery_request:"
     /// What the keys by which simulator processes know of each other begin with.
     package static let simulatorPrefix = "drone_sim:"
+
+    /// The prefix of the keys that hold the areas of a large city.
+    package static let cityPartPrefix = "city_part:"
 
     /// The city.
     package static let zonesConfig = Key("zones_config")

@@ -37,7 +37,7 @@ package enum FleetHistoryRecord: Sendable, Hashable {
     case snapshot(FleetSnapshot)
     case late(LateReports)
     /// The city as it is from that moment on: when it changes, and every ``cityEveryMs``.
-    case city(ZonesConfig, atMs: Int64)
+    case city(StoredCity, atMs: Int64)
 
     /// How often the city is written though it stays as it is, in ms: who looks back so much further knows it at every moment.
     package static let cityEveryMs: Int64 = 600_000
@@ -51,7 +51,7 @@ package enum FleetHistoryRecord: Sendable, Hashable {
             guard let late = try? StoredJSON.decode(LateReports.self, from: record.value, key: "") else { return nil }
             self = .late(late)
         } else if record.key == Self.cityKey {
-            guard let city = try? StoredJSON.decode(ZonesConfig.self, from: record.value, key: "") else { return nil }
+            guard let city = try? StoredCity(bytes: record.value) else { return nil }
             self = .city(city, atMs: Int64(record.timestampMs))
         } else {
             guard let snapshot = try? StoredJSON.decode(FleetSnapshot.self, from: record.value, key: "") else {
@@ -80,9 +80,9 @@ extension FleetStore {
         try await record(snapshot.parts.map { .snapshot($0) })
     }
 
-    /// Writes the stored city to the fleet's history.
+    /// Writes the city's document to the fleet's history. The document of a large city only refers to its areas.
     func recordCity(atMs: Int64) async throws(FleetStoreError) {
-        try await record([.city(ZonesConfig(try await recentZones()), atMs: atMs)])
+        if let document = cityCache.document { try await record([.city(document, atMs: atMs)]) }
     }
 
     /// Writes to the fleet's history.

@@ -2,7 +2,6 @@ package import ApplicationKit
 package import DroneDispatchRules
 package import Logging
 package import StormoClient
-import Synchronization
 package import Wire
 import WireTransport
 
@@ -18,6 +17,10 @@ package struct FleetStoreSettings: Sendable, Hashable {
     package var closedDeliveryTtlMs: UInt64? = 7 * 86_400_000
     /// How long the city is taken as it was read, in ms: so soon a change is in force everywhere.
     package var cityRememberedMs: Int64 = 1_000
+    /// The largest JSON of published areas that the city's document holds itself, in bytes. Processes poll that document.
+    package var inlineAreasBytesMax = 64 << 10
+    /// How long the areas of a replaced city are kept at least, in ms: longer than the history refers to them.
+    package var replacedAreasKeptMs: Int64 = 3 * 3_600_000
     /// Most drones one scan reads: ten times the fleet that is asked for.
     package var dronesMax = 100_000
     /// What a paced scan may take of the time, so that it delays nobody.
@@ -38,6 +41,8 @@ package enum FleetStoreError: Error, Sendable, Hashable, CustomStringConvertible
     case invalid([InvalidField])
     /// The delivery's state does not allow it.
     case refused(DeliveryRefusal)
+    /// An area cannot be closed or changed like this.
+    case closure(ClosureRefusal)
     /// The idempotency key was used for another order.
     case idempotencyKeyReused(String)
     /// A simulator flies this drone: it takes no reports.
@@ -72,6 +77,7 @@ package enum FleetStoreError: Error, Sendable, Hashable, CustomStringConvertible
         case .notFound(let key): "there is no \(key.split(separator: ":", maxSplits: 1).joined(separator: " "))"
         case .invalid(let fields): fields.map { "\($0.name): \($0.problem)" }.joined(separator: "; ")
         case .refused(let refusal): refusal.description
+        case .closure(let refusal): refusal.description
         case .idempotencyKeyReused(let key): "the idempotency key \(key) was used for another order"
         case .notAVehicle(let id): "drone \(id) is simulated: only vehicles that joined by PUT /drones/{id} report"
         case .onMission(let id):
@@ -104,8 +110,8 @@ package struct FleetStore<Cluster: ApplicationCluster>: Sendable {
     package let nowMs: @Sendable () -> Int64
 
     private let random: @Sendable () -> SplitMix64
-    private let logger: Logger
-    private let remembered = RememberedCity()
+    let logger: Logger
+    let cityCache = CityCache()
 
     /// A store over a cluster.
     /// - Parameters:
@@ -132,39 +138,7 @@ package struct FleetStore<Cluster: ApplicationCluster>: Sendable {
         return DeliveryID.make(timeMs: nowMs(), using: &generator)
     }
 
-    // MARK: The city
-
-    /// The city as this process last read it; nil before the first read.
-    package var lastCity: City? { remembered.good }
-
-    /// The stored city as of the last seconds: for orders, which need it to name their zone only.
-    package func recentZones() async throws(FleetStoreError) -> City {
-        let now = nowMs()
-        if let city = remembered.city(atMs: now, rememberedForMs: settings.cityRememberedMs) { return city }
-        let city = try await zones()
-        remembered.remember(city, atMs: now)
-        return city
-    }
-
-    /// The stored city; when there is none the default is stored, the same for every caller, however many ask at once.
-    package func zones() async throws(FleetStoreError) -> City {
-        let stored: KeyUpdate
-        do {
-            stored = try await cluster.update(FleetNames.zonesConfig) {
-                $0 == nil ? .set(StoredJSON.encode(ZonesConfig(defaultCity))) : .keep
-            }
-        } catch { throw .cluster(error) }
-        guard let bytes = stored.value?.value else { throw .contended("zones_config") }
-        do {
-            let found = stored.isChanged ? defaultCity : try city(bytes)
-            remembered.good = found
-            return found
-        } catch {
-            // Drones fly on over the last good one, and so orders are taken over it.
-            guard let good = remembered.good else { throw error }
-            return good
-        }
-    }
+    // MARK: Starting and following
 
     /// Waits until the city can be read and the fleet's topics exist, and returns the city. Every agent starts with it.
     func waitUntilReady(pausesMs: ClosedRange<UInt64>, onFailure: () -> Void) async throws -> City {
@@ -184,43 +158,6 @@ package struct FleetStore<Cluster: ApplicationCluster>: Sendable {
                     handle(entry.record)
                 }
             }
-        }
-    }
-
-    /// Hands over the city whenever it has changed, until the task is cancelled. One that cannot be used is reported, and the
-    /// last good one stays in force.
-    func followCity(from city: City, _ change: (City) -> Void) async {
-        var present = city
-        await every(ms: UInt64(settings.cityRememberedMs)) {
-            do throws(FleetStoreError) {
-                guard let stored = try await get(FleetNames.zonesConfig), remembered.isNew(stored.version) else {
-                    return
-                }
-                let found = try self.city(stored.value)
-                guard found != present else { return }
-                present = found
-                logger.notice(
-                    "the city has changed",
-                    metadata: ["charge_points": "\(found.chargePoints.count)", "no_fly": "\(found.noFly.count)"])
-                change(found)
-            } catch {
-                if case .damaged(let error) = error { warn(error) }
-            }
-        }
-    }
-
-    /// Replaces the city; everybody follows within a second or two.
-    package func change(city: City) async throws(FleetStoreError) {
-        if let problem = city.problem { throw .invalid([.init("city", problem)]) }
-        try await put(FleetNames.zonesConfig, ZonesConfig(city))
-    }
-
-    /// Reads a city as it is stored; throws for one that cannot be used.
-    package func city(_ bytes: [UInt8]) throws(FleetStoreError) -> City {
-        do {
-            return try StoredJSON.decode(ZonesConfig.self, from: bytes, key: "zones_config").city()
-        } catch {
-            throw .damaged(error)
         }
     }
 
@@ -317,37 +254,5 @@ package struct FleetStore<Cluster: ApplicationCluster>: Sendable {
         logger.warning(
             "event not published yet; it stays pending",
             metadata: ["delivery": "\(delivery.id)", "reason": "\(error)"])
-    }
-}
-
-/// The city as last read.
-private final class RememberedCity: Sendable {
-    private let held = Mutex<(city: City, atMs: Int64)?>(nil)
-    private let version = Mutex<Ballot?>(nil)
-    private let lastGood = Mutex<City?>(nil)
-
-    /// The last one that could be used.
-    var good: City? {
-        get { lastGood.withLock { $0 } }
-        set { lastGood.withLock { $0 = newValue } }
-    }
-
-    /// Whether the stored city has another version than when this was asked last.
-    func isNew(_ found: Ballot) -> Bool {
-        version.withLock { version in
-            defer { version = found }
-            return version != found
-        }
-    }
-
-    func city(atMs nowMs: Int64, rememberedForMs: Int64) -> City? {
-        held.withLock { held in
-            guard let held, nowMs - held.atMs < rememberedForMs, nowMs >= held.atMs else { return nil }
-            return held.city
-        }
-    }
-
-    func remember(_ city: City, atMs: Int64) {
-        held.withLock { $0 = (city, atMs) }
     }
 }

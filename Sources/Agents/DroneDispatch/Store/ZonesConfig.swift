@@ -1,9 +1,8 @@
-package import ApplicationKit
+import ApplicationKit
 package import DroneDispatchRules
 
-/// The city as it is stored under `zones_config` and answered by `GET /zones`. Polygons are `[longitude, latitude]`
-/// pairs.
-package struct ZonesConfig: Codable, Sendable, Hashable {
+/// The city at one time, as `GET /zones` returns it. Polygons are `[longitude, latitude]` pairs.
+package struct ZonesConfig: Encodable, Sendable, Hashable {
     /// A rectangle.
     package struct Bounds: Codable, Sendable, Hashable {
         /// The southern edge, degrees.
@@ -49,68 +48,86 @@ package struct ZonesConfig: Codable, Sendable, Hashable {
     package var zones: [Area]
     /// The charge points.
     package var chargePoints: [Charger]
-    /// The no-fly areas.
-    package var noFly: [Area]
+    /// The areas that routes avoid now.
+    package var noFly: [AreaDocument]
+    /// The areas that come into force later; nil if there are none.
+    package var upcoming: [AreaDocument]?
+    /// When the next area comes into force or ends.
+    package var changesAt: Moment?
 
     private enum CodingKeys: String, CodingKey {
-        case bounds, zones
+        case bounds, zones, upcoming
         case chargePoints = "charge_points"
         case noFly = "no_fly"
+        case changesAt = "changes_at"
     }
 
-    /// The document of a city.
-    package init(_ city: City) {
-        bounds = Bounds(
-            minLat: city.bounds.minLatitude, minLon: city.bounds.minLongitude, maxLat: city.bounds.maxLatitude,
-            maxLon: city.bounds.maxLongitude)
-        zones = city.zones.map(Self.area)
-        chargePoints = city.chargePoints.map {
-            Charger(id: $0.id, position: PositionDocument($0.position), places: $0.places)
+    /// The corners that a map draws without delay: about a megabyte.
+    static let drawnCornersMax = 50_000
+    /// The tolerances that are tried in turn to get there, in metres.
+    private static let tolerancesM: [Double] = [1, 4, 16, 64]
+
+    /// The document of a city at the time for which it was planned.
+    /// - Parameter isSimplified: whether to simplify the areas if they have more than ``drawnCornersMax`` corners.
+    package init(_ city: City, isSimplified: Bool = false) {
+        bounds = Bounds(city.bounds)
+        zones = city.zones.map(Area.init)
+        chargePoints = city.chargePoints.map(Charger.init)
+        changesAt = city.nextChangeMs.map { Moment($0) }
+        let nowMs = city.atMs ?? 0
+        let later = city.areas.filter { area in
+            city.atMs != nil && area.validity.nextActive(fromMs: nowMs) ?? nowMs > nowMs + city.airspace.rules.leadMs
         }
-        noFly = city.noFly.map(Self.area)
-    }
-
-    /// The city.
-    /// - Throws: ``DocumentError`` for polygons of fewer than three corners, corners that are not pairs, places off the
-    ///   globe, and whatever else ``City/problem`` finds.
-    package func city() throws(DocumentError) -> City {
-        let city = City(
-            bounds: GeoBounds(
-                minLatitude: bounds.minLat, minLongitude: bounds.minLon, maxLatitude: bounds.maxLat,
-                maxLongitude: bounds.maxLon),
-            zones: try Self.zones(zones, "zones"),
-            chargePoints: chargePoints.map { ChargePoint(id: $0.id, position: $0.position.point, places: $0.places) },
-            noFly: try Self.zones(noFly, "no_fly"))
-        if let problem = city.problem { throw DocumentError(key: Self.key, problem: problem) }
-        return city
-    }
-
-    private static let key = "zones_config"
-
-    private static func area(_ zone: Zone) -> Area {
-        Area(id: zone.id, name: zone.name, polygon: zone.polygon.corners.map { [$0.longitude, $0.latitude] })
-    }
-
-    private static func zones(_ areas: [Area], _ field: String) throws(DocumentError) -> [Zone] {
-        var zones: [Zone] = []
-        for area in areas {
-            var corners: [GeoPoint] = []
-            for pair in area.polygon {
-                guard pair.count >= 2 else {
-                    throw DocumentError(key: key, problem: "a corner of \(field).\(area.id) is no [lon, lat] pair")
-                }
-                let corner = GeoPoint(latitude: pair[1], longitude: pair[0])
-                guard corner.isValid else {
-                    throw DocumentError(key: key, problem: "a corner of \(field).\(area.id) is not on the globe")
-                }
-                corners.append(corner)
+        func documents(toleranceM: Double?) -> [[AreaDocument]] {
+            [city.airspace.areas, later].map {
+                $0.flatMap { AreaDocument.all(of: $0, atMs: nowMs, toleranceM: toleranceM) }
             }
-            let polygon = GeoPolygon(corners)
-            guard polygon.corners.count > 2 else {
-                throw DocumentError(key: key, problem: "\(field).\(area.id) has fewer than three corners")
-            }
-            zones.append(Zone(id: area.id, name: area.name, polygon: polygon))
         }
-        return zones
+        var lists = documents(toleranceM: nil)
+        for toleranceM in Self.tolerancesM
+        where isSimplified && lists.joined().reduce(0, { $0 + $1.cornerCount }) > Self.drawnCornersMax {
+            lists = documents(toleranceM: toleranceM)
+        }
+        noFly = lists[0]
+        upcoming = lists[1].isEmpty ? nil : lists[1]
+    }
+}
+
+extension ZonesConfig.Bounds {
+    init(_ bounds: GeoBounds) {
+        self.init(
+            minLat: bounds.minLatitude, minLon: bounds.minLongitude, maxLat: bounds.maxLatitude,
+            maxLon: bounds.maxLongitude)
+    }
+
+    var bounds: GeoBounds {
+        GeoBounds(minLatitude: minLat, minLongitude: minLon, maxLatitude: maxLat, maxLongitude: maxLon)
+    }
+}
+
+extension ZonesConfig.Charger {
+    init(_ point: ChargePoint) {
+        self.init(id: point.id, position: PositionDocument(point.position), places: point.places)
+    }
+
+    var chargePoint: ChargePoint { ChargePoint(id: id, position: position.point, places: places) }
+}
+
+extension ZonesConfig.Area {
+    init(_ zone: Zone) { self.init(id: zone.id, name: zone.name, polygon: zone.polygon.pairs) }
+
+    /// The zone; `field` names its list in errors.
+    func zone(in field: String) throws(DocumentError) -> Zone {
+        func refusal(_ problem: String) -> DocumentError { DocumentError(key: StoredCity.key, problem: problem) }
+        var corners: [GeoPoint] = []
+        for pair in polygon {
+            guard pair.count >= 2 else { throw refusal("a corner of \(field).\(id) is no [lon, lat] pair") }
+            let corner = GeoPoint(latitude: pair[1], longitude: pair[0])
+            guard corner.isValid else { throw refusal("a corner of \(field).\(id) is not on the globe") }
+            corners.append(corner)
+        }
+        let border = GeoPolygon(corners)
+        guard border.corners.count > 2 else { throw refusal("\(field).\(id) has fewer than three corners") }
+        return Zone(id: id, name: name, polygon: border)
     }
 }

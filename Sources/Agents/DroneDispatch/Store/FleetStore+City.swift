@@ -1,0 +1,179 @@
+import ApplicationKit
+package import DroneDispatchRules
+import Logging
+import StormoClient
+import Wire
+
+/// Reading and changing the city. Every city that is returned has the areas that are in force at that moment.
+extension FleetStore {
+    /// The city as this process last read it; nil before the first read.
+    package var lastCity: City? { cityCache.entry(atMs: nowMs())?.city }
+
+    /// The stored city as of the last second.
+    package func recentZones() async throws(FleetStoreError) -> City {
+        let now = nowMs()
+        if cityCache.isFresh(atMs: now, within: settings.cityRememberedMs), let entry = cityCache.entry(atMs: now) {
+            return entry.city
+        }
+        return try await zones()
+    }
+
+    /// The stored city. If there is none, the default is stored. If it is damaged, the last good one stays in force.
+    package func zones() async throws(FleetStoreError) -> City { try await currentCity().city }
+
+    /// The stored city without its closures, or the default. It stores nothing.
+    package func publishedCity() async throws(FleetStoreError) -> City {
+        let city = try await loadCity()?.city ?? defaultCity
+        return city.with(areas: city.publishedAreas, rules: rules.airspace, atMs: nowMs())
+    }
+
+    func currentCity() async throws(FleetStoreError) -> CityCache.Entry {
+        do {
+            if try await loadCity() == nil {
+                try await updateCity { $0 }
+            }
+        } catch {
+            guard case .damaged = error, cityCache.document != nil else { throw error }
+        }
+        guard let entry = cityCache.entry(atMs: nowMs()) else { throw .contended(StoredCity.key) }
+        return entry
+    }
+
+    /// Reads the city again, and returns the last good one if that fails. It never stores the default.
+    @discardableResult
+    func refreshCity() async -> City? {
+        _ = try? await loadCity()
+        return lastCity
+    }
+
+    /// Calls `change` whenever the city changes or one of its areas begins or ends, until the task is cancelled.
+    func followCity(from city: City, _ change: (City) async -> Void) async {
+        var present = city
+        while !Task.isCancelled {
+            let found = await refreshCity() ?? present
+            if found != present {
+                present = found
+                logger.notice(
+                    "the city has changed",
+                    metadata: [
+                        "charge_points": "\(found.chargePoints.count)", "no_fly": "\(found.airspace.areas.count)",
+                    ])
+                await change(found)
+            }
+            let untilChangeMs = (found.nextChangeMs ?? .max) - nowMs()
+            try? await Task.sleep(for: .milliseconds(max(1, min(settings.cityRememberedMs, untilChangeMs))))
+        }
+    }
+
+    /// Publishes the event that the city has changed.
+    func announceCity() async throws(FleetStoreError) {
+        let now = nowMs()
+        let record = Record(key: nil, value: StoredJSON.encode(["at": Moment(now)]), timestampMs: UInt64(max(0, now)))
+        do { try await cluster.publish(FleetNames.cityUpdates, [record]) } catch { throw .cluster(error) }
+    }
+
+    /// Replaces the city, even a damaged one, and keeps the closures.
+    package func change(city: City) async throws(FleetStoreError) {
+        try await updateCity(replacingDamaged: true) { present throws(FleetStoreError) in
+            try checked(city, withClosuresOf: present)
+        }
+    }
+
+    /// Changes the city by compare-and-set. `change` sees it without the closures, which are kept.
+    package func changeCity(_ change: (City) throws(FleetStoreError) -> City) async throws(FleetStoreError) {
+        try await updateCity { present throws(FleetStoreError) in
+            try checked(change(present.with(areas: present.publishedAreas, atMs: nowMs())), withClosuresOf: present)
+        }
+    }
+
+    private func checked(_ city: City, withClosuresOf present: City) throws(FleetStoreError) -> City {
+        if let problem = city.problem { throw .invalid([.init("city", problem)]) }
+        let now = nowMs()
+        let next = city.with(areas: city.publishedAreas + present.closures(atMs: now), rules: rules.airspace, atMs: now)
+        if let problem = next.coverageProblem { throw .invalid([.init("city", problem)]) }
+        return next
+    }
+
+    /// The city of a document at a time, with the areas that the document refers to.
+    func city(of document: StoredCity, atMs: Int64) async throws(FleetStoreError) -> City {
+        var areas: [NoFlyArea]?
+        if let parts = document.parts { areas = try await self.areas(in: parts) }
+        do { return try document.city(partAreas: areas, rules: rules.airspace, atMs: atMs) } catch {
+            throw .damaged(error)
+        }
+    }
+
+    // MARK: The document
+
+    private func loadCity() async throws(FleetStoreError) -> CityCache.Entry? {
+        let seenBefore = cityCache.version
+        return try await load(get(FleetNames.zonesConfig), seenBefore: seenBefore)
+    }
+
+    private func load(_ stored: VersionedValue?, seenBefore: Ballot?) async throws(FleetStoreError) -> CityCache.Entry?
+    {
+        guard let stored else { return nil }
+        let load = cityCache.load(stored.version, seenBefore: seenBefore, nowMs: nowMs()) {
+            () async throws(FleetStoreError) in try await decodeCity(stored)
+        }
+        return try await load.value.get()
+    }
+
+    private func decodeCity(_ stored: VersionedValue) async throws(FleetStoreError) -> CityCache.Entry {
+        do {
+            let document = try StoredCity(bytes: stored.value)
+            let city = try await city(of: document, atMs: nowMs())
+            if let parts = document.parts { cityCache.parts = (parts, city.publishedAreas) }
+            return CityCache.Entry(version: stored.version, document: document, city: city)
+        } catch {
+            let error = Self.storeError(error)
+            if case .damaged(let cause) = error, cityCache.document != nil { warn(cause) }
+            throw error
+        }
+    }
+
+    /// Stores the city that `change` makes of the present one, which is the default if none is stored. The one compare-and-set of the
+    /// document puts all of the change in force.
+    /// - Returns: the city that `change` made.
+    @discardableResult
+    func updateCity(
+        replacingDamaged: Bool = false, _ change: (City) throws(FleetStoreError) -> City
+    ) async throws(FleetStoreError) -> City {
+        for attempt in 0..<settings.attempts {
+            if attempt > 1 { try? await Task.sleep(for: .milliseconds(UInt64.random(in: 0...settings.retryPauseMs))) }
+            let seenBefore = cityCache.version
+            let stored = try await get(FleetNames.zonesConfig)
+            var present: CityCache.Entry?
+            do { present = try await load(stored, seenBefore: seenBefore) } catch {
+                guard case .damaged = error, replacingDamaged else { throw error }
+            }
+            let city = try change((present?.city ?? defaultCity).with(rules: rules.airspace, atMs: nowMs()))
+            let document = StoredCity(city, parts: try await storeAreas(city.publishedAreas, reusing: present))
+            guard document != present?.document else { return city }
+            guard try await replaceCity(present?.version ?? stored?.version, with: document) else { continue }
+            if !document.isReadByRelease, present?.document.isReadByRelease == true {
+                logger.warning("processes of release 0.1.0 cannot read this airspace; upgrade any that still run")
+            }
+            if document.parts != present?.document.parts {
+                try? await deleteOldAreas(except: [document.parts, present?.document.parts])
+            }
+            await refreshCity()
+            return city
+        }
+        throw .contended(StoredCity.key)
+    }
+
+    private func replaceCity(_ version: Ballot?, with document: StoredCity) async throws(FleetStoreError) -> Bool {
+        let bytes = StoredJSON.encode(document)
+        guard bytes.count <= WireLimits.valueBytesMax else {
+            let problem = "its zones, charge points and closures take \(bytes.count >> 10) KiB, at most 1,024"
+            throw .invalid([.init("city", problem)])
+        }
+        do {
+            return try await cluster.replace(
+                FleetNames.zonesConfig, with: bytes, if: version.map { .version($0) } ?? .absent, ttlMs: nil,
+                attemptsMax: settings.unansweredMax
+            ).applied
+        } catch { throw .cluster(error) }
+    }
+}
