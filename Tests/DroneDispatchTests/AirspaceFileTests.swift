@@ -224,6 +224,7 @@ struct AirspaceFileTests {
         #expect(both.city.areas.map(\.id) == ["prison", "prison-2"] && both.isClosed(1_500, 0))
         let replaced = try Map.load(other, Map.city(), stored: both.city)
         #expect(replaced.isNewCity && replaced.isClosed(1_500, 0) && !replaced.isClosed(0, 0))
+        #expect(try Map.load(Map.city()).areasOpened(since: both.city).count == 2)
     }
 
     @Test func `a national file is clipped to the bounds`() throws {

@@ -3,6 +3,7 @@ import ArgumentParser
 import CommandKit
 import DroneDispatchRules
 import Settings
+import StormoClient
 import WireTransport
 
 /// `stormo fleet city`.
@@ -61,34 +62,51 @@ struct FleetCityCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        var rules = FleetSettings()
-        try RoutingFeature.configure(&rules, from: CommandContext(flags).settings)
+        let rules = try FleetScope.rules(flags)
         guard !files.isEmpty else {
-            let city = try await FleetSession(flags).run { try await $0.zones() }
+            let city = try await FleetSession(flags, rules: rules).run { try await $0.zones() }
             return format.print(Output(city: city), lines: [Self.summary(of: city)])
         }
         let (read, options) = (try readFiles(), importOptions(rules))
-        let hasCity = read.contains(where: \.isCity)
-        if check, hasCity { return print(try CityImport(read, options: options)) }
+        if check, read.contains(where: \.isCity) { return print(try CityImport(read, options: options)) }
         let session: FleetSession
-        do { session = try FleetSession(flags) } catch let error as ConfigurationError where check {
+        do { session = try FleetSession(flags, rules: rules) } catch let error as ConfigurationError where check {
             let reports = try CityImport.reportsWithoutCity(read, options: options)
             let verdict = "the airspace can be read, but was not checked against a city: \(error)"
             return format.print(Output(reports: reports), lines: reports.flatMap(\.lines) + [verdict])
         }
-        let (result, dronesOutside) = try await session.run { [check, replace] fleet in
-            var stored = hasCity ? nil : try await fleet.zones()
-            if replace { stored = stored?.with(areas: [], atMs: options.nowMs) }
-            let result = try CityImport(read, stored: stored, options: options)
-            guard !check else { return (result, 0) }
-            try await fleet.change(city: result.city)
-            let drones = try await fleet.drones()
-            return (result, drones.count { !result.city.bounds.contains($0.value.position) })
-        }
+        let (result, notes) = try await session.run { try await load(read, into: $0, options: options) }
         print(result)
-        guard dronesOutside > 0 else { return }
-        Console.error(
-            "note: \(dronesOutside) drones are outside it: 'stormo fleet reset' has the simulated ones begin there")
+        for note in notes { Console.error("note: \(note)") }
+    }
+
+    /// Stores the city of the files, unless they are only checked. The notes say what that means for the fleet.
+    private func load(
+        _ read: [CityFile], into fleet: FleetStore<StormoClient>, options: CityImport.Options
+    ) async throws -> (CityImport, notes: [String]) {
+        // A city's file also replaces a stored city that is damaged.
+        let stored = read.contains(where: \.isCity) ? try? await fleet.publishedCity() : try await fleet.publishedCity()
+        let base = replace ? stored?.with(areas: [], atMs: options.nowMs) : stored
+        let result = try CityImport(read, stored: base, options: options)
+        let opened = stored.map(result.areasOpened)?.count ?? 0
+        var notes = opened == 0 ? [] : ["\(opened) stored no-fly areas are not in these files, and are removed by them"]
+        guard !check else { return (result, notes) }
+        if result.isNewCity {
+            try await fleet.change(city: result.city)
+        } else {
+            try await fleet.changeCity { present throws(FleetStoreError) in
+                // Another command's areas would be lost.
+                guard present.areas == stored?.areas, present.bounds == stored?.bounds else {
+                    throw .contended("the city")
+                }
+                return result.city
+            }
+        }
+        let outside = try await fleet.drones().count { !result.city.bounds.contains($0.value.position) }
+        if outside > 0 {
+            notes.append("\(outside) drones are outside it: 'stormo fleet reset' has the simulated ones begin there")
+        }
+        return (result, notes)
     }
 
     private func readFiles() throws(DocumentError) -> [CityFile] {

@@ -7,15 +7,23 @@ import WireTransport
 /// The settings of a client, and those that decide which areas and routes matter.
 enum FleetScope: SettingScope {
     static let definitions = ClientScope.definitions + RoutingFeature.ruleSettings
+
+    static func rules(_ flags: SettingFlags<Self>) throws -> FleetSettings {
+        var rules = FleetSettings()
+        try RoutingFeature.configure(&rules, from: CommandContext(flags).settings)
+        return rules
+    }
 }
 
 /// The fleet's documents for a command.
 struct FleetSession: Sendable {
     private let session: ClientSession
     private let context: CommandContext
+    private let rules: FleetSettings
 
     /// Finds the cluster.
-    init<Scope>(_ flags: SettingFlags<Scope>) throws {
+    init<Scope>(_ flags: SettingFlags<Scope>, rules: FleetSettings = FleetSettings()) throws {
+        self.rules = rules
         context = try CommandContext(flags)
         session = try ClientSession(context, name: "fleet")
     }
@@ -25,16 +33,16 @@ struct FleetSession: Sendable {
         _ body: @escaping @Sendable (FleetStore<StormoClient>) async throws -> Result
     ) async throws -> Result {
         let logger = context.logger("fleet")
-        return try await session.run { client in
-            try await body(FleetStore(cluster: client, publisher: "stormo", logger: logger))
+        return try await session.run { [rules] client in
+            try await body(FleetStore(cluster: client, publisher: "stormo", logger: logger, rules: rules))
         }
     }
 
     /// The same for what goes on until an interrupt.
     func runUntilInterrupt(_ body: @escaping @Sendable (FleetStore<StormoClient>) async throws -> Void) async throws {
         let logger = context.logger("fleet")
-        try await session.runUntilInterrupt { client in
-            try await body(FleetStore(cluster: client, publisher: "stormo", logger: logger))
+        try await session.runUntilInterrupt { [rules] client in
+            try await body(FleetStore(cluster: client, publisher: "stormo", logger: logger, rules: rules))
         }
     }
 }

@@ -50,6 +50,12 @@ package struct CityImport: Sendable {
         }
     }
 
+    /// The areas of an earlier city that reach into this one, and of whose name it has none.
+    package func areasOpened(since earlier: City) -> [NoFlyArea] {
+        let names = Set(city.areas.map(\.name))
+        return earlier.areas.filter { !names.contains($0.name) && $0.clipped(to: city.bounds) != nil }
+    }
+
     /// Checks files of airspace where no city is known, so that every area counts as inside.
     static func reportsWithoutCity(_ files: [CityFile], options: Options) throws(DocumentError) -> [AirspaceReport] {
         let world = GeoBounds(minLatitude: -90, minLongitude: -180, maxLatitude: 90, maxLongitude: 180)
