@@ -10,11 +10,14 @@ import os
 import select
 import shutil
 import subprocess
+import sys
 import tempfile
 import time
 
 # An answer of the browser that takes longer than this is a failure of the browser, in seconds.
 ANSWER_SECONDS_MAX = 30
+# How long `expect` waits, and how often it looks, in seconds.
+EXPECT_SECONDS_MAX, EXPECT_POLL_SECONDS = 60, 0.25
 
 
 class BrowserError(Exception):
@@ -93,6 +96,31 @@ class Browser:
             details = answer["exceptionDetails"]
             raise BrowserError(details.get("exception", {}).get("description", details["text"]))
         return answer["result"].get("value")
+
+    def on(self, selector, expression):
+        """Evaluates a member of an element; None while there is no such element."""
+        return self.evaluate(f"document.querySelector({json.dumps(selector)})?.{expression}")
+
+    def texts(self, selector):
+        """The texts of all elements that match."""
+        return self.evaluate(f"[...document.querySelectorAll({json.dumps(selector)})].map((node) => node.textContent.trim())")
+
+    def enter(self, selector, text):
+        """Types into an input, or chooses the option with this text or value."""
+        self.evaluate(f"""((input, text) => {{
+            input.dispatchEvent(new Event("focus"));
+            input.value = [...input.options ?? []].find((option) => option.text === text)?.value ?? text;
+            for (const type of ["input", "change"]) input.dispatchEvent(new Event(type, {{ bubbles: true }}));
+        }})(document.querySelector({json.dumps(selector)}), {json.dumps(str(text))})""")
+
+    @staticmethod
+    def expect(what, read, wanted):
+        """Waits until `read()` returns `wanted`; ends the script with a message if it does not."""
+        deadline = time.monotonic() + EXPECT_SECONDS_MAX
+        while (found := read()) != wanted:
+            if time.monotonic() > deadline:
+                sys.exit(f"{what}: expected {wanted!r}, found {found!r}")
+            time.sleep(EXPECT_POLL_SECONDS)
 
     def click(self, x, y):
         """A click of the left button at a point of the window."""

@@ -13,11 +13,10 @@ import urllib.request
 from datetime import UTC, datetime, timedelta
 
 from browser import Browser
-from dashboards import SIGN_IN, is_fault, wait_for
+from dashboards import SIGN_IN, is_fault
 
 URL, PASSWORD = sys.argv[1:]
 PAGE = URL + "/dashboard/energy"
-TIMEOUT_SECONDS = 60
 # Midnight in Rome before 30 March 2024. The next day has 23 hours.
 START = datetime(2024, 3, 29, 23, tzinfo=UTC)
 QUARTERS = 47 * 4
@@ -32,30 +31,6 @@ def request(path, body=None):
             return answer.status, answer.read().decode()
     except urllib.error.HTTPError as refusal:
         return refusal.code, refusal.read().decode()
-
-
-def expect(what, read, wanted):
-    wait_for(browser, TIMEOUT_SECONDS, lambda: read() == wanted)
-    if (found := read()) != wanted:
-        sys.exit(f"{what}: expected {wanted!r}, found {found!r}")
-
-
-def on(selector, expression):
-    """Evaluates a member of an element; None while there is no such element."""
-    return browser.evaluate(f"document.querySelector({json.dumps(selector)})?.{expression}")
-
-
-def texts(selector):
-    return browser.evaluate(f"[...document.querySelectorAll({json.dumps(selector)})].map((node) => node.textContent.trim())")
-
-
-def enter(selector, text):
-    """Types into an input, or chooses the option with this text."""
-    browser.evaluate(f"""((input, text) => {{
-        input.dispatchEvent(new Event("focus"));
-        input.value = input.options ? [...input.options].find((option) => option.text === text).value : text;
-        for (const type of ["input", "change"]) input.dispatchEvent(new Event(type, {{ bubbles: true }}));
-    }})(document.querySelector({json.dumps(selector)}), {json.dumps(text)})""")
 
 
 def save(panel, message):
@@ -130,6 +105,7 @@ def check_zoom_and_report():
 
 
 with Browser(390, 900, flags=["--lang=en-US"]) as browser:
+    expect, on, texts, enter = browser.expect, browser.on, browser.texts, browser.enter
     check_old_data()
     check_tree()
     check_tariff()

@@ -12,10 +12,9 @@ import urllib.request
 from datetime import datetime, timedelta, timezone
 
 from browser import Browser
-from dashboards import SIGN_IN, is_fault, wait_for
+from dashboards import SIGN_IN, is_fault
 
 URL, PASSWORD = sys.argv[1:]
-TIMEOUT_SECONDS = 60
 SILENT, EDITED, OVERLOADED, STOPPED = 13, 14, 1_190, 2_000
 
 
@@ -30,23 +29,6 @@ def reading(floor, kw=2, minutes_ago=0):
     return {
         "piano": floor, "sensore1_kwh": 100, "sensore2_kw": kw, "sensore3_corrente": 9, "sensore3_tensione": 230,
         "timestamp": moment.isoformat(timespec="milliseconds")}
-
-
-def expect(what, read, wanted):
-    wait_for(browser, TIMEOUT_SECONDS, lambda: read() == wanted)
-    if (found := read()) != wanted:
-        sys.exit(f"{what}: expected {wanted!r}, found {found!r}")
-
-
-def on(selector, expression):
-    """Evaluates a member of an element; None while there is no such element."""
-    return browser.evaluate(f"document.querySelector({json.dumps(selector)})?.{expression}")
-
-
-def enter(selector, value):
-    browser.evaluate(f"document.querySelector({json.dumps(selector)}).value = {json.dumps(str(value))}")
-    for event in ["input", "change"]:
-        on(selector, f"dispatchEvent(new Event('{event}', {{bubbles: true}}))")
 
 
 def state_of(floor):
@@ -136,6 +118,7 @@ call("/readings", [reading(SILENT, minutes_ago=minutes) for minutes in [12, 11, 
 call("/readings", [reading(floor) for floor in range(EDITED, EDITED + 1_200)])
 call("/readings", reading(STOPPED, minutes_ago=300))
 with Browser(1400, 900) as browser:
+    expect, on, enter = browser.expect, browser.on, browser.enter
     browser.open(URL + "/dashboard/energy?view=live")
     check_cards()
     check_thresholds()
