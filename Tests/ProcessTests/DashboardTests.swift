@@ -44,6 +44,17 @@ extension ProcessTests {
                 environment: ["STORMO_ENERGY_TIME_ZONE": "Europe/Rome"])
         }
 
+        @Test(.enabled(if: hasBrowser, "no chromium: install Debian's package chromium"))
+        func `the fleet page shows tiles, closes areas, commands drones and finds orders`() async throws {
+            let tiles = "http://127.0.0.1:\(try FreePorts.take(1)[0])/{z}/{x}/{y}.svg"
+            try await run(
+                "fleet_page.py", apps: "fleet",
+                environment: [
+                    "STORMO_FLEET_TILES": tiles, "STORMO_FLEET_TILES_ATTRIBUTION": "<i>Tiles</i>",
+                    "STORMO_FLEET_ORDERS": "0", "STORMO_FLEET_AT_ONCE": "0",
+                ])
+        }
+
         /// Runs a script of `Tests/BrowserTests` against a new cluster that has the agents of `apps`, and `agents`.
         private func run(
             _ script: String, apps: String, agents: [String] = [], environment: [String: String] = [:]

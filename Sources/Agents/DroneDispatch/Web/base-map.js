@@ -70,14 +70,11 @@ export function hasGround(collection, bounds) {
         paths(geometry).some((path) => path.some(([lng, lat]) => bounds.contains([lat, lng])))));
 }
 
-/** The source that a map names, with links to those that are known; null when it names none. */
-export function attribution(collection) {
-    const text = collection.attribution;
-    if (typeof text !== "string" || !text.trim()) return null;
+/** Returns the nodes of a map's credit: plain text, in which the known sources are links. */
+export function attribution(text) {
     const known = Object.keys(sources);
-    const parts = text.split(new RegExp(`(${known.join("|")})`));
-    return el("span", { class: "attribution" }, ...parts.map((part) => (
-        known.includes(part) ? el("a", { href: sources[part], target: "_blank", rel: "noreferrer" }, part) : part)));
+    return text.split(new RegExp(`(${known.join("|")})`)).filter(Boolean).map((part) => (
+        known.includes(part) ? el("a", { href: sources[part], target: "_blank", rel: "noreferrer" }, part) : part));
 }
 
 function trace(context, view, path) {

@@ -67,12 +67,11 @@ export function canvasLayer(L, { pane, draw, margin = 0, isPixels = false }) {
         });
     }
 
-    /** While the map moves, its pane takes the canvas along as far as the margin reaches. */
-    function follow() {
-        if (zooming) return;
+    /** Whether the map has moved by this share of the margin since the last drawing. Its pane takes the canvas along. */
+    function hasMoved(share) {
         const start = corner(map.getSize());
         const moved = map.containerPointToLayerPoint(start).subtract(drawnCorner);
-        if (Math.abs(moved.x) >= -start.x || Math.abs(moved.y) >= -start.y) redraw();
+        return Math.abs(moved.x) >= -start.x * share || Math.abs(moved.y) >= -start.y * share;
     }
 
     const Layer = L.Layer.extend({
@@ -90,7 +89,9 @@ export function canvasLayer(L, { pane, draw, margin = 0, isPixels = false }) {
         },
         getEvents() {
             return {
-                move: follow,
+                move: () => {
+                    if (!zooming && hasMoved(1)) redraw();
+                },
                 resize: () => place(),
                 viewreset: () => place(),
                 zoomstart: () => {
@@ -100,7 +101,9 @@ export function canvasLayer(L, { pane, draw, margin = 0, isPixels = false }) {
                     zooming = false;
                     place();
                 },
-                moveend: () => place(),
+                moveend: () => {
+                    if (hasMoved(0.5)) place();
+                },
                 zoomanim: (event) => {
                     // The picture is stretched while the zoom runs, as Leaflet does with its own renderers.
                     const start = corner(map.getSize());

@@ -1,36 +1,56 @@
-// What somebody should look at: late and waiting deliveries, lost drones.
+// The open alerts of drones and deliveries.
 
 import { byId, el, setText } from "./dom.js";
-import { age, number, shortId, words } from "./format.js";
+import { age, number, shortId } from "./format.js";
 import { serverNow } from "./api.js";
+import { report, resolved } from "./problems.js";
+import { commandDrone } from "./fleet-commands.js";
+import { alertText } from "./fleet-words.js";
+import { keyedList } from "./keyed-list.js";
 
-/** Alerts that are listed; the rest is a number. */
-const LISTED_MAX = 6;
+/** Alerts that are listed; the heading counts all. */
+const LISTED_MAX = 50;
 
-const titles = {
-    late: "late", waiting: "waits for a drone", battery_empty: "battery empty: fetch it",
-    out_of_reach: "reaches no charge point: fetch it", silent: "does not report",
-    no_fly: "stands in a no-fly area: fetch it",
-};
+/** The kinds that are about a delivery. An alert of any other kind is about a drone, and may name its delivery too. */
+const deliveryKinds = new Set(["late", "waiting", "window_missed"]);
 
-/** Shows the answer of `GET /fleet/alerts`; `onSelect({ droneId, deliveryId })` when one is clicked. */
-export function showAlerts({ count, items }, onSelect) {
-    const list = byId("alerts-list");
-    setText(byId("alerts-count"), count === 0 ? "Nothing needs attention" : `${number(count)} to look at`);
-    byId("alerts").classList.toggle("some", count > 0);
-    const focused = list.contains(document.activeElement) ? document.activeElement.dataset.id : null;
-    list.replaceChildren(...items.slice(0, LISTED_MAX).map((alert) => {
-        const isDrone = alert.delivery_id === null;
-        const id = alert.delivery_id ?? alert.drone_id;
-        const what = isDrone ? alert.drone_id : shortId(alert.delivery_id);
-        const since = age(serverNow() - Date.parse(alert.since));
-        const why = alert.reason ? ` (${words(alert.reason)})` : "";
-        const text = ` ${titles[alert.kind] ?? words(alert.kind)}, ${since}${why}`;
-        return el("li", {}, el("button", {
-            type: "button", title: id + text, data: { id },
-            on: { click: () => onSelect({ droneId: isDrone ? alert.drone_id : null, deliveryId: alert.delivery_id }) },
-        }, el("b", {}, what), text));
-    }));
-    // The buttons are new: whoever was on one with the keyboard stays on it.
-    if (focused) list.querySelector(`[data-id="${CSS.escape(focused)}"]`)?.focus();
+/**
+ * Returns a function that shows a response of `GET /fleet/alerts`. `onSelect({ droneId, deliveryId })` follows a click on an alert,
+ * and `onAcknowledged()` an acknowledgement.
+ */
+export function alertList({ onSelect, onAcknowledged }) {
+    const showRows = keyedList(byId("alerts-list"), (alert) => `${alert.kind} ${alert.drone_id} ${alert.delivery_id}`, makeRow);
+    return ({ count, items }) => {
+        setText(byId("alerts-count"), count === 0 ? "Nothing needs attention" : `${number(count)} to look at`);
+        byId("alerts").classList.toggle("some", count > 0);
+        showRows(items.slice(0, LISTED_MAX));
+    };
+
+    function makeRow() {
+        let target = {};
+        const [subject, text, detail] = [el("b"), el("span"), el("small")];
+        const select = el("button", { type: "button", class: "alert", on: { click: () => onSelect(target) } }, subject, text, detail);
+        const button = el("button", { type: "button", class: "small", on: { click: () => acknowledge(target.droneId) } }, "Acknowledge");
+        return {
+            node: el("li", {}, select, button),
+            fill(alert) {
+                target = deliveryKinds.has(alert.kind) ? { deliveryId: alert.delivery_id } : { droneId: alert.drone_id };
+                setText(subject, target.droneId ?? shortId(target.deliveryId));
+                setText(text, ` ${alertText(alert)}, ${age(serverNow() - Date.parse(alert.since))}`);
+                setText(detail, alert.detail ?? "");
+                select.title = target.droneId ?? target.deliveryId;
+                button.hidden = !alert.needs_acknowledgement;
+            },
+        };
+    }
+
+    async function acknowledge(droneId) {
+        try {
+            await commandDrone(droneId, "acknowledge");
+            onAcknowledged();
+            resolved("acknowledging");
+        } catch (problem) {
+            report("acknowledging", problem);
+        }
+    }
 }

@@ -7,6 +7,9 @@ import { age, duration, nothing, number, parseTime, words } from "./format.js";
 import { deliveryAge, deliveryTone, isOpen } from "./fleet-table.js";
 import { isSilent } from "./fleet-stores.js";
 import { symbolElement } from "./drone-symbols.js";
+import { setUpDroneCommands } from "./fleet-commands.js";
+import { distance } from "./fleet-geometry.js";
+import { alertText, batteryText, reasonText } from "./fleet-words.js";
 
 const svg = "http://www.w3.org/2000/svg";
 
@@ -25,6 +28,7 @@ export class Details {
     #cancel = byId("details-cancel");
     #shown = null;
     #asked = null;
+    #showCommands = setUpDroneCommands();
 
     constructor({ onClose, onChange }) {
         this.#cancel.addEventListener("click", () => this.#cancelDelivery(onChange));
@@ -34,7 +38,6 @@ export class Details {
         });
     }
 
-    /** How much of the map's right side the panel covers, in pixels. */
     get isFollowing() {
         return !this.#panel.hidden && byId("details-follow").checked;
     }
@@ -62,6 +65,7 @@ export class Details {
         if (getComputedStyle(this.#panel).position !== "absolute") this.#panel.scrollIntoView({ block: "nearest" });
     }
 
+    /** How much of the map's right side the panel covers, in pixels. */
     get covered() {
         const isOver = !this.#panel.hidden && getComputedStyle(this.#panel).position === "absolute";
         return isOver ? this.#panel.offsetWidth + 10 : 0;
@@ -111,7 +115,9 @@ export class Details {
         chip.className = `chip drone ${drone.status}`;
         const meter = byId("details-battery");
         meter.value = drone.battery;
-        setText(byId("details-battery-text"), `${number(drone.battery, 1)} %`);
+        meter.hidden = Boolean(drone.battery_unknown);
+        setText(byId("details-battery-text"), batteryText(drone, 1));
+        this.#showCommands(drone);
 
         const list = this.#drone.querySelector("dl");
         this.#set(list, "Flight", drone.speed > 0
@@ -120,7 +126,8 @@ export class Details {
         this.#set(list, "Position", Number.isFinite(lat) ? `${lat.toFixed(5)}, ${lon.toFixed(5)}` : nothing);
         const at = drone.charge_point ?? "yes";
         this.#set(list, "At a charge point", drone.at_charge ? (drone.queued ? `${at}, waits for a place` : at) : null);
-        this.#set(list, "Out of service", drone.fault ? words(drone.fault) : null);
+        this.#set(list, "Out of service", outOfServiceText(drone));
+        this.#set(list, "Alerts", drone.alerts?.map(alertText).join("; ") || null).classList.add("alarm");
         const silent = isSilent(record);
         const seen = this.#set(list, "Last report", `${age(Date.now() - record.seenAt)} ago`);
         seen.classList.toggle("alarm", silent);
@@ -137,6 +144,13 @@ export class Details {
         setText(byId("details-delivery-id"), delivery.id);
         showPhases(delivery);
         const list = this.#delivery.querySelector("dl");
+        const tracking = byId("details-tracking");
+        tracking.hidden = !delivery.tracking_path;
+        if (delivery.tracking_path) tracking.pathname = delivery.tracking_path;
+        this.#set(list, "Reference", delivery.reference ?? null);
+        this.#set(list, "Priority", delivery.priority ?? "normal");
+        this.#set(list, "Reason", delivery.reason ? reasonText(delivery.reason) : null);
+        this.#set(list, "Late", latenessText(delivery)).classList.add("alarm");
         this.#set(list, "Weight", `${number(delivery.weight, 2)} kg`);
         this.#set(list, "Drone", delivery.drone_id ?? nothing);
         this.#set(list, "A to B, direct", kilometres(distance(delivery.origin, delivery.destination)));
@@ -150,10 +164,10 @@ export class Details {
         for (const [name, moment] of [
             ["Created", delivery.timestamp], ["Assigned", delivery.assigned_at], ["Picked up", delivery.picked_up_at],
             ["Delivered", delivery.delivered_at], ["Expected", isOpen(delivery) ? delivery.eta : null],
+            ["Earliest", delivery.earliest], ["Latest", delivery.latest],
         ]) {
             this.#setTime(list, name, moment, delivery.timestamp);
         }
-        this.#set(list, "Reason", delivery.reason ? words(delivery.reason) : null);
     }
 
     /** Sets one line of a list; null takes it away. Returns the value's element. */
@@ -182,9 +196,21 @@ export class Details {
         }
         setTime(field.time, ms);
         const passed = ms - parseTime(start);
-        const isStep = name !== "Created" && name !== "Expected" && passed >= 0;
+        const isStep = ["Assigned", "Picked up", "Delivered"].includes(name) && passed >= 0;
         setText(field.since, isStep ? ` +${duration(passed)}` : "");
     }
+}
+
+function outOfServiceText({ fault, grounded, suspended }) {
+    const causes = new Set([grounded && "grounded", suspended && "suspended", fault && words(fault)].filter(Boolean));
+    return [...causes].join(", ") || null;
+}
+
+/** Returns by how much a delivery has missed its latest time; null if it has not. */
+function latenessText(delivery) {
+    if (!delivery.late) return null;
+    const end = isOpen(delivery) ? serverNow() : parseTime(delivery.delivered_at);
+    return Number.isFinite(end) ? `by ${age(end - parseTime(delivery.latest))}` : "yes";
 }
 
 /** A bar of what the delivery's time went into: waiting, the way to the parcel, the way with it. */
@@ -214,13 +240,4 @@ function kilometres(metres) {
 function compass(degrees) {
     if (!Number.isFinite(degrees)) return "";
     return ["N", "NE", "E", "SE", "S", "SW", "W", "NW"][Math.round((((degrees % 360) + 360) % 360) / 45) % 8];
-}
-
-/** The great-circle distance of two positions in metres (haversine, mean Earth radius). */
-function distance(a, b) {
-    const radians = Math.PI / 180;
-    const lat = Math.sin(((b.lat - a.lat) * radians) / 2);
-    const lon = Math.sin(((b.lon - a.lon) * radians) / 2);
-    const part = lat * lat + Math.cos(a.lat * radians) * Math.cos(b.lat * radians) * lon * lon;
-    return 2 * 6_371_008.8 * Math.asin(Math.min(1, Math.sqrt(part)));
 }

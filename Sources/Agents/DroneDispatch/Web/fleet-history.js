@@ -22,6 +22,8 @@ export class History {
     #live = byId("history-live");
     #moments = [];
     #fleets = new Map();
+    /** The last response. The next one leaves out the city if it is the same, and then shares this one's. */
+    #last = null;
     #timer = null;
     #shown = 0;
     #onShow;
@@ -81,7 +83,10 @@ export class History {
     async #fleet(at) {
         const known = this.#fleets.get(at);
         if (known) return known;
-        const past = await get(`/fleet/history?at=${encodeURIComponent(at)}`);
+        const last = this.#last;
+        const past = await get(`/fleet/history?${new URLSearchParams(last?.city_tag ? { at, known_city: last.city_tag } : { at })}`);
+        if (past.city_tag && !past.city) past.city = last?.city;
+        this.#last = past;
         this.#fleets.set(at, past);
         if (this.#fleets.size > KEPT_MAX) this.#fleets.delete(this.#fleets.keys().next().value);
         return past;

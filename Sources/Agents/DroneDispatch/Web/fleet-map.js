@@ -1,9 +1,10 @@
 // The city on the map: ground, zones, no-fly areas, charge points, the drones, and the selected delivery's line.
 
 import { el, themeColor } from "./dom.js";
-import { graticule } from "./graticule.js";
+import { AreaLayer } from "./area-layer.js";
+import { ClosureSketch } from "./closure-sketch.js";
 import { DroneLayer } from "./drone-layer.js";
-import { attribution, baseMap, hasGround } from "./base-map.js";
+import { MapGround } from "./map-ground.js";
 
 /** Places of the selected drone's trail, at most. */
 const TRAIL_MAX = 1_000;
@@ -12,20 +13,25 @@ const TRAIL_MAX = 1_000;
 const EDGE = 70;
 /** Distance of a zone's name from a charge point, in pixels. */
 const LABEL_GAP = 19;
+/** Overlapping no-fly areas that one popup describes. */
+const POPUP_AREAS_MAX = 20;
 
-/** Panes from the ground up: Leaflet's own vectors are at 400, its markers at 600. */
-const panes = { ground: 210, drones: 640, labels: 645, marks: 650 };
+/** Panes from the ground up: Leaflet's own tiles are at 200, its vectors at 400, its markers at 600. */
+const panes = { grid: 180, drawing: 190, areas: 390, drones: 640, labels: 645, marks: 650 };
 
 /**
- * The map of a city (the answer of `GET /zones`) in an element, over a base map (GeoJSON). A click is first offered to `onPlace(place)`; unless that
- * takes it (true), `onSelect(id or null)` hears of the drone there.
+ * The map of a city (the response of `GET /zones` at `nowMs`) in an element, over a drawing (GeoJSON). A click, or Enter for the
+ * map's middle, is first offered to `onPlace(place)`; unless that takes it (true), `onSelect(id or null)` gets the drone there.
+ * `onDrag` is that of `ClosureSketch`.
  */
 export class FleetMap {
     #L;
     #map;
     #labels = [];
     #city = null;
-    #base = null;
+    #shownCity = null;
+    #bounds = null;
+    #areas;
     #chargePoints = new Map();
     #lines = null;
     #plan = null;
@@ -35,37 +41,27 @@ export class FleetMap {
     /** Whether the map shows what somebody chose, by hand or by a selection. */
     #isMoved = false;
 
-    constructor(L, container, city, base, { onSelect, onPlace, describe }) {
+    constructor(L, container, { city, nowMs, drawing, onSelect, onPlace, onDrag, describe }) {
         this.#L = L;
-        const { min_lat: south, min_lon: west, max_lat: north, max_lon: east } = city.bounds;
-        const bounds = L.latLngBounds([south, west], [north, east]);
         // Leaflet 1.6 answers a tap twice where the browser has pointer events: `tap` is off.
         this.#map = L.map(container, {
             attributionControl: false, zoomSnap: 0.25, zoomDelta: 0.5, maxZoom: 18, tap: false,
-            maxBounds: bounds.pad(0.6),
         });
         for (const [name, level] of Object.entries(panes)) {
             this.#map.createPane(name).style.zIndex = level;
             this.#map.getPane(name).style.pointerEvents = "none";
         }
         L.control.scale({ imperial: false, maxWidth: 140 }).addTo(this.#map);
-        this.#map.setMinZoom(this.#map.getBoundsZoom(bounds) - 1);
-        this.#fit(container, bounds);
+        this.#setBounds(city.bounds);
+        this.#followSize(container);
 
-        if (hasGround(base, bounds)) {
-            container.classList.add("with-ground");
-            const outside = [bounds.pad(4), bounds].map((box) => [
-                box.getNorthWest(), box.getNorthEast(), box.getSouthEast(), box.getSouthWest(),
-            ]);
-            L.polygon(outside, { className: "outside", interactive: false, weight: 1, fillOpacity: 0.5 }).addTo(this.#map);
-        } else {
-            graticule(L, this.#map, "ground", bounds).addTo(this.#map);
-        }
-        this.#base = baseMap(L, this.#map, "ground", base, (view) => this.#takenPlaces(view)).addTo(this.#map);
-        const source = attribution(base);
-        if (source) container.append(source);
+        this.#areas = new AreaLayer(L, "areas");
+        this.#areas.layer.addTo(this.#map);
+        this.ground = new MapGround(L, this.#map, drawing, (view) => this.#takenPlaces(view));
+        this.ground.setBounds(this.#bounds);
         this.#city = L.layerGroup().addTo(this.#map);
-        this.setCity(city);
+        this.setCity(city, nowMs);
+        this.sketch = new ClosureSketch(L, this.#map, onDrag);
         this.#trailLine = L.polyline([], { className: "trail", interactive: false }).addTo(this.#map);
         this.#lines = L.layerGroup().addTo(this.#map);
         this.#plan = L.layerGroup().addTo(this.#map);
@@ -73,38 +69,81 @@ export class FleetMap {
         this.drones.layer.addTo(this.#map);
         this.past = new DroneLayer(L, "drones");
 
-        this.#map.on("click", (event) => {
-            if (onPlace(event.latlng)) return;
-            onSelect(this.#shown.nearest(event.containerPoint)?.drone.id ?? null);
+        const pick = (place) => {
+            if (onPlace(place)) return;
+            const record = this.#shown.nearest(this.#map.latLngToContainerPoint(place));
+            onSelect(record?.drone.id ?? null);
+            if (!record) this.#describeAreas(this.#areas.at(place), place);
+        };
+        this.#map.on("click", ({ latlng }) => pick(latlng));
+        container.addEventListener("keydown", (event) => {
+            if (event.key === "Enter" && event.target === container) pick(this.#map.getCenter());
         });
         this.#hover(container, describe);
         this.#map.on("zoomend", () => this.#fitLabels());
         this.#fitLabels();
     }
 
-    /** Draws the zones, no-fly areas and charge points as they are now. */
-    setCity(city) {
+    /** Draws the zones, no-fly areas and charge points as they are at `nowMs`, and moves to the city if its bounds are new. */
+    setCity(city, nowMs) {
+        if (city === this.#shownCity) return;
+        this.#shownCity = city;
+        if (this.#setBounds(city.bounds)) this.ground.setBounds(this.#bounds);
+        this.#map.closePopup();
         this.#city.clearLayers();
         this.#labels = [];
         this.#chargePoints.clear();
-        this.#addAreas(city);
+        this.#areas.show(city, nowMs);
+        this.#addZones(city);
         for (const point of city.charge_points ?? []) this.#addChargePoint(point);
         this.#fitLabels();
-        this.#base.redraw();
+        this.ground.redraw();
     }
 
-    /** Shows the whole city, also after the window has changed, until somebody moves the map. */
-    #fit(container, bounds) {
-        const fit = () => this.#map.fitBounds(bounds, { animate: false });
-        fit();
+    /** Moves to a no-fly area of the city that is shown, and describes it. */
+    showArea(area) {
+        const entry = this.#areas.entryOf(area);
+        if (!entry) return;
+        const { left, top, right, bottom, room } = entry.shape;
+        const place = (x, y) => this.#map.unproject([x, y], 0);
+        this.#isMoved = true;
+        this.#map.fitBounds([place(left, top), place(right, bottom)], { animate: false, maxZoom: 15, padding: [EDGE, EDGE] });
+        this.#describeAreas([entry], place(room.x, room.y));
+        this.#map.getContainer().scrollIntoView({ block: "nearest" });
+    }
+
+    #describeAreas(entries, place) {
+        if (entries.length === 0) return;
+        const parts = entries.slice(0, POPUP_AREAS_MAX).map((entry) => {
+            const [name, ...facts] = this.#areas.describe(entry);
+            return el("p", {}, el("b", {}, name), ...facts.map((fact) => el("span", {}, fact)));
+        });
+        this.#map.openPopup(el("div", { class: "area-popup", role: "status" }, ...parts), place, { maxWidth: 240, maxHeight: 180 });
+    }
+
+    /** Limits the map to a city's bounds and shows all of it. Returns false if the bounds have not changed. */
+    #setBounds({ min_lat: south, min_lon: west, max_lat: north, max_lon: east }) {
+        const bounds = this.#L.latLngBounds([south, west], [north, east]);
+        if (this.#bounds?.equals(bounds)) return false;
+        this.#bounds = bounds;
+        this.#isMoved = false;
+        // The old limits would pull the view back to the old city.
+        this.#map.setMaxBounds(null).setMinZoom(0);
+        this.#map.fitBounds(bounds, { animate: false });
+        this.#map.setMaxBounds(bounds.pad(0.6)).setMinZoom(this.#map.getZoom() - 1);
+        return true;
+    }
+
+    /** Shows the whole city after the window has changed, until the user moves the map. */
+    #followSize(container) {
         for (const event of ["pointerdown", "wheel", "keydown"]) {
             container.addEventListener(event, () => {
                 this.#isMoved = true;
             }, { passive: true, capture: true });
         }
         new ResizeObserver(() => {
-            this.#map.invalidateSize({ pan: false });
-            if (!this.#isMoved) fit();
+            this.#map.invalidateSize();
+            if (!this.#isMoved) this.#map.fitBounds(this.#bounds, { animate: false });
         }).observe(container);
     }
 
@@ -118,7 +157,7 @@ export class FleetMap {
             const { x, y } = view.project(at);
             return { x, y, half: 10 };
         });
-        return [...names, ...points];
+        return [...names, ...points, ...this.#areas.labels(view)];
     }
 
     /** Says at each charge point how many drones charge there and how many wait: `{ id: { charging, queued } }`, null when it is not known. */
@@ -175,8 +214,8 @@ export class FleetMap {
         this.#trailLine.setLatLngs(this.#trail);
     }
 
-    /** Marks a drone, and draws its delivery: dashed where it still has to go, with both ends. */
-    select(droneId, delivery, position) {
+    /** Marks a drone, and draws its delivery: dashed where it still has to go, with both ends. `route` is a vehicle's present leg. */
+    select(droneId, delivery, position, route) {
         if (this.#trailOf !== droneId) {
             this.#trailOf = droneId;
             this.#trail = [];
@@ -192,7 +231,11 @@ export class FleetMap {
         }
         this.drones.selected = this.past.selected = droneId;
         this.redraw();
-        this.#drawDelivery(delivery, position);
+        this.#drawDelivery(delivery, route ? null : position);
+        if (!route) return;
+        this.#L.polyline(route.map(({ lat, lon }) => [lat, lon]), {
+            color: themeColor("--accent"), weight: 2.5, dashArray: "2 7", interactive: false,
+        }).addTo(this.#lines);
     }
 
     /** Shows where a delivery is to begin and end, as far as that is chosen. */
@@ -226,7 +269,7 @@ export class FleetMap {
         this.#map.panBy(way);
     }
 
-    #addAreas(city) {
+    #addZones(city) {
         const L = this.#L;
         (city.zones ?? []).forEach((zone, index) => {
             const ring = latLngs(zone.polygon);
@@ -234,22 +277,14 @@ export class FleetMap {
             const area = L.polygon(ring, {
                 className: "zone", interactive: false, weight: 1, fillOpacity: [0.03, 0.06, 0.09][index % 3],
             }).addTo(this.#city);
-            this.#label(area, zone.name ?? zone.id, "zone-label");
+            this.#label(area, zone.name ?? zone.id);
         });
-        for (const area of city.no_fly ?? []) {
-            const ring = latLngs(area.polygon ?? area);
-            if (!ring) continue;
-            const shape = L.polygon(ring, {
-                className: "no-fly", interactive: false, weight: 1.5, fillOpacity: 1, fillColor: "url(#no-fly-hatch)",
-            });
-            this.#label(shape.addTo(this.#city), area.name ?? area.id ?? "", "no-fly-label");
-        }
     }
 
-    #label(area, text, className) {
+    #label(area, text) {
         if (!text) return;
         const node = el("span", {}, String(text));
-        const icon = this.#L.divIcon({ className: `map-label ${className}`, html: node, iconSize: [0, 0] });
+        const icon = this.#L.divIcon({ className: "map-label", html: node, iconSize: [0, 0] });
         const at = middle(area);
         this.#L.marker(at, { icon, interactive: false, keyboard: false, pane: "labels" }).addTo(this.#city);
         this.#labels.push({ node, at: this.#L.latLng(at), shift: 0, bounds: area.getBounds() });
@@ -304,20 +339,21 @@ export class FleetMap {
         this.#stop(to, "B", "Destination", this.#lines);
     }
 
-    /** A small note beside the pointer, and the hand over a drone. */
+    /** A small note beside the pointer over a drone or a no-fly area, and the hand over a drone. */
     #hover(container, describe) {
         const note = el("div", { class: "drone-note", hidden: true });
         container.append(note);
         let frame = null;
-        this.#map.on("mousemove", ({ containerPoint }) => {
+        this.#map.on("mousemove", ({ containerPoint, latlng }) => {
             if (frame !== null || this.#map.dragging.moving()) return;
             frame = requestAnimationFrame(() => {
                 frame = null;
                 const record = this.#shown.nearest(containerPoint);
                 container.classList.toggle("over-drone", record !== null);
-                note.hidden = record === null;
-                if (!record) return;
-                note.textContent = describe(record);
+                const [area] = record ? [] : this.#areas.at(latlng);
+                note.hidden = !record && !area;
+                if (note.hidden) return;
+                note.textContent = record ? describe(record) : this.#areas.describe(area).join("\n");
                 note.style.transform = `translate(${containerPoint.x + 14}px, ${containerPoint.y + 12}px)`;
             });
         });

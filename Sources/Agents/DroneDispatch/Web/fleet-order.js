@@ -2,6 +2,7 @@
 
 import { byId, el, setText } from "./dom.js";
 import { call } from "./api.js";
+import { parsePlace, placeText, randomKey, refusalText } from "./fleet-forms.js";
 
 /**
  * The form beside the map. `onChange(origin, destination)` shows the places that are chosen so far, null for none;
@@ -42,7 +43,7 @@ export class OrderForm {
     take({ lat, lng }) {
         const { origin, destination } = this.#form.elements;
         const field = parsePlace(origin.value) ? destination : origin;
-        field.value = `${lat.toFixed(5)}, ${lng.toFixed(5)}`;
+        field.value = placeText({ lat, lon: lng });
         this.#changed();
     }
 
@@ -99,8 +100,7 @@ export class OrderForm {
             this.close();
             this.#onPlaced(body);
         } catch (problem) {
-            const fields = (problem.fields ?? []).map(({ name, reason }) => `${name}: ${reason}`);
-            this.#say(fields.length > 0 ? fields.join("; ") : problem.message, true);
+            this.#say(refusalText(problem), true);
         } finally {
             submit.disabled = false;
         }
@@ -121,17 +121,4 @@ function termFields() {
         ["Pick up after", el("input", { name: "earliest", type: "datetime-local" })],
         ["Deliver by", el("input", { name: "latest", type: "datetime-local" })],
     ].map(([title, input]) => el("label", {}, title, input));
-}
-
-/** A place written as latitude and longitude in degrees; null for anything else. */
-function parsePlace(text) {
-    const parts = text.trim().split(/[\s,;]+/);
-    const [lat, lon] = parts.map(Number);
-    const isPlace = parts.length === 2 && Math.abs(lat) <= 90 && Math.abs(lon) <= 180;
-    return isPlace ? { lat, lon } : null;
-}
-
-/** A text that nobody else has. Pages without encryption have no `randomUUID`. */
-function randomKey() {
-    return Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => byte.toString(16).padStart(2, "0")).join("");
 }

@@ -24,11 +24,12 @@ export function fleetTile() {
         const byStatus = Object.fromEntries(statusOrder.map((status) => [status, 0]));
         const byType = Object.fromEntries(droneTypes.map((type) => [type, 0]));
         const now = Date.now();
-        let silent = 0;
+        let [silent, grounded] = [0, 0];
         for (const record of records.values()) {
             byStatus[record.drone.status] += 1;
             byType[record.drone.type] += 1;
             if (isSilent(record, now)) silent += 1;
+            if (record.drone.grounded) grounded += 1;
         }
         setText(byId("fleet-total"), number(records.size));
         for (const [status, { segment, count }] of parts) {
@@ -38,8 +39,9 @@ export function fleetTile() {
         }
         setText(byId("fleet-types"), droneTypes.map((type) => `${number(byType[type])} ${type}`).join(" · "));
         const note = byId("fleet-silent");
-        note.hidden = silent === 0;
-        setText(note, `${number(silent)} busy and silent for over 15 s`);
+        const notes = [[silent, "busy and silent for over 15 s"], [grounded, "grounded or recalled"]].filter(([count]) => count > 0);
+        note.hidden = notes.length === 0;
+        setText(note, notes.map(([count, text]) => `${number(count)} ${text}`).join(" · "));
         setData(document.body, "drones", records.size);
     };
 }

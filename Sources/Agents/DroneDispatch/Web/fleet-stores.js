@@ -59,9 +59,10 @@ export function isSilent({ drone, seenAt }, now = Date.now()) {
     return drone.status === "busy" && now - seenAt > SILENT_AFTER_MS;
 }
 
-/** The newest deliveries of one status (or of all, when it is ""), newest first. */
+/** The newest deliveries of one status and one reference (each "" for any), newest first. */
 export class DeliveryStore {
     status = "";
+    reference = "";
     /** False until the list for the chosen status has been read. */
     isLoaded = false;
     /** True when there are older deliveries than those listed. */
@@ -79,13 +80,19 @@ export class DeliveryStore {
         return this.#items.size;
     }
 
+    /** The filter as parameters of `GET /deliveries` and of its CSV export. */
+    get query() {
+        return new URLSearchParams(Object.entries({ status: this.status, reference: this.reference }).filter(([, value]) => value));
+    }
+
     get(id) {
         return this.#items.get(id);
     }
 
-    /** Chooses another status: the list is empty until `load` has read it. */
-    choose(status) {
+    /** Chooses another filter: the list is empty until `load` has read it. */
+    choose({ status, reference }) {
         this.status = status;
+        this.reference = reference;
         this.isLoaded = false;
         this.hasOlder = false;
         this.#items.clear();
@@ -102,14 +109,13 @@ export class DeliveryStore {
     }
 
     async load() {
-        const status = this.status;
+        const { status, reference, query } = this;
         const touched = new Map();
         this.#touched = touched;
-        const query = new URLSearchParams({ limit: String(DELIVERIES_MAX) });
-        if (status) query.set("status", status);
+        query.set("limit", String(DELIVERIES_MAX));
         const { items, next_cursor: next } = await get(`/deliveries?${query}`);
         if (this.#touched === touched) this.#touched = null;
-        if (status !== this.status) return;
+        if (status !== this.status || reference !== this.reference) return;
         this.#items.clear();
         for (const delivery of items) this.#items.set(delivery.id, delivery);
         for (const delivery of touched.values()) {
@@ -127,6 +133,7 @@ export class DeliveryStore {
     }
 
     #put(delivery) {
+        if (this.reference && delivery.reference !== this.reference) return;
         if (!this.status || delivery.status === this.status) {
             this.#items.set(delivery.id, delivery);
         } else if (this.#items.delete(delivery.id) && this.hasOlder) {

@@ -3,6 +3,7 @@
 import { byId, el, setData, setText, setTime } from "./dom.js";
 import { age, duration, localTime, nothing, number, parseTime, shortId, utcTime, words } from "./format.js";
 import { serverNow } from "./api.js";
+import { reasonText, windowText } from "./fleet-words.js";
 
 export const deliveryStatuses = ["pending", "assigned", "in_flight", "delivered", "cancelled", "failed"];
 
@@ -10,6 +11,8 @@ export const deliveryStatuses = ["pending", "assigned", "in_flight", "delivered"
 export const deliveryTone = {
     pending: "warn", assigned: "info", in_flight: "info", delivered: "good", cancelled: "", failed: "bad",
 };
+
+const priorityTone = { high: "info", urgent: "warn" };
 
 /** True while something is still to happen to a delivery. */
 export function isOpen(delivery) {
@@ -35,9 +38,15 @@ export class DeliveryTable {
         this.#onSelect = onSelect;
         const filter = byId("delivery-filter");
         for (const status of ["", ...deliveryStatuses]) {
-            filter.append(el("option", { value: status }, status ? words(status) : "all"));
+            filter.append(el("option", { value: status }, status ? words(status) : "any status"));
         }
-        filter.addEventListener("change", () => onFilter(filter.value));
+        const reference = byId("delivery-reference");
+        const applyFilter = () => onFilter({ status: filter.value, reference: reference.value.trim() });
+        filter.addEventListener("change", applyFilter);
+        reference.addEventListener("change", applyFilter);
+        reference.addEventListener("input", () => {
+            if (!reference.value) applyFilter();
+        });
         setInterval(() => this.#tick(), 1_000);
     }
 
@@ -66,6 +75,7 @@ export class DeliveryTable {
         empty.hidden = deliveries.length > 0;
         setText(empty, emptyText(this.#store));
         setText(byId("delivery-count"), countText(this.#store));
+        byId("delivery-export").search = this.#store.query;
         setData(document.body, "deliveries", this.#rows.size);
     }
 
@@ -86,6 +96,7 @@ export class DeliveryTable {
 
 function emptyText(store) {
     if (!store.isLoaded) return "Loading deliveries…";
+    if (store.reference) return `No ${store.status ? `${words(store.status)} ` : ""}delivery has the reference “${store.reference}”.`;
     if (store.status) return `No delivery is ${words(store.status)} now.`;
     return "No deliveries yet. They appear here as soon as they are placed.";
 }
@@ -103,6 +114,7 @@ function makeRow(delivery, onSelect) {
         delivery: null,
         status: el("span", { class: "chip" }),
         open: el("button", { type: "button", class: "link", "aria-pressed": "false", on: { click: select } }),
+        terms: el("span", { class: "terms" }),
         weight: cell("Weight", "n weight"),
         drone: cell("Drone", "drone"),
         age: cell("Age", "n age"),
@@ -113,7 +125,8 @@ function makeRow(delivery, onSelect) {
     };
     row.node = el(
         "tr", { role: "row", data: { id: delivery.id } },
-        cell("Status", "status", row.status), cell("Delivery", "id", row.open), row.weight, row.drone, row.age,
+        cell("Status", "status", row.status), cell("Delivery", "id", row.open, row.terms),
+        row.weight, row.drone, row.age,
         cell("Created", "n step", row.created), cell("Assigned", "n step", row.assigned),
         cell("Picked up", "n step", row.picked), cell("Delivered", "n step", row.delivered));
     return row;
@@ -124,14 +137,26 @@ function fill(row, delivery) {
     setData(row.node, "status", delivery.status);
     setText(row.status, words(delivery.status));
     row.status.className = `chip ${deliveryTone[delivery.status] ?? ""}`;
-    row.status.title = delivery.reason ?? "";
-    setText(row.open, shortId(delivery.id));
-    row.open.title = `Show delivery ${delivery.id}`;
+    row.status.title = reasonText(delivery.reason ?? "");
+    setText(row.open, delivery.reference ?? shortId(delivery.id));
+    row.open.title = `Show delivery ${delivery.reference ?? delivery.id}`;
+    row.terms.replaceChildren(...termChips(delivery));
     setText(row.weight, `${number(delivery.weight, 2)} kg`);
     setText(row.drone, delivery.drone_id ? shortId(delivery.drone_id) : nothing);
     row.drone.title = delivery.drone_id ?? "";
     setTime(row.created, delivery.timestamp);
     fillTimes(row, delivery);
+}
+
+/** Returns chips for a priority other than normal, for lateness, and for the time window of an open delivery. */
+function termChips(delivery) {
+    const { priority = "normal", late } = delivery;
+    const chip = (text, tone = "") => el("span", { class: `chip ${tone}` }, text);
+    return [
+        priority !== "normal" && chip(priority, priorityTone[priority]),
+        late && chip("late", "bad"),
+        isOpen(delivery) && el("span", { class: "muted" }, windowText(delivery)),
+    ].filter(Boolean);
 }
 
 function fillTimes(row, delivery) {

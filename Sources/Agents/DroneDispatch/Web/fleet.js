@@ -1,8 +1,8 @@
 // The fleet's page: brings the stores, the stream, the map, the table and the statistics together.
 
 import { byId, el, onThemeChange, setData, setText, throttled } from "./dom.js";
-import { number, words } from "./format.js";
-import { get, gateway, session } from "./api.js";
+import { words } from "./format.js";
+import { get, gateway, serverNow, session } from "./api.js";
 import { EventStream } from "./sse.js";
 import { poll } from "./poll.js";
 import { report, resolved } from "./problems.js";
@@ -20,23 +20,28 @@ import { fleetTile, pastStats, showStats } from "./fleet-statistics.js";
 import { droneStatuses, droneTypes, symbolElement } from "./drone-symbols.js";
 import { History, MOMENTS_EVERY_MS } from "./fleet-history.js";
 import { FleetCharts } from "./fleet-charts.js";
-import { showAlerts } from "./fleet-alerts.js";
+import { alertList } from "./fleet-alerts.js";
+import { cityReader, noFlyAreas } from "./fleet-city.js";
+import { setUpFleetCommands } from "./fleet-commands.js";
+import { setUpSearch } from "./fleet-search.js";
+import { batteryText } from "./fleet-words.js";
+import { ClosureForm } from "./closure-form.js";
+import { closureList } from "./closure-list.js";
 
 /** How often the statistics are asked for; and how often the lists are read again, in case an event was lost (ms). */
 const STATS_EVERY_MS = 3_000;
 const LISTS_EVERY_MS = 60_000;
-/** How often the city is looked at, which may change while the fleet flies, and what needs attention (ms). */
+/** How often the city and the alerts are read without an event that announces a change (ms). */
 const CITY_EVERY_MS = 5_000;
 /** The selected drone's past is read again after this time (ms). */
 const TRAIL_EVERY_MS = 30_000;
 /** The statistics and the table change at most this often, and the selected one's details; the map by itself (ms). */
 const RENDER_EVERY_MS = 1_000;
 const DETAILS_EVERY_MS = 100;
-/** Names offered while one types in the search field. */
-const SUGGESTIONS_MAX = 20;
 
 let map = null;
 let city = null;
+let tiles = null;
 /** Classes and states of drones that the map leaves out. */
 const hidden = new Set();
 /** Counts the stream's connections: a list is current when it was read since the last one began. */
@@ -79,7 +84,7 @@ const history = new History({
         setData(document.body, "time", past ? "past" : "live");
         for (const note of document.querySelectorAll(".window")) setText(note, past ? "in that minute" : "over the last 5 min");
         map?.showPast(past?.items);
-        map?.setCity(past?.city ?? city);
+        map?.setCity(past?.city ?? city, past?.city ? Date.parse(past.at) : serverNow());
         if (past) {
             updateFleetTile(new Map(past.items.map((drone) => [drone.id, { drone, seenAt: Infinity }])));
             showStats(pastStats(past, charts.minuteOf(Date.parse(past.at))));
@@ -102,13 +107,29 @@ const order = new OrderForm({
         selection.refresh();
     },
 });
+const closureForm = new ClosureForm({
+    onChange: (draft) => map?.sketch.show(draft),
+    onClosed: () => cityPoll.now(),
+});
+// A form takes the clicks on the map and needs it uncovered, so it closes the other form and the details.
+for (const [opener, other] of [["order-open", closureForm], ["closure-open", order]]) {
+    byId(opener).addEventListener("click", () => {
+        other.close();
+        selection.clear();
+    });
+}
+const showClosures = closureList({ onSelect: (area) => map?.showArea(area), onReopened: () => cityPoll.now() });
+const showAlerts = alertList({
+    onSelect: ({ droneId, deliveryId }) => (droneId ? showDrone(droneId) : selection.selectDeliveryId(deliveryId)),
+    onAcknowledged: () => alertsPoll.now(),
+});
 const table = new DeliveryTable(deliveries, {
     onSelect: (delivery) => {
         selection.selectDelivery(delivery);
         reveal(drones.records.get(selection.droneId)?.drone.position ?? delivery.origin);
     },
-    onFilter: (status) => {
-        deliveries.choose(status);
+    onFilter: (filter) => {
+        deliveries.choose(filter);
         table.render();
         deliveriesPoll.now();
     },
@@ -133,12 +154,17 @@ const renderSelection = throttled(DETAILS_EVERY_MS, () => {
     const carried = delivery && record?.drone.delivery_id === delivery.id;
     details.show(record, delivery);
     table.mark(selection.deliveryId);
-    map?.select(selection.droneId, delivery, carried || !delivery ? record?.drone.position : null);
+    const route = record?.drone.route?.length > 1 ? record.drone.route : null;
+    map?.select(selection.droneId, delivery, carried || !delivery ? record?.drone.position : null, route);
 });
 
 setUpSignIn();
 setUpLegend();
-setUpSearch();
+setUpSearch(() => [
+    ...allDrones().map(({ id, type, status }) => ({ name: id, note: `${type}, ${words(status)}`, choose: () => showDrone(id) })),
+    ...noFlyAreas(city).map((area) => ({ name: area.name || area.id, note: "no-fly area", choose: () => map?.showArea(area) })),
+]);
+setUpFleetCommands(allDrones);
 setUpHealth();
 
 const stream = new EventStream("/fleet/stream", {
@@ -148,6 +174,10 @@ const stream = new EventStream("/fleet/stream", {
         } else if (name === "delivery") {
             deliveries.apply(document);
             selection.followDelivery(document);
+        } else if (name === "city") {
+            cityPoll.now();
+        } else if (name === "alert") {
+            readAlertsSoon();
         } else if (name === "reset") {
             readLists();
         }
@@ -187,10 +217,25 @@ poll("statistics", STATS_EVERY_MS, async () => {
 
 poll("history", MOMENTS_EVERY_MS, () => history.refresh());
 poll("service levels", MOMENTS_EVERY_MS, async () => charts.showMinutes((await get("/fleet/service-levels")).items));
-poll("alerts", CITY_EVERY_MS, async () => showAlerts(await get("/fleet/alerts"), ({ droneId, deliveryId }) => {
-    if (droneId) selection.selectDrone(droneId);
-    else selection.selectDeliveryId(deliveryId);
-}));
+const alertsPoll = poll("alerts", CITY_EVERY_MS, async () => showAlerts(await get("/fleet/alerts")));
+const readAlertsSoon = throttled(RENDER_EVERY_MS, () => alertsPoll.now());
+const readCity = cityReader();
+let announceCity;
+const firstCity = new Promise((resolve) => {
+    announceCity = resolve;
+});
+const cityPoll = poll("city", CITY_EVERY_MS, async () => {
+    const found = await readCity();
+    if (found === city) return;
+    city = found;
+    announceCity();
+    showClosures(city);
+    if (!history.isLookingBack) map?.setCity(city, serverNow());
+});
+poll("map tiles", LISTS_EVERY_MS, async () => {
+    tiles = await get("/fleet/tiles");
+    map?.ground.setTiles(tiles);
+});
 setInterval(() => { if (selection.droneId) readTrail(); }, TRAIL_EVERY_MS);
 
 /** Reads where the selected drone was, for the map and for its battery's line. */
@@ -228,6 +273,15 @@ function take(delivery) {
     selection.followDelivery(delivery);
 }
 
+function allDrones() {
+    return Array.from(drones.records.values(), ({ drone }) => drone);
+}
+
+function showDrone(id) {
+    selection.selectDrone(id);
+    reveal(drones.records.get(id)?.drone.position);
+}
+
 function readLists() {
     dronesPoll.now();
     deliveriesPoll.now();
@@ -255,26 +309,29 @@ setInterval(() => {
 onThemeChange(renderSelection);
 
 const place = byId("map");
-const [L, firstCity, base] = await Promise.all([
+const [L, drawing] = await Promise.all([
     loadLibrary({
         part: "map", name: "L", packageName: "libjs-leaflet", place,
         addresses: ["/lib/leaflet/leaflet.min.js", "/lib/leaflet/leaflet.js"],
     }),
-    readCity(),
     get("/fleet/base-map").catch(() => ({})),
+    firstCity,
 ]);
-city = firstCity;
 if (L) {
     place.replaceChildren();
     try {
-        map = new FleetMap(L, place, city, base, {
+        map = new FleetMap(L, place, {
+            city, nowMs: serverNow(), drawing,
             onSelect: (id) => (id ? selection.selectDrone(id) : selection.clear()),
             onPlace: (place) => {
-                if (order.isOpen) order.take(place);
-                return order.isOpen;
+                const form = [order, closureForm].find(({ isOpen }) => isOpen);
+                form?.take(place);
+                return form !== undefined;
             },
-            describe: ({ drone }) => `${drone.id} · ${drone.type} · ${drone.status} · ${number(drone.battery)} %`,
+            onDrag: (index, place) => closureForm.movePoint(index, place),
+            describe: ({ drone }) => `${drone.id} · ${drone.type} · ${drone.status} · ${batteryText(drone)}`,
         });
+        map.ground.setTiles(tiles);
         map.drones.hidden = hidden;
         for (const record of drones.records.values()) map.drones.update(record);
         map.showQueues(queues());
@@ -286,31 +343,11 @@ if (L) {
 setData(document.body, "map", map ? "drawn" : "missing");
 selection.readAddress();
 addEventListener("hashchange", () => selection.readAddress());
-poll("city", CITY_EVERY_MS, async () => {
-    const found = await get("/zones");
-    if (JSON.stringify(found) === JSON.stringify(city)) return;
-    city = found;
-    if (!history.isLookingBack) map?.setCity(city);
-});
 
 function mapNote(state) {
     if (state === "stale") return "Not live: positions are from when the connection was lost.";
     if (document.body.dataset.time === "past") return "The fleet as it was.";
     return state === "live" && drones.records.size === 0 ? "No drones yet." : "";
-}
-
-/** The city; asked for until it comes. */
-async function readCity() {
-    for (let wait = 1_000; ; wait = Math.min(15_000, wait * 2)) {
-        try {
-            const city = await get("/zones");
-            resolved("city");
-            return city;
-        } catch (problem) {
-            report("city", problem);
-            await new Promise((resume) => setTimeout(resume, problem.retryAfterMs ?? wait));
-        }
-    }
 }
 
 function setUpLegend() {
@@ -332,34 +369,6 @@ function setUpLegend() {
     for (const status of droneStatuses.toReversed()) {
         legend.append(filter(status, el("span", { class: `state ${status}` })));
     }
-    legend.append(el("li", { class: "key charge" }, "charge point"), el("li", { class: "key hatch" }, "no-fly area"));
-}
-
-function setUpSearch() {
-    const field = byId("search");
-    const list = byId("search-list");
-    const find = () => {
-        const text = field.value.trim().toLowerCase();
-        if (!text) return [];
-        const found = [];
-        for (const { drone } of drones.records.values()) {
-            if (drone.id.toLowerCase() === text) return [drone];
-            if (found.length < SUGGESTIONS_MAX && drone.id.toLowerCase().includes(text)) found.push(drone);
-        }
-        return found;
-    };
-    field.addEventListener("input", () => {
-        field.setCustomValidity("");
-        list.replaceChildren(...find().map((drone) => (
-            el("option", { value: drone.id }, `${drone.type}, ${words(drone.status)}`))));
-    });
-    byId("search-form").addEventListener("submit", (event) => {
-        event.preventDefault();
-        const [drone] = find();
-        field.setCustomValidity(drone ? "" : "No drone has this in its name.");
-        field.reportValidity();
-        if (!drone) return;
-        selection.selectDrone(drone.id);
-        reveal(drone.position);
-    });
+    const keys = { charge: "charge point", hatch: "no-fly area", "hatch closure": "closure", upcoming: "not yet active" };
+    for (const [kind, text] of Object.entries(keys)) legend.append(el("li", { class: `key ${kind}` }, text));
 }

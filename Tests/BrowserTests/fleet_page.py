@@ -1,0 +1,147 @@
+#!/usr/bin/env python3
+"""Uses the fleet's page as an operator does.
+
+    fleet_page.py http://127.0.0.1:8080
+
+The cluster must have the default city and no orders, and the gateway's --tiles must name a free port of 127.0.0.1, on which
+this script serves tiles. Exits 1 with the first thing that does not hold.
+"""
+
+import http.server
+import json
+import sys
+import threading
+import urllib.parse
+import urllib.request
+from datetime import UTC, datetime, timedelta
+
+from browser import Browser
+from dashboards import is_fault
+
+URL = sys.argv[1]
+MARKUP = "<b>Fire</b> & smoke"
+CENTRE, AIRPORT = {"lat": 41.9, "lon": 12.49}, {"lat": 41.8, "lon": 12.595}
+
+
+class Tiles(http.server.BaseHTTPRequestHandler):
+    """Serves one picture as every tile, but like a public server only to requests with a referrer."""
+
+    is_down = True
+
+    def do_GET(self):
+        self.send_response(503 if Tiles.is_down or "Referer" not in self.headers else 200)
+        self.send_header("Content-Type", "image/svg+xml")
+        self.end_headers()
+        self.wfile.write(b'<svg xmlns="http://www.w3.org/2000/svg" width="256" height="256"/>')
+
+    def log_message(self, *_):
+        pass
+
+
+def call(method, path, body=None):
+    data = json.dumps(body).encode() if body else None
+    request = urllib.request.Request(URL + path, data, {"Content-Type": "application/json"}, method=method)
+    with urllib.request.urlopen(request) as response:
+        return json.load(response)
+
+
+def in_hours(hours):
+    return (datetime.now(UTC) + timedelta(hours=hours)).isoformat(timespec="seconds")
+
+
+def expect_text(selector, part):
+    page.expect(f"{selector} with {part!r}", lambda: next((part for text in page.texts(selector) if part in text), page.texts(selector)), part)
+
+
+def press(selector):
+    page.on(selector, "click()")
+
+
+def click_map(*points):
+    # The map takes a frame to make room for a form.
+    page.evaluate("new Promise((resume) => requestAnimationFrame(() => requestAnimationFrame(resume)))")
+    box = page.on("#map", "getBoundingClientRect().toJSON()")
+    for x, y in points:
+        page.click(box["x"] + x * box["width"], box["y"] + y * box["height"])
+
+
+def check_tiles():
+    with urllib.request.urlopen(URL + "/dashboard") as response:
+        page.expect("the policy", lambda: f"img-src 'self' data: http://{server.netloc};" in response.headers["Content-Security-Policy"], True)
+    expect_text("#tiles-warning", f"{server.netloc} did not load")
+    Tiles.is_down = False
+    press(".leaflet-control-zoom-in")
+    page.expect("tiles are shown", lambda: bool(page.texts(".leaflet-tile-loaded")), True)
+    page.expect("the warning", lambda: page.texts("#tiles-warning"), [""])
+    expect_text(".attribution", "<i>Tiles</i>")
+
+
+def check_closures():
+    press("#closure-open")
+    press("#closure [value=polygon]")
+    page.enter("#closure [name=name]", MARKUP)
+    click_map((0.6, 0.3), (0.8, 0.55), (0.8, 0.3), (0.6, 0.5))
+    press("#closure-submit")
+    expect_text("#closure-message.alarm", "crosses itself")
+    press("#closure [value=circle]")
+    click_map((0.7, 0.5), (0.75, 0.5))
+    press("#closure-submit")
+    page.expect("the closures", lambda: page.texts("#closures-list .link"), [MARKUP])
+    click_map((0.72, 0.5))
+    expect_text(".area-popup", MARKUP)
+
+    press("#closures-list .small")
+    press("#confirm [value=yes]")
+    page.expect("the closures after reopening", lambda: page.texts("#closures-list .link"), [])
+    call("POST", "/fleet/closures", {"name": "Parade", "center": CENTRE, "radius": 300, "start": in_hours(2), "end": in_hours(3)})
+    expect_text("#closures-list", "Parade")
+    press("#closures-list .link")
+    expect_text(".area-popup", "not yet active")
+
+
+def check_vehicles():
+    def grounded():
+        return {drone.get("grounded", False) for drone in call("GET", "/drones")["items"]}
+
+    call("PUT", "/drones/stray", {"type": "light", "position": CENTRE, "battery": 80})
+    call("POST", "/drones/stray/telemetry", {"position": AIRPORT, "altitude": 50, "battery": -1})
+    expect_text("#alerts-list", "stray is in a no-fly area")
+    press('#alerts-list .alert[title="stray"]')
+    expect_text("#details-battery-text", "unknown")
+    press("#drone-commands [data-command=ground]")
+    page.expect("whether the vehicle is grounded", lambda: call("GET", "/drones/stray").get("grounded"), True)
+    for command, answer, wanted in [("resume", "no", {True, False}), ("recall", "yes", {True}), ("resume", "yes", {False})]:
+        press(f"#fleet-commands [data-command={command}]")
+        press(f"#confirm [value={answer}]")
+        page.expect("the dialog", lambda: page.texts("#confirm"), [])
+        page.expect(f"the drones' `grounded` after {answer} to {command}", grounded, wanted)
+
+
+def check_orders():
+    order = {"origin": {"lat": 41.88, "lon": 12.47}, "destination": {"lat": 41.89, "lon": 12.46}, "weight": 1}
+    call("POST", "/deliveries", order)
+    placed = call("POST", "/deliveries", {**order, "reference": MARKUP, "priority": "urgent", "earliest": in_hours(1)})
+    page.enter("#delivery-reference", MARKUP)
+    page.expect("the filtered table", lambda: page.texts("#delivery-rows .link"), [MARKUP])
+    expect_text("#delivery-rows .terms", "urgent")
+    press("#delivery-rows .link")
+    expect_text("#details-delivery-list", "its earliest time has not come")
+    page.expect("the tracking link", lambda: page.on("#details-tracking", "href"), URL + placed["tracking_path"])
+    export = page.evaluate("fetch(document.querySelector('#delivery-export').href).then((response) => response.text())")
+    page.expect("the lines of the export", lambda: len(export.splitlines()), 2)
+
+
+server = urllib.parse.urlsplit(call("GET", "/fleet/tiles")["url"])
+threading.Thread(target=http.server.ThreadingHTTPServer(("127.0.0.1", server.port), Tiles).serve_forever, daemon=True).start()
+with Browser(1400, 900) as page:
+    page.open(URL + "/dashboard")
+    check_tiles()
+    check_closures()
+    check_vehicles()
+    check_orders()
+    faults = list(filter(is_fault, page.messages))
+with Browser(390, 800) as page:
+    page.open(URL + "/dashboard")
+    expect_text("#connection-label", "Live")
+    page.expect("the map is on a phone's first screen", lambda: page.on("#map", "getBoundingClientRect().bottom <= 800"), True)
+sys.exit("\n".join(faults) or None)
