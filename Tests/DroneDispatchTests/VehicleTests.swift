@@ -1,3 +1,4 @@
+import ApplicationKit
 import ApplicationTestKit
 import DroneDispatch
 import DroneDispatchRules
@@ -96,6 +97,62 @@ struct VehicleTests {
         let wish = WaitingDelivery(DeliveryDemand(released), refusedBy: released.refusedBy)
         #expect(rule.match([wish], among: [vehicle()], free: [0]) == [nil])
         #expect(rule.match([wish], among: [vehicle(), vehicle("w")], free: [0, 1]).first??.index == 1)
+    }
+
+    @Test func aVehicleShortOfEnergyReleasesItsDeliveryAndItsAlertIsPublishedOnce() async throws {
+        let cluster = MemoryCluster()
+        let (fleet, delivery) = try await withMission(cluster, TestClock())
+        var report = VehicleReport(position: place, battery: 4)
+        report.altitudeM = 60
+        for _ in 0..<3 { _ = try await fleet.report("v", [report]) }
+        let released = try #require(try await fleet.delivery(delivery.id)).value
+        #expect(released.status == .pending && released.reason == "low_energy" && released.refusedBy.isEmpty)
+        #expect(try await fleet.openAlerts().map(\.alert.kind) == [.lowEnergy])
+        report.isAtCharge = true
+        _ = try await fleet.report("v", [report])
+        let events = try cluster.records(FleetNames.fleetAlerts).map {
+            try StoredJSON.decode(AlertDocument.self, from: $0.value, key: "")
+        }
+        #expect(events.map { $0.clearedAtMs != nil } == [false, true] && Set(events.map(\.id)).count == 1)
+        #expect(events.first?.alert.deliveryID == delivery.id)
+    }
+
+    @Test func aLostLinkRaisesAnAlertAndIsNoSignOfLife() async throws {
+        let (fleet, _) = try await withMission(MemoryCluster(), TestClock())
+        let before = try #require(try await fleet.drone("v")).value
+        var report = VehicleReport(position: City.rome.chargePoints[0].position, battery: nil)
+        report.isLinkLost = true
+        let lost = try await fleet.report("v", [report]).value
+        #expect(lost.has(.silent) && lost.mission == before.mission)
+        #expect(lost.updatedAtMs == before.updatedAtMs && lost.position == before.position)
+    }
+
+    @Test(arguments: [DroneCommand.ground, .recall])
+    func aCommandToAllTakesSimulatedDronesOutOfServiceUntilTheyResume(command: DroneCommand) async throws {
+        let (agents, cluster) = (FleetAgentTests(), MemoryCluster())
+        let (fleet, dispatcher) = (agents.store(cluster, "gateway"), agents.dispatcher(cluster, "dispatcher"))
+        let simulator = agents.simulator(cluster, "sim", drones: 6)
+        let work = [Task { await dispatcher.run() }, Task { await simulator.run() }]
+        defer { for task in work { task.cancel() } }
+        for demand in agents.demands(12, seed: 3) { _ = try await fleet.createDelivery(demand) }
+        #expect(try await eventually { try await fleet.drones().contains { $0.value.altitudeM > 0 } })
+        #expect(try await fleet.command(command, to: nil).changed == 6)
+        let haveLanded = try await eventually {
+            try await fleet.drones().map(\.value).allSatisfy {
+                $0.status == .inactive && $0.fault == .grounded && $0.altitudeM == 0
+                    && (command == .ground || $0.isAtCharge)
+            }
+        }
+        #expect(haveLanded)
+        let outcome = try await fleet.command(command, to: ["d00001", "none"])
+        #expect(outcome.drones == 1 && outcome.changed == 0 && outcome.missing == ["none"])
+        #expect(try await fleet.command(.resume, to: nil).changed == 6)
+        let areOver = try await eventually {
+            try await fleet.deliveries().deliveries.map(\.value).allSatisfy {
+                $0.status == .delivered || (command == .ground && $0.status == .failed && $0.reason == "grounded")
+            }
+        }
+        #expect(areOver)
     }
 
     @Test func lateReportsAreOfThePast() async throws {

@@ -150,7 +150,7 @@ def main() -> None:
             event(mission, "picked_up")
         elif stop["action"] == "drop_off":
             done += event(mission, "delivered")
-        else:
+        elif stop["action"] == "charge":
             vehicle.battery = 100.0
             gateway.call("POST", f"{path}/telemetry", {**vehicle.report(), "at_charge": True})
     # Out of service: what it was given meanwhile goes to another, and nobody sends it an order any more.

@@ -8,7 +8,7 @@ import WireTransport
 /// `stormo fleet`: the drones, their city and their energy.
 struct FleetCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "fleet", abstract: "Look at the fleet, reset it, change its city, fit its energy model.",
+        commandName: "fleet", abstract: "Watch and command the fleet, change its city, fit its energy model.",
         subcommands: DroneDispatchApplication.features.flatMap { $0.fleetCommands })
 
     struct Drones: AsyncParsableCommand {
@@ -29,17 +29,19 @@ struct FleetCommand: AsyncParsableCommand {
             var table = TextTable([
                 .init("DRONE"), .init("TYPE", isOptional: true), .init("STATUS"), .init("BATTERY", right: true),
                 .init("DELIVERY"), .init("REPORTED", right: true, isOptional: true),
-                .init("POSITION", isOptional: true),
+                .init("POSITION", isOptional: true), .init("ALERTS", isOptional: true),
             ])
             let now = Int64(SystemClock.wallMs)
             for drone in drones {
                 let status = drone.fault.map { "\(drone.status.rawValue) (\($0.rawValue))" } ?? drone.status.rawValue
                 let (latitude, longitude) = (drone.position.latitude, drone.position.longitude)
                 table.add([
-                    drone.id, drone.type.rawValue, status, "\(Text.fixed(drone.battery, digits: 0)) %",
+                    drone.id, drone.type.rawValue, status,
+                    drone.isBatteryUnknown ? "unknown" : "\(Text.fixed(drone.battery, digits: 0)) %",
                     drone.deliveryID ?? "",
                     "\(Text.duration(ms: UInt64(max(0, now - drone.updatedAtMs)))) ago",
                     "\(Text.fixed(latitude, digits: 5)), \(Text.fixed(longitude, digits: 5))",
+                    drone.alerts.map(\.kind.rawValue).joined(separator: ", "),
                 ])
             }
             let documents = drones.map { ListedDrone($0) }
@@ -97,6 +99,8 @@ private struct ListedDrone: Encodable, Sendable {
     let status: String
     let fault: String?
     let battery: Double
+    let batteryUnknown: Bool?
+    let alerts: [AlertDocument]?
     let position: PositionDocument
     let deliveryId: String?
     let updatedAt: String
@@ -104,6 +108,8 @@ private struct ListedDrone: Encodable, Sendable {
     init(_ drone: Drone) {
         (id, type, status, fault) = (drone.id, drone.type.rawValue, drone.status.rawValue, drone.fault?.rawValue)
         (battery, position, deliveryId) = (drone.battery, PositionDocument(drone.position), drone.deliveryID)
+        batteryUnknown = drone.isBatteryUnknown ? true : nil
+        alerts = drone.alerts.isEmpty ? nil : drone.alerts.map { AlertDocument($0, of: drone.id) }
         updatedAt = Timestamp.rfc3339(milliseconds: UInt64(max(0, drone.updatedAtMs)))
     }
 }

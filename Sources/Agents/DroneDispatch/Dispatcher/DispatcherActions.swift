@@ -209,7 +209,8 @@ extension Dispatcher {
         feed(.drone(drone))
         var delivery: Versioned<Delivery>?
         if let deliveryID = drone.value.deliveryID { delivery = try await look(at: deliveryID, takesDamaged: true) }
-        switch Reconcile(store.rules).drone(drone.value, delivery: delivery?.value, nowMs: store.nowMs()) {
+        let reconcile = Reconcile(store.rules)
+        switch reconcile.drone(drone.value, delivery: delivery?.value, nowMs: store.nowMs()) {
         case .freeDrone:
             logRepair(drone: id, delivery: drone.value.deliveryID, "drone freed")
             try await write(drone, drone.value.freed())
@@ -220,8 +221,11 @@ extension Dispatcher {
         case .takeAsRefused:
             guard let delivery else { return }
             logRepair(drone: id, delivery: delivery.value.id, "mission not accepted in time")
-            try await write(drone, drone.value.freed())
+            try await write(drone, reconcile.withdrawingOffer(from: drone.value, nowMs: store.nowMs()))
             try await change(delivery, .release(reason: "refused", refusedBy: id))
+        case .raiseAlerts:
+            let now = store.nowMs()
+            feed(.drone(try await store.changeSilent(drone) { reconcile.raisingOverdueAlerts(of: $0, nowMs: now) }))
         case .finishAssignment:
             guard let delivery, let token else { return }
             logRepair(drone: id, delivery: delivery.value.id, "assignment finished")
@@ -247,7 +251,7 @@ extension Dispatcher {
         switch Reconcile(store.rules).delivery(delivery.value, drone: drone?.value) {
         case .releaseDelivery(let reason): change = .release(reason: reason)
         case .failDelivery(let reason): change = .fail(reason: reason)
-        case .freeDrone, .stopDrone, .takeAsRefused, .finishAssignment, nil: return
+        case .freeDrone, .stopDrone, .takeAsRefused, .raiseAlerts, .finishAssignment, nil: return
         }
         logRepair(drone: delivery.value.droneID, delivery: id, change.name)
         let now = store.nowMs()

@@ -9,6 +9,9 @@ extension Operation {
     private static let vehicleName = Parameter.path(
         "id", .text(1...64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$"), "Letters, digits, `-`, `_` and `.`.")
 
+    private static let batteryLevel = Schema.Member.optional(
+        "battery", .either([.percent, .number(-1 ... -1)]), "Percent. -1, null or no member means unknown.")
+
     static func listDrones(_ limits: GatewayLimits) -> Operation {
         Operation(
             "listDrones", .drones, "Lists drones by id.",
@@ -31,13 +34,25 @@ extension Operation {
             .optional("grounded", .flag, "Keeps the drone out of service until it is set to false."),
         ]).example(#"{"grounded":true}"#), answers: [.json(.drone), noDrone, damaged])
 
+    static func commandDrone(_ command: DroneCommand) -> Operation {
+        Operation(
+            "\(command.rawValue)Drone", .drones, command.summary(for: "a drone"), details: command.details,
+            idempotencyKey: .isRepeatable, answers: [.json(.drone), noDrone, damaged])
+    }
+
+    static func commandFleet(_ command: DroneCommand) -> Operation {
+        let outcome = Schema.object([.required("drones", .count), .required("changed", .count)])
+        return Operation(
+            "\(command.rawValue)Fleet", .fleet, command.summary(for: "every drone"), details: command.details,
+            idempotencyKey: .isRepeatable, answers: [.json(outcome), damaged])
+    }
+
     static func joinFleet(_ rules: FleetSettings) -> Operation {
         Operation(
             "joinFleet", .drones, "Registers a vehicle, or updates its registration.",
             parameters: [vehicleName, .ifNoneMatch],
             body: .closed([
-                .required("type", .words(DroneClass.self)), .required("position", .position),
-                .required("battery", .percent),
+                .required("type", .words(DroneClass.self)), .required("position", .position), batteryLevel,
                 .optional(
                     "payload_kg", .number(above: 0, upTo: rules.heaviestPayloadKg), "Maximum payload, kilograms."),
                 .optional("speed", .number(above: 0, upTo: 100), "Cruise speed, metres per second."),
@@ -62,14 +77,17 @@ extension Operation {
         details: "After a lost connection, send the buffered reports as one array.",
         body: {
             let report = Schema.closed([
-                .required("position", .position, "At most 20 km outside the city's bounds."),
-                .required("battery", .percent),
+                .required("position", .position, "At most 20 km outside the city's bounds."), batteryLevel,
                 .optional("heading", .number(-359...360), "Degrees clockwise from north."),
                 .optional("speed", .number(0...200), "Metres per second."),
                 .optional("altitude", .number(-999...10_000), "Metres above ground; negative values count as 0."),
                 .optional(
                     "at_charge", .flag, "Default: true within 50 m of the charge point to which the vehicle was sent."),
                 .optional("timestamp", .time, "The time of the measurement. Default: now."),
+                .optional(
+                    "link_lost", .flag,
+                    "The sender has lost its link to the vehicle. This raises the alert `silent`; the other values are ignored."
+                ),
             ]).named("Report")
             return .either([report, .list(report, 1...VehicleRoutes.reportsMax)]).example(
                 #"{"position":{"lat":41.9,"lon":12.5},"battery":91.5,"heading":270}"#)
@@ -103,15 +121,45 @@ extension Operation {
         ])
 }
 
+extension DroneCommand {
+    fileprivate func summary(for subject: String) -> String {
+        switch self {
+        case .ground: "Takes \(subject) out of service at once."
+        case .recall: "Brings \(subject) to the nearest charge point and keeps it there."
+        case .resume: "Puts \(subject) back in service."
+        case .acknowledge: "Clears the alerts of \(subject) that wait for an operator."
+        }
+    }
+
+    fileprivate var details: String {
+        switch self {
+        case .ground:
+            "A flying drone lands at the nearest charge point. Its delivery is reassigned, or fails if the parcel is on board."
+        case .recall: "A parcel on board is delivered first. Any other delivery is reassigned."
+        case .resume: "This ends a grounding, a recall, and the suspension of a vehicle that ignored its offers."
+        case .acknowledge: "These alerts have `needs_acknowledgement`."
+        }
+    }
+}
+
 extension Schema {
     static let drone = object([
         .required("id", text), .required("type", words(DroneClass.self)), .required("status", words(DroneStatus.self)),
-        .required("battery", percent), .required("position", position),
+        .required("battery", percent, "An estimate if `battery_unknown` is set; 0 if the level was never known."),
+        .optional("battery_unknown", flag, "The vehicle's last report had no battery level."),
+        .required("position", position),
         .optional("altitude", number, "Metres above ground."),
         .optional("heading", number, "Degrees clockwise from north."),
         .optional("speed", number, "Metres per second."), .optional("delivery_id", text.orNull),
         .optional("at_charge", flag), .optional("queued", flag, "The drone is queuing at a charge point."),
-        .optional("fault", words(DroneFault.self), "Why the drone is out of service."), .optional("updated_at", moment),
+        .optional(
+            "fault", words(DroneFault.allCases.filter { $0 != .suspended }.map(\.rawValue)),
+            "Why the drone is out of service."),
+        .optional("grounded", flag, "An operator has grounded or recalled the drone."),
+        .optional("suspended", flag, "One of its alerts keeps the drone out of service."),
+        .optional("alerts", list(fleetAlert), "Its open alerts."),
+        .optional("route", list(position), "The route that a vehicle was given for its present leg."),
+        .optional("updated_at", moment),
         .optional("vehicle", flag, "True for a real vehicle, as opposed to a simulated drone."),
     ]).named("Drone")
 
@@ -123,11 +171,16 @@ extension Schema {
             "stops",
             list(
                 object([
-                    .required("action", words(["pick_up", "drop_off", "charge"])), .required("position", position),
+                    .required("action", words(Itinerary.Action.self)), .required("position", position),
                 ])),
             "The remaining stops, in order."),
-        .required("route", list(position), "Waypoints that avoid the no-fly areas."),
-        .required("no_fly", list(list(list(number))), "The no-fly areas, as `[longitude, latitude]` corners."),
+        .required(
+            "route", list(position), "Waypoints that avoid the no-fly areas. Empty while the vehicle has to wait."),
+        .required("altitude", number, "The height above ground for which the route is planned, in metres."),
+        .required(
+            "no_fly", list(list(list(number))),
+            "Polygons of `[longitude, latitude]` corners that cover the no-fly areas near the route, nearest first."),
+        .required("airspace", text, "Changes whenever the no-fly areas in force do."),
         .optional("accept_by", moment, "The mission is reassigned unless it is accepted by this time."),
     ]).named("Mission")
 }

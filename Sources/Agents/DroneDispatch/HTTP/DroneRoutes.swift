@@ -17,6 +17,25 @@ struct DroneRoutes {
                 .get, "/drones", .client, .listDrones(gateway.configuration.limits), touches: .filtered(.drone), drones),
             Route(.get, "/drones/{id}", .client, .readDrone, touches: .path(.read, .drone, "id"), drone),
             Route(.patch, "/drones/{id}", .operator, .changeDrone, touches: .closed, patch),
+        ] + DroneCommand.allCases.flatMap(routes)
+    }
+
+    private func routes(of command: DroneCommand) -> [Route] {
+        let fleet = fleet
+        return [
+            Route(.post, "/drones/{id}/\(command.rawValue)", .operator, .commandDrone(command), touches: .closed) {
+                call in
+                let id = call.parameter("id")
+                _ = try KeyName.key(FleetNames.dronePrefix + id, field: "id")
+                return .json(StoredJSON.encode(DroneDocument(try await fleet.command(command, to: id).value)))
+            },
+            Route(.post, "/fleet/\(command.rawValue)", .operator, .commandFleet(command), touches: .closed) { _ in
+                let outcome = try await fleet.command(command, to: nil)
+                return Response.object(capacity: 64) {
+                    $0.member("drones", outcome.drones)
+                    $0.member("changed", outcome.changed)
+                }
+            },
         ]
     }
 

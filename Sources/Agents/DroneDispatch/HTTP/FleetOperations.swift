@@ -44,7 +44,7 @@ extension Operation {
         answers: [
             .events([
                 ("drone", .drone), ("delivery", .delivery), ("city", .object([.required("at", .moment)])),
-                ("reset", .map(.any)),
+                ("alert", .fleetAlert), ("reset", .map(.any)),
             ])
         ])
 

@@ -23,6 +23,7 @@ struct FleetRoutes {
     /// The output of `/fleet/stream`.
     static let sources = [
         StreamSource(topic: FleetNames.droneUpdates, event: "drone", about: .init(.drone, namedBy: "id")),
+        StreamSource(topic: FleetNames.fleetAlerts, event: "alert", about: .init(.drone, namedBy: "drone_id")),
         StreamSource(topic: FleetNames.deliveryRequests, event: "delivery") {
             FleetEvent.header(FleetEvent.idHeader, of: $0)
         },

@@ -18,8 +18,8 @@ final class FleetStatistics: Sendable {
         var byStatus: [(status: DroneStatus, count: Int)] = []
         /// By class, in the order of the classes.
         var byType: [(type: DroneClass, count: Int)] = []
-        /// Those that somebody has to see to, at most ``troublesMax``.
-        var troubles: [(id: String, fault: DroneFault, sinceMs: Int64)] = []
+        /// Their open alerts, newest first.
+        var alerts: [AlertDocument] = []
     }
 
     /// Deliveries that are remembered at most: an hour of the busiest fleet that is foreseen.
@@ -31,9 +31,6 @@ final class FleetStatistics: Sendable {
     private static let quietAtOnceMax = 100
     /// Pauses after a failure, in ms.
     private static let pauseMs: ClosedRange<UInt64> = 500...10_000
-
-    /// Drones with troubles that are listed at most.
-    private static let troublesMax = 100
 
     private struct State {
         var levels: ServiceLevels?
@@ -79,14 +76,9 @@ final class FleetStatistics: Sendable {
         if let known = state.withLock({ $0.drones }), readMs - known.atMs < Int64(maxAgeMs) { return known.value }
         var byStatus: [DroneStatus: Int] = [:]
         var byType: [DroneClass: Int] = [:]
-        var drones = Drones()
-        let now = Int64(SystemClock.wallMs)
-        let reconcile = Reconcile(fleet.rules)
-        for drone in try await fleet.drones() {
-            drones.total += 1
-            if drones.troubles.count < Self.troublesMax, let fault = reconcile.trouble(of: drone.value, nowMs: now) {
-                drones.troubles.append((drone.value.id, fault, drone.value.updatedAtMs))
-            }
+        let all = try await fleet.drones()
+        var drones = Drones(total: all.count, alerts: fleet.openAlerts(of: all))
+        for drone in all {
             byStatus[drone.value.status, default: 0] += 1
             byType[drone.value.type, default: 0] += 1
         }

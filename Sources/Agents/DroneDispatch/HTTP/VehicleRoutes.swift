@@ -68,7 +68,7 @@ struct VehicleRoutes {
         var fields = try FieldReader(call)
         let type = fields.word("type", DroneClass.self)
         let position = fields.position("position")
-        let battery = fields.percent("battery")
+        let battery = fields.batteryLevel()
         let heaviest = fleet.rules.heaviestPayloadKg
         let payload = fields.has("payload_kg") ? fields.number("payload_kg", above: 0, upTo: heaviest) : nil
         let speed = fields.has("speed") ? fields.number("speed", above: 0, upTo: 100) : nil
@@ -76,8 +76,9 @@ struct VehicleRoutes {
             fields.add("position", "lies outside the city's bounds, see /zones")
         }
         try fields.check()
-        guard let type, let position, let battery else { preconditionFailure("fields without errors are all there") }
-        var drone = Drone(id: id, type: type, status: .idle, battery: battery, position: position)
+        guard let type, let position else { preconditionFailure("fields without errors are all there") }
+        var drone = Drone(id: id, type: type, status: .idle, battery: battery ?? 0, position: position)
+        if battery == nil { drone.batteryUnknownSinceMs = fleet.nowMs() }
         drone.payloadLimitKg = payload
         drone.cruiseSpeedMps = speed
         let (vehicle, isNew) = try await fleet.putVehicle(drone)
@@ -158,13 +159,14 @@ struct VehicleRoutes {
     private static func noDrone(_ id: String) -> Problem { .notFound("drone", "there is no drone \(id)") }
 
     private func nextMission(_ id: String, waitMs: Int) async throws -> [UInt8]? {
-        let city = try await fleet.recentZones()
-        let (gateway, client, rules) = (gateway, gateway.client, fleet.rules)
+        let (gateway, client) = (gateway, gateway.client)
         return try await withThrowingTaskGroup(of: [UInt8]?.self) { group in
             defer { group.cancelAll() }
             group.addTask {
                 for try await event in client.watch(prefix: FleetNames.drone(id).bytes, from: nil) {
-                    if let mission = Self.mission(in: event.change, of: id, city, rules) { return mission }
+                    if let drone = Self.drone(id, in: event.change), let mission = try await document(drone) {
+                        return mission
+                    }
                     if case .delete(let key, _) = event.change, key == FleetNames.drone(id) { throw Self.noDrone(id) }
                 }
                 return nil
@@ -185,47 +187,40 @@ struct VehicleRoutes {
         let id = try id(call)
         guard try await fleet.drone(id) != nil else { throw Self.noDrone(id) }
         let city = try await fleet.recentZones()
-        let rules = fleet.rules
+        let fleet = fleet
         let last = Mutex(WatchStream.mark(in: call))
         return try WatchStream(gateway, prefix: FleetNames.drone(id).bytes) { change in
             switch change {
             case .put(let key, _), .delete(let key, _): guard key == FleetNames.drone(id) else { return nil }
             default: return nil
             }
-            let mission = Self.mission(in: change, of: id, city, rules) ?? Array("null".utf8)
+            let city = fleet.lastCity ?? city
+            let mission = Self.drone(id, in: change).flatMap { MissionDocument($0, city: city, rules: fleet.rules) }
             // Each report changes the document, and few change the mission.
-            let mark = Hex.fixed(XXH64.hash(Self.identity(mission)))
+            let mark = Hex.fixed(XXH64.hash(mission?.identity ?? []))
             let isNew = last.withLock { last in
                 defer { last = mark }
                 return last != mark
             }
-            return isNew ? WatchStream.Event("mission", mission, mark: mark) : nil
+            guard isNew else { return nil }
+            return WatchStream.Event("mission", mission.map { StoredJSON.encode($0) } ?? Array("null".utf8), mark: mark)
         }.response(to: call)
     }
 
-    /// What makes a mission another one: not the way there, which changes as the vehicle flies.
-    private static func identity(_ mission: [UInt8]) -> [UInt8] {
-        guard let value = try? JSONValue(parsing: mission), case .string(let stage)? = value["stage"] else { return [] }
-        if case .string(let id)? = value["delivery_id"] { return Array("\(id) \(stage)".utf8) }
-        return Array(stage.utf8)
-    }
-
-    private static func mission(
-        in change: WatchEvent.Change, of id: String, _ city: City, _ rules: FleetSettings
-    ) -> [UInt8]? {
-        guard case .put(let key, let value) = change, key == FleetNames.drone(id),
-            let drone = try? StoredJSON.decode(DroneDocument.self, from: value.value, key: id).drone
-        else { return nil }
-        return MissionDocument(drone, city: city, rules: rules).map { StoredJSON.encode($0) }
+    private static func drone(_ id: String, in change: WatchEvent.Change) -> Drone? {
+        guard case .put(let key, let value) = change, key == FleetNames.drone(id) else { return nil }
+        return try? StoredJSON.decode(DroneDocument.self, from: value.value, key: id).drone
     }
 }
 
 extension FieldReader {
     /// One report of a vehicle about itself.
     fileprivate mutating func vehicleReport() -> VehicleReport? {
-        refuseOthers(than: ["position", "battery", "heading", "speed", "altitude", "at_charge", "timestamp"])
-        let (position, battery) = (position("position"), percent("battery"))
-        guard let position, let battery else { return nil }
+        refuseOthers(than: [
+            "position", "battery", "heading", "speed", "altitude", "at_charge", "timestamp", "link_lost",
+        ])
+        let (position, battery) = (position("position"), batteryLevel())
+        guard let position else { return nil }
         var report = VehicleReport(position: position, battery: battery)
         if has("heading") {
             report.heading = number("heading", above: -360, upTo: 360).map {
@@ -238,7 +233,14 @@ extension FieldReader {
             report.isAtCharge = flag("at_charge")
         }
         if has("timestamp") { report.atMs = time("timestamp").map { Int64(clamping: $0) } }
+        if has("link_lost") { report.isLinkLost = flag("link_lost") ?? false }
         return report
+    }
+
+    /// Nil for a level that is absent, null, or -1 as MAVLink has it.
+    fileprivate mutating func batteryLevel() -> Double? {
+        if case .number(let level)? = object["battery"], level.double == -1 { return nil }
+        return has("battery") ? percent("battery") : nil
     }
 
     /// 0 to 100.

@@ -24,6 +24,8 @@ package enum DroneFault: String, Sendable, Hashable, CaseIterable {
     case silent
     /// Somebody has taken it out of service, until somebody puts it back.
     case grounded
+    /// One of its open alerts keeps it out of service.
+    case suspended
 }
 
 /// How far a mission has come.
@@ -76,8 +78,10 @@ package struct Drone: Sendable, Hashable {
     package var type: DroneClass
     /// What it is doing.
     package var status: DroneStatus
-    /// Energy left, percent of the class's battery, 0…100.
+    /// Energy left, percent of the class's battery, 0…100. An estimate while ``isBatteryUnknown``; 0 if it was never known.
     package var battery: Double
+    /// Since when a vehicle's reports have had no battery level, in milliseconds since 1970.
+    package var batteryUnknownSinceMs: Int64?
     /// Where it is.
     package var position: GeoPoint
     /// Metres above ground; 0 when landed.
@@ -98,6 +102,16 @@ package struct Drone: Sendable, Hashable {
     package var isQueued = false
     /// Why it is out of service though nobody ordered it.
     package var fault: DroneFault?
+    /// Whether an operator keeps it out of service. This outlasts any other fault that comes and goes.
+    package var isGrounded = false
+    /// Its open alerts, oldest first.
+    package var alerts: [DroneAlert] = []
+    /// The route that a vehicle was given for its present leg, beginning at its position at that time.
+    package var route: [GeoPoint] = []
+    /// A pick-up or drop-off that the vehicle's next report has to confirm.
+    package var doubtfulStop: DoubtfulStop?
+    /// The offers in a row that a vehicle has neither accepted nor refused in time.
+    package var ignoredOffers = 0
     /// Whether it is a real vehicle, which reports for itself; simulators leave it alone.
     package var isVehicle = false
     /// The time that its last report gives, by the vehicle's own clock, milliseconds since 1970.
@@ -115,6 +129,12 @@ package struct Drone: Sendable, Hashable {
 
     /// The delivery it carries out, if any.
     package var deliveryID: String? { mission?.deliveryID }
+    /// Whether a vehicle's last report had no battery level.
+    package var isBatteryUnknown: Bool { batteryUnknownSinceMs != nil }
+    /// Whether it is on its way to a charge point or charges there.
+    package var isSentToCharge: Bool { status == .charging || status == .retiring }
+    /// Whether it is in the air. The sensors of a vehicle that stands are noisy, and not every vehicle reports its height.
+    package var isAirborne: Bool { isVehicle ? !isAtCharge && (altitudeM >= 3 || speed >= 2) : altitudeM > 0 }
 
     /// Makes a drone standing on the ground.
     package init(
@@ -142,6 +162,7 @@ package struct Drone: Sendable, Hashable {
         drone.status = .busy
         drone.mission = mission
         drone.token = token
+        (drone.sentToID, drone.route) = (nil, [])
         return drone
     }
 
@@ -152,19 +173,34 @@ package struct Drone: Sendable, Hashable {
             // A vehicle that loses its mission in the air is sent to a charge point; simulated drones go there by themselves.
             // Not all of them report how high they are.
             let isOnItsWay = isVehicle && (altitudeM > 0 || speed > 0) && mission.map { $0.stage != .arrived } ?? false
-            drone.status = isOnItsWay ? .charging : .idle
+            drone.status = isOnItsWay || isGrounded ? .charging : .idle
         }
         drone.mission = nil
         drone.token = nil
+        if mission != nil { drone.route = [] }
         return drone.checked()
     }
 
     /// The drone taken out of service for a reason. One that is grounded in the air first comes down at a charge point.
     package func stopped(by fault: DroneFault) -> Drone {
         var drone = freed()
-        drone.status = fault == .grounded && altitudeM > 0 ? .retiring : .inactive
+        drone.status = fault == .grounded && isAirborne ? .retiring : .inactive
         drone.fault = fault
+        drone.sentToID = nil
+        if fault == .grounded { drone.isGrounded = true }
         return drone
+    }
+
+    /// Removes the fault. A flying vehicle without a mission goes to a charge point.
+    mutating func returnToService() {
+        fault = nil
+        if mission == nil { status = isVehicle && isAirborne ? .charging : .idle }
+    }
+
+    /// Sets a known battery level.
+    package mutating func setBattery(_ percent: Double) {
+        (battery, batteryUnknownSinceMs) = (percent, nil)
+        clear(.batteryUnknown)
     }
 
     /// The drone as it is to be once a no-fly area has come, or gone, where it stands.
@@ -172,9 +208,8 @@ package struct Drone: Sendable, Hashable {
         if isForbidden { return stopped(by: .inNoFlyArea) }
         guard fault == .inNoFlyArea else { return self }
         var drone = self
-        drone.fault = nil
-        drone.status = .idle
-        return drone
+        drone.returnToService()
+        return drone.checked()
     }
 
     /// The drone once there is no charge point any more where it stands.
@@ -186,10 +221,10 @@ package struct Drone: Sendable, Hashable {
     }
 
     /// Whether it stands where it cannot get away from.
-    package var isStranded: Bool { battery <= 0 && altitudeM <= 0 && !isAtCharge }
+    package var isStranded: Bool { battery <= 0 && !isBatteryUnknown && altitudeM <= 0 && !isAtCharge }
 
     /// The drone with the status that its battery permits: who is stranded is out of service until somebody has charged it or
-    /// has taken it to a charge point.
+    /// has taken it to a charge point. A grounded or suspended drone is out of service too.
     package func checked() -> Drone {
         var drone = self
         if drone.isStranded, drone.mission == nil {
@@ -198,7 +233,20 @@ package struct Drone: Sendable, Hashable {
         } else if drone.fault == .batteryEmpty || (drone.fault == .outOfReach && drone.isAtCharge) {
             drone.fault = nil
         }
+        drone.enforceWithdrawal()
         return drone
+    }
+
+    /// Keeps a drone out of service while it is grounded or an alert suspends it, and ends a suspension after its last alert.
+    private mutating func enforceWithdrawal() {
+        let isSuspended = mission == nil && alerts.contains { $0.kind.suspends }
+        guard isGrounded || isSuspended else {
+            if fault == .suspended { returnToService() }
+            return
+        }
+        guard fault == nil || fault == .suspended || fault == .grounded else { return }
+        fault = isGrounded ? .grounded : .suspended
+        if mission == nil { status = isSentToCharge || isAirborne ? .retiring : .inactive }
     }
 
     /// Whether it flies or charges and so has something to report all the time.

@@ -70,6 +70,10 @@ package struct FleetSettings: Sendable, Hashable {
     package var lostAfterMs: Int64 = 600_000
     /// A vehicle that has not accepted a mission within this time, in ms, has refused it.
     package var acceptWithinMs: Int64 = 20_000
+    /// A vehicle that ignores this many offers in a row gets no more: each of them delays a delivery.
+    package var ignoredOffersMax = 3
+    /// A vehicle this many metres from its route, or from a stop that it reports, raises an alert: far more than wind causes.
+    package var offRouteM = 150.0
 
     // MARK: Fleet size
 

@@ -6,6 +6,8 @@ package enum Repair: Sendable, Hashable {
     case stopDrone(DroneFault)
     /// The vehicle does not want the mission: take it away, and let the delivery wait for another.
     case takeAsRefused
+    /// The vehicle has not sent a report that was due: raise the alerts that this causes.
+    case raiseAlerts
     /// The drone was given the delivery and the delivery was not reported: finish the assignment.
     case finishAssignment
     /// The delivery counts on a drone that does not carry it, and was not picked up: let it wait for another.
@@ -23,6 +25,9 @@ package struct Reconcile: Sendable {
     /// The time between a mission and the document that gives it, at most, in ms.
     private static let writtenWithinMs: Int64 = 1_000
 
+    /// How long a doubtful stop waits for the vehicle's next report, in ms.
+    private static let confirmWithinMs: Int64 = 2_000
+
     private let settings: FleetSettings
 
     /// The rules of a fleet.
@@ -33,7 +38,7 @@ package struct Reconcile: Sendable {
         guard let mission = drone.mission else {
             // Who does not report must not get an order either.
             if isSilent(drone, nowMs: nowMs) { return .stopDrone(.silent) }
-            return drone.status == .busy ? .freeDrone : nil
+            return drone.status == .busy ? .freeDrone : overdueAlerts(of: drone, nowMs: nowMs)
         }
         guard drone.status == .busy, let delivery, delivery.id == mission.deliveryID, !delivery.status.isClosed else {
             return .freeDrone
@@ -49,7 +54,39 @@ package struct Reconcile: Sendable {
                 return isSilent ? .stopDrone(.silent) : .takeAsRefused
             }
         }
-        return delivery.status == .pending ? .finishAssignment : nil
+        return delivery.status == .pending ? .finishAssignment : overdueAlerts(of: drone, nowMs: nowMs)
+    }
+
+    private func overdueAlerts(of drone: Drone, nowMs: Int64) -> Repair? {
+        raisingOverdueAlerts(of: drone, nowMs: nowMs) == nil ? nil : .raiseAlerts
+    }
+
+    /// The vehicle with the alerts that the lack of a report causes; nil if there is no new one.
+    package func raisingOverdueAlerts(of drone: Drone, nowMs: Int64) -> Drone? {
+        guard drone.isVehicle else { return nil }
+        var next = drone
+        if let stop = drone.doubtfulStop, nowMs - stop.alert.sinceMs >= Self.confirmWithinMs {
+            next.raiseDoubtfulStop()
+        } else if isSilentWithParcel(drone, nowMs: nowMs), !drone.has(.silent),
+            let alert = DroneAlert(.silent, of: drone, atMs: nowMs)
+        {
+            next.raise(alert)
+        } else {
+            return nil
+        }
+        return next
+    }
+
+    /// The vehicle without the offer that it has ignored. Too many of those in a row suspend it.
+    package func withdrawingOffer(from drone: Drone, nowMs: Int64) -> Drone {
+        var next = drone.freed()
+        next.ignoredOffers += 1
+        guard next.ignoredOffers >= settings.ignoredOffersMax else { return next }
+        next.raise(
+            .notAccepting, "The vehicle ignored \(next.ignoredOffers) offers in a row, so it gets no more.", atMs: nowMs
+        )
+        next.ignoredOffers = 0
+        return next.checked()
     }
 
     /// Whether a vehicle without a mission that is in service should have reported since. Drones of the simulator say nothing while they
@@ -59,11 +96,18 @@ package struct Reconcile: Sendable {
             && nowMs - drone.updatedAtMs >= settings.silentAfterMs
     }
 
-    /// Why somebody has to see to a drone; nil when nobody has. One that flies with a parcel and says nothing is given up much later only.
-    package func trouble(of drone: Drone, nowMs: Int64) -> DroneFault? {
-        if drone.fault != nil { return drone.fault == .grounded ? nil : drone.fault }
-        let isLoaded = drone.status == .busy && drone.mission?.stage == .toDestination
-        return isLoaded && nowMs - drone.updatedAtMs >= settings.silentAfterMs ? .silent : nil
+    /// A drone's open alerts. They include those that no process has stored, for example because no dispatcher runs.
+    package func alerts(of drone: Drone, nowMs: Int64) -> [DroneAlert] {
+        var drone = drone
+        let fault = isSilentWithParcel(drone, nowMs: nowMs) ? .silent : drone.fault
+        if let alert = DroneAlert(fault, of: drone, atMs: drone.updatedAtMs) { drone.raise(alert) }
+        return drone.alerts
+    }
+
+    /// Such a drone is given up much later only.
+    private func isSilentWithParcel(_ drone: Drone, nowMs: Int64) -> Bool {
+        drone.status == .busy && drone.mission?.stage == .toDestination
+            && nowMs - drone.updatedAtMs >= settings.silentAfterMs
     }
 
     /// What an open delivery needs, given the drone it names, read after the delivery; nil when both agree.

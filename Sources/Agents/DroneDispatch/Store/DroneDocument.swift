@@ -9,6 +9,9 @@ import Wire
 /// ground), `mission` (the delivery's route, so that the simulator flies it without reading the delivery), `token` (the fencing
 /// token of the dispatcher that gave the mission), and what is said only where it holds: `charge_point`, `at_charge_since` and
 /// `queued` at a charge point, `fault` out of service, and `vehicle`, `payload_kg` and `cruise_speed` of a real vehicle.
+///
+/// A reader of release 0.1.0 needs a number in `battery` and refuses a `fault` that it does not know. Therefore `battery_unknown`
+/// and `suspended` are members of their own.
 package struct DroneDocument: Sendable, Hashable {
     /// The drone.
     package var drone: Drone
@@ -23,24 +26,40 @@ package struct DroneDocument: Sendable, Hashable {
     package var bytes: [UInt8] {
         var writer = JSONWriter(capacity: 512)
         writer.object {
+            if !drone.alerts.isEmpty {
+                $0.name("alerts")
+                $0.array { for alert in drone.alerts { $0.raw(StoredJSON.encode(AlertDocument(alert, of: drone.id))) } }
+            }
             $0.member("altitude", drone.altitudeM.rounded(decimals: 2))
             $0.member("at_charge", drone.isAtCharge)
             if let since = drone.atChargeSinceMs { $0.member("at_charge_since", Self.text(since)) }
             $0.member("battery", drone.battery.rounded(decimals: 4))
+            if let since = drone.batteryUnknownSinceMs {
+                $0.member("battery_unknown", true)
+                $0.member("battery_unknown_since", Self.text(since))
+            }
             if let id = drone.chargePointID { $0.member("charge_point", id) }
             if let speed = drone.cruiseSpeedMps { $0.member("cruise_speed", speed) }
             $0.member("delivery_id", drone.deliveryID)
-            if let fault = drone.fault { $0.member("fault", fault.rawValue) }
+            if let stop = drone.doubtfulStop { $0.member(stop, of: drone.id) }
+            if let fault = drone.fault, fault != .suspended { $0.member("fault", fault.rawValue) }
+            if drone.isGrounded { $0.member("grounded", true) }
             $0.member("heading", drone.heading.rounded(decimals: 1))
             $0.member("id", drone.id)
+            if drone.ignoredOffers > 0 { $0.member("ignored_offers", drone.ignoredOffers) }
             if let mission = drone.mission { $0.member(mission) }
             if let limit = drone.payloadLimitKg { $0.member("payload_kg", limit) }
             $0.member("position", drone.position)
             if drone.isQueued { $0.member("queued", true) }
             if let reported = drone.reportedMs { $0.member("reported_at", Self.text(reported)) }
+            if !drone.route.isEmpty {
+                $0.name("route")
+                $0.array { for point in drone.route { $0.point(point) } }
+            }
             if let id = drone.sentToID { $0.member("sent_to", id) }
             $0.member("speed", drone.speed.rounded(decimals: 2))
             $0.member("status", drone.status.rawValue)
+            if drone.fault == .suspended { $0.member("suspended", true) }
             if let token = drone.token { $0.member("token", token) }
             $0.member("type", drone.type.rawValue)
             $0.member("updated_at", Self.text(drone.updatedAtMs))
@@ -55,11 +74,24 @@ package struct DroneDocument: Sendable, Hashable {
 extension JSONWriter {
     /// A member that is a place.
     mutating func member(_ name: String, _ point: GeoPoint) {
-        let position = PositionDocument(point)
         self.name(name)
+        self.point(point)
+    }
+
+    fileprivate mutating func point(_ point: GeoPoint) {
+        let position = PositionDocument(point)
         object {
             $0.member("lat", position.lat)
             $0.member("lon", position.lon)
+        }
+    }
+
+    fileprivate mutating func member(_ stop: DoubtfulStop, of droneID: String) {
+        name("doubtful_stop")
+        object {
+            $0.name("alert")
+            $0.raw(StoredJSON.encode(AlertDocument(stop.alert, of: droneID)))
+            $0.member("place", stop.place)
         }
     }
 
@@ -160,7 +192,35 @@ extension FieldReader {
         if has("reported_at") { drone.reportedMs = moment("reported_at") }
         if has("payload_kg") { drone.payloadLimitKg = number("payload_kg") }
         if has("cruise_speed") { drone.cruiseSpeedMps = number("cruise_speed") }
+        readSupervision(into: &drone)
         return drone
+    }
+
+    /// Reads the members that release 0.1.0 does not write. An alert of a later version is left out.
+    private mutating func readSupervision(into drone: inout Drone) {
+        drone.isGrounded = drone.fault == .grounded || (has("grounded") && flag("grounded") == true)
+        if has("suspended"), flag("suspended") == true { drone.fault = .suspended }
+        if has("battery_unknown_since") { drone.batteryUnknownSinceMs = moment("battery_unknown_since") }
+        if has("ignored_offers") { drone.ignoredOffers = whole("ignored_offers", 0...1_000_000) ?? 0 }
+        drone.alerts = objects("alerts") { $0.alert()?.alert }
+        drone.route = objects("route") { point in
+            point.number("lat").flatMap { lat in point.number("lon").map { GeoPoint(latitude: lat, longitude: $0) } }
+        }
+        if has("doubtful_stop"), var stop = fields("doubtful_stop"), let place = stop.point("place"),
+            var fields = stop.fields("alert"), let alert = fields.alert()?.alert
+        {
+            drone.doubtfulStop = DoubtfulStop(place: place, alert: alert)
+        }
+    }
+
+    /// The readable objects of an optional array.
+    private mutating func objects<Element>(_ name: String, _ read: (inout FieldReader) -> Element?) -> [Element] {
+        guard has(name), let elements = elements(name) else { return [] }
+        return elements.compactMap { element in
+            guard case .object(let object) = element else { return nil }
+            var fields = FieldReader(object)
+            return read(&fields)
+        }
     }
 
     private mutating func mission() -> Mission? {

@@ -14,6 +14,8 @@ package enum FleetNames {
     package static let deliveryStatus = "delivery_status"
     /// Topic: every change of a delivery, in order. Key: the delivery's id. Value: the body of its webhooks.
     package static let deliveryEvents = "delivery_events"
+    /// Topic: an alert about a drone was raised or cleared. Key: the drone's id. Value: an ``AlertDocument``.
+    package static let fleetAlerts = "fleet_alerts"
     /// Topic: the whole fleet every few seconds. Value: a ``FleetSnapshot``, or what a vehicle reports late.
     package static let fleetHistory = "fleet_history"
 
@@ -24,6 +26,7 @@ package enum FleetNames {
         (deliveryRequests, TopicConfiguration()),
         (deliveryStatus, TopicConfiguration()),
         (deliveryEvents, TopicConfiguration()),
+        (fleetAlerts, TopicConfiguration(partitions: 1)),
         (droneUpdates, TopicConfiguration(retentionMs: 3_600_000)),
         (fleetHistory, TopicConfiguration(partitions: 1, retentionMs: 7_200_000)),
     ]

@@ -69,33 +69,39 @@ extension FleetStore {
     package func replaceDrone(
         _ old: Versioned<Drone>, with next: Drone
     ) async throws(FleetStoreError) -> (outcome: Replacement<Drone>, document: [UInt8]) {
+        var next = next
+        if next.fault != old.value.fault { next.updateFaultAlert(previous: old.value.fault, nowMs: nowMs()) }
         let document = StoredJSON.encode(DroneDocument(next))
         let outcome = try await replace(
             FleetNames.drone(next.id), .version(old.version), with: document, value: next,
             read: Self.readDrone(next.id))
+        if case .applied = outcome { await publishAlerts(of: next.id, from: old.value.alerts, to: next.alerts) }
         return (outcome, document)
     }
 
     /// Changes a drone by compare-and-set; when somebody else was first, `change` is asked again about what is there.
-    /// - Parameter change: the next state, or nil to leave it.
+    /// - Parameters:
+    ///   - keepsTime: leaves `updatedAtMs`, from which a vehicle's silence counts.
+    ///   - change: the next state, or nil to leave it.
     /// - Returns: the drone as it is afterwards, and its document when this call has changed it.
     package func updateDrone(
-        _ start: Versioned<Drone>, _ change: (Drone) throws(FleetStoreError) -> Drone?
+        _ start: Versioned<Drone>, keepsTime: Bool = false, _ change: (Drone) throws(FleetStoreError) -> Drone?
     ) async throws(FleetStoreError) -> (drone: Versioned<Drone>, document: [UInt8]?) {
-        var document: [UInt8]?
+        var written: (document: [UInt8], oldAlerts: [DroneAlert], alerts: [DroneAlert])?
         let id = start.value.id
         let stored = try await update(FleetNames.drone(id), from: start, read: Self.readDrone(id)) {
             drone throws(FleetStoreError) in
-            guard var next = try change(drone) else {
-                document = nil
-                return nil
-            }
-            next.updatedAtMs = nowMs()
+            written = nil
+            guard var next = try change(drone) else { return nil }
+            let now = nowMs()
+            if !keepsTime { next.updatedAtMs = now }
+            next.updateFaultAlert(previous: drone.fault, nowMs: now)
             let bytes = StoredJSON.encode(DroneDocument(next))
-            document = bytes
+            written = (bytes, drone.alerts, next.alerts)
             return (next, bytes, nil)
         }
-        return (stored, document)
+        if let written { await publishAlerts(of: id, from: written.oldAlerts, to: written.alerts) }
+        return (stored, written?.document)
     }
 
     /// Takes a delivery's mission from a drone and publishes that. A drone that has another mission by now keeps it, and so does, unless
@@ -151,19 +157,14 @@ extension FleetStore {
     private func patched(_ drone: Drone, _ patch: DronePatch, _ city: City) -> Drone {
         var next = drone
         if let status = patch.status, status != .busy {
-            next = next.freed()
+            next = next.obeying(.resume, nowMs: nowMs()).freed()
             next.status = status
             next.fault = nil
         }
         if let isGrounded = patch.isGrounded {
-            if isGrounded {
-                next = next.stopped(by: .grounded)
-            } else if next.fault == .grounded {
-                next.fault = nil
-                next.status = .idle
-            }
+            next = isGrounded ? next.stopped(by: .grounded) : next.obeying(.resume, nowMs: nowMs())
         }
-        if let battery = patch.battery { next.battery = battery }
+        if let battery = patch.battery { next.setBattery(battery) }
         if let position = patch.position {
             next.position = position
             next.altitudeM = 0

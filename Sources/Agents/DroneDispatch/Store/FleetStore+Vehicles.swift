@@ -3,30 +3,6 @@ package import DroneDispatchRules
 import StormoClient
 import Wire
 
-/// What a real vehicle says of itself.
-package struct VehicleReport: Sendable, Hashable {
-    /// Where it is.
-    package var position: GeoPoint
-    /// Percent.
-    package var battery: Double
-    /// Degrees clockwise from north; nil leaves the last one. The same holds for those that follow.
-    package var heading: Double?
-    /// Metres per second over ground.
-    package var speed: Double?
-    /// Metres above ground; above 0 in flight.
-    package var altitudeM: Double?
-    /// Whether it stands at a charge point.
-    package var isAtCharge: Bool?
-    /// When that was, milliseconds since 1970; nil is now.
-    package var atMs: Int64?
-
-    /// Where it is and how full its battery.
-    package init(position: GeoPoint, battery: Double) {
-        self.position = position
-        self.battery = battery
-    }
-}
-
 /// How a vehicle gets on with its mission.
 package enum MissionEvent: String, Sendable, Hashable, CaseIterable {
     /// It takes the mission.
@@ -42,37 +18,29 @@ package enum MissionEvent: String, Sendable, Hashable, CaseIterable {
 /// The interface of real vehicles: they join, report, get missions and say how far they are. What it does to the fleet's documents
 /// is what the simulator does for its drones.
 extension FleetStore {
-    /// A battery that has so much of a full charge is charged: few report all of it.
-    private static var chargedShare: Double { 0.95 }
-    /// How far from a charge point a vehicle stands there, metres.
-    private static var chargePlaceM: Double { 50 }
-
     /// Lets a vehicle join the fleet, or changes what is known of it.
     /// - Returns: the vehicle and whether it is new.
     /// - Throws: `notAVehicle` when the simulator flies a drone of this name; `onMission` when its class or what it
     ///   carries would change while it has a mission.
     package func putVehicle(_ drone: Drone) async throws(FleetStoreError) -> (vehicle: Versioned<Drone>, isNew: Bool) {
-        var vehicle = drone
-        vehicle.isVehicle = true
+        let watch = try await watch()
+        var vehicle = watch.registering(drone, over: nil, nowMs: nowMs())
         vehicle.updatedAtMs = nowMs()
         switch try await registerDrone(vehicle) {
         case .applied(let stored):
             await publishDrone(stored, document: StoredJSON.encode(DroneDocument(stored.value)))
+            await publishAlerts(of: drone.id, from: [], to: vehicle.alerts)
             return (stored, true)
         case .refused(.some(let found)):
             let (stored, document) = try await updateDrone(found) { present throws(FleetStoreError) in
                 // A mistyped name does not take a drone from the simulator.
                 guard present.isVehicle else { throw .notAVehicle(drone.id) }
                 // Its mission was chosen for what it is.
-                if present.mission != nil,
-                    present.type != vehicle.type || present.payloadLimitKg != vehicle.payloadLimitKg
+                if present.mission != nil, present.type != drone.type || present.payloadLimitKg != drone.payloadLimitKg
                 {
                     throw .onMission(drone.id)
                 }
-                var next = vehicle
-                (next.status, next.mission, next.token) = (present.status, present.mission, present.token)
-                next.fault = present.fault == .grounded ? .grounded : nil
-                return next.checked()
+                return watch.registering(drone, over: present, nowMs: nowMs())
             }
             if let document { await publishDrone(stored, document: document) }
             return (stored, false)
@@ -95,73 +63,65 @@ extension FleetStore {
         } catch {
             throw .contended(FleetNames.drone(id).description)
         }
+        await publishAlerts(of: id, from: present.value.alerts, to: [])
     }
 
     /// Takes in what a vehicle reports. Reports that are older than the last one, as after a lost connection, go to the fleet's
     /// history only.
     /// - Throws: `notFound`; `notAVehicle` for a drone that a simulator flies.
     package func report(_ id: String, _ reports: [VehicleReport]) async throws(FleetStoreError) -> Versioned<Drone> {
-        let start = try await vehicle(id)
+        var vehicle = try await vehicle(id)
+        let watch = try await watch()
+        let measured = reports.filter { !$0.isLinkLost }
+        if !measured.isEmpty { vehicle = try await apply(measured, to: vehicle, by: watch) }
+        guard reports.last?.isLinkLost == true else { return vehicle }
+        return try await changeSilent(vehicle) { watch.losingLink($0, nowMs: nowMs()) }
+    }
+
+    private func apply(
+        _ reports: [VehicleReport], to start: Versioned<Drone>, by watch: VehicleWatch
+    ) async throws(FleetStoreError) -> Versioned<Drone> {
         let now = nowMs()
-        let ordered = reports.map { (atMs: min($0.atMs ?? now, now), report: $0) }.sorted { $0.atMs < $1.atMs }
+        var ordered = reports
+        for index in ordered.indices { ordered[index].atMs = min(ordered[index].atMs ?? now, now) }
+        ordered.sort { $0.atMs ?? now < $1.atMs ?? now }
         // By the vehicle's own clock, which may be behind ours.
-        let isNew = ordered.last.map { $0.atMs >= start.value.reportedMs ?? .min } ?? false
+        let new = ordered.filter { $0.atMs ?? now >= start.value.reportedMs ?? .min }
         // With others before it the last one belongs to the same part of the way.
-        let late = isNew && ordered.count == 1 ? [] : ordered
-        if !late.isEmpty {
-            let places = late.map {
-                LateReports.Place(
-                    atMs: $0.atMs, position: PositionDocument($0.report.position), battery: $0.report.battery)
-            }
-            try await record([.late(LateReports(droneID: id, places: places))])
-        }
-        let last = isNew ? ordered.last : nil
-        let city = try await recentZones()
-        // Old reports too say that the vehicle is there.
+        if ordered.count > 1 || new.isEmpty { try await recordTrail(ordered, of: start.value) }
+        var mission: Mission?
         let (stored, document) = try await updateDrone(start) { drone in
-            guard let last else { return heard(drone) }
-            var next = reported(drone, last.report, over: city)
-            next.reportedMs = last.atMs
-            return next
+            mission = drone.mission
+            return watch.applying(new, to: drone, nowMs: now)
         }
         if let document { await publishDrone(stored, document: document) }
+        if let mission, stored.value.mission == nil {
+            let reason = mission.stage == .toOrigin ? nil : stored.value.fault?.rawValue
+            try await giveUp(mission, of: stored.value.id, reason: reason ?? "low_energy", isRefusal: false)
+        }
         return stored
     }
 
-    /// A vehicle that reports again is in service again.
-    private func heard(_ drone: Drone) -> Drone {
-        guard drone.fault == .silent else { return drone }
-        var next = drone
-        next.fault = nil
-        next.status = drone.isAtCharge && !isCharged(drone) ? .charging : .idle
-        return next.checked()
+    /// Writes reports to the fleet's history. One without a battery level gets the last known one.
+    private func recordTrail(_ reports: [VehicleReport], of drone: Drone) async throws(FleetStoreError) {
+        var battery = drone.battery
+        let places = reports.map { report in
+            battery = report.battery ?? battery
+            return LateReports.Place(
+                atMs: report.atMs ?? nowMs(), position: PositionDocument(report.position), battery: battery)
+        }
+        try await record([.late(LateReports(droneID: drone.id, places: places))])
     }
 
-    private func isCharged(_ drone: Drone) -> Bool { drone.battery >= rules.chargedPercent * Self.chargedShare }
-
-    private func reported(_ drone: Drone, _ report: VehicleReport, over city: City) -> Drone {
-        var next = heard(drone)
-        next.position = report.position
-        next.battery = report.battery
-        if let heading = report.heading { next.heading = heading }
-        if let speed = report.speed { next.speed = speed }
-        if let altitude = report.altitudeM { next.altitudeM = altitude }
-        next.isAtCharge = report.isAtCharge ?? isAtCharge(next, city)
-        next.atChargeSinceMs = next.isAtCharge ? (drone.isAtCharge ? drone.atChargeSinceMs : nowMs()) : nil
-        if next.isAtCharge {
-            if next.status == .retiring { next.status = .inactive }
-            if next.status == .charging, isCharged(next) { next.status = .idle }
+    /// Changes a vehicle that has not reported, and publishes that. Its silence goes on counting.
+    func changeSilent(
+        _ start: Versioned<Drone>, _ change: (Drone) -> Drone?
+    ) async throws(FleetStoreError) -> Versioned<Drone> {
+        let (stored, document) = try await updateDrone(start, keepsTime: true) { drone in
+            change(drone).flatMap { $0 == drone ? nil : $0 }
         }
-        return next.checked()
-    }
-
-    /// Whether a vehicle that does not say so stands at a charge point: it was sent to one, or stood there before.
-    private func isAtCharge(_ drone: Drone, _ city: City) -> Bool {
-        guard drone.isAtCharge || drone.status == .charging || drone.status == .retiring, drone.altitudeM <= 0 else {
-            return false
-        }
-        let point = city.chargePoint(for: drone)
-        return point.map { $0.position.distance(to: drone.position) <= Self.chargePlaceM } ?? false
+        if let document { await publishDrone(stored, document: document) }
+        return stored
     }
 
     /// Takes in how far a vehicle is with its mission; what was said before is answered alike.
@@ -172,19 +132,18 @@ extension FleetStore {
         let start = try await vehicle(id)
         if start.value.deliveryID != deliveryID, try await isKnown(event, of: id, deliveryID) { return start }
         guard event != .refused else { return try await refuse(start, deliveryID, reason: reason) }
+        let watch = try await watch()
         let (stored, document) = try await updateDrone(start) { drone throws(FleetStoreError) in
-            guard var mission = drone.mission, mission.deliveryID == deliveryID else { throw .missionGone(deliveryID) }
-            mission.isAccepted = true
-            switch (event, mission.stage) {
-            case (.pickedUp, .toOrigin): mission.stage = .toDestination
-            case (.delivered, .toDestination): mission.stage = .arrived
+            guard let mission = drone.mission, mission.deliveryID == deliveryID else { throw .missionGone(deliveryID) }
+            var stage = mission.stage
+            switch (event, stage) {
+            case (.pickedUp, .toOrigin): stage = .toDestination
+            case (.delivered, .toDestination): stage = .arrived
             case (.delivered, .toOrigin): throw .invalid([.init("event", "report picked_up before delivered")])
             default: break
             }
-            guard mission != drone.mission else { return nil }
-            var next = drone
-            next.mission = mission
-            return next
+            let next = watch.advancing(drone, to: stage, nowMs: nowMs())
+            return next == drone ? nil : next
         }
         if let document { await publishDrone(stored, document: document) }
         // Written after the vehicle: if somebody has taken its mission away, the pick-up is refused and the delivery unchanged.
@@ -211,29 +170,43 @@ extension FleetStore {
         }
     }
 
-    /// The drone first: then a dispatcher that reads both finds a delivery without its drone, and no drone with another's.
     private func refuse(
         _ start: Versioned<Drone>, _ deliveryID: String, reason: String?
     ) async throws(FleetStoreError) -> Versioned<Drone> {
-        var hasParcel = false
+        var mission: Mission?
         let (stored, document) = try await updateDrone(start) { drone throws(FleetStoreError) in
-            guard let mission = drone.mission, mission.deliveryID == deliveryID else { throw .missionGone(deliveryID) }
-            hasParcel = mission.stage != .toOrigin
-            return drone.freed()
+            guard drone.deliveryID == deliveryID else { throw .missionGone(deliveryID) }
+            mission = drone.mission
+            var next = drone.freed()
+            next.ignoredOffers = 0
+            return next
         }
         if let document { await publishDrone(stored, document: document) }
-        let why = reason ?? "refused"
-        if let delivery = try await delivery(deliveryID) {
-            let now = nowMs()
-            let changed = try await updateDelivery(delivery) { delivery throws(DeliveryRefusal) in
-                guard delivery.droneID == start.value.id, !delivery.status.isClosed else { return nil }
-                let isLoaded = delivery.status == .inFlight || hasParcel
-                return try delivery.applying(
-                    isLoaded ? .fail(reason: why) : .release(reason: why, refusedBy: start.value.id), nowMs: now)
-            }
-            await publishMarks(of: changed)
-        }
+        if let mission { try await giveUp(mission, of: stored.value.id, reason: reason ?? "refused", isRefusal: true) }
         return stored
+    }
+
+    /// Releases the delivery of a mission that a vehicle no longer has, or fails it if the parcel is on board.
+    ///
+    /// The vehicle is written first: then a dispatcher that reads both finds a delivery without its drone, and no drone with
+    /// another's.
+    private func giveUp(
+        _ mission: Mission, of droneID: String, reason: String, isRefusal: Bool
+    ) async throws(FleetStoreError) {
+        guard let delivery = try await delivery(mission.deliveryID) else { return }
+        let now = nowMs()
+        let changed = try await updateDelivery(delivery) { delivery throws(DeliveryRefusal) in
+            guard delivery.droneID == droneID, !delivery.status.isClosed else { return nil }
+            let isLoaded = delivery.status == .inFlight || mission.stage != .toOrigin
+            return try delivery.applying(
+                isLoaded ? .fail(reason: reason) : .release(reason: reason, refusedBy: isRefusal ? droneID : nil),
+                nowMs: now)
+        }
+        await publishMarks(of: changed)
+    }
+
+    private func watch() async throws(FleetStoreError) -> VehicleWatch {
+        VehicleWatch(settings: rules, city: try await recentZones())
     }
 
     private func vehicle(_ id: String) async throws(FleetStoreError) -> Versioned<Drone> {

@@ -1,14 +1,21 @@
 package import DroneDispatchRules
+import Wire
 
 /// What a vehicle is to do, as it gets it over HTTP: the stops in their order, and the way around the no-fly areas.
 package struct MissionDocument: Encodable, Sendable, Hashable {
     /// A place where it has something to do.
     package struct Stop: Encodable, Sendable, Hashable {
-        /// `pick_up`, `drop_off` or `charge`.
+        /// An ``Itinerary/Action``.
         package var action: String
         /// Where.
         package var position: PositionDocument
     }
+
+    /// A mission has the fences within this many metres of its route: more than the MAVLink bridge considers.
+    private static let fenceReachM = 1_000.0
+    /// The fences of one mission, and the corners of each, at most. They bound the response to every report.
+    private static let fencesMax = 100
+    private static let fenceCornersMax = 32
 
     /// The delivery; nil for a flight to a charge point.
     package var deliveryID: String?
@@ -22,13 +29,17 @@ package struct MissionDocument: Encodable, Sendable, Hashable {
     package var stops: [Stop]
     /// Places to fly to one after another, from where it is to the last stop.
     package var route: [PositionDocument]
-    /// Areas that it must not fly over, as `[longitude, latitude]` corners.
+    /// The height above ground for which the route is planned, in metres.
+    package var altitude: Double
+    /// Polygons that cover the no-fly areas near the route, nearest first, as `[longitude, latitude]` corners.
     package var noFly: [[[Double]]]
+    /// Changes whenever the no-fly areas in force do.
+    package var airspace: String
     /// Until when it should be accepted.
     package var acceptBy: Moment?
 
     private enum CodingKeys: String, CodingKey {
-        case stage, weight, stops, route
+        case stage, weight, stops, route, altitude, airspace
         case deliveryID = "delivery_id"
         case isAccepted = "accepted"
         case noFly = "no_fly"
@@ -37,33 +48,29 @@ package struct MissionDocument: Encodable, Sendable, Hashable {
 
     /// The mission of a drone as it stands; nil when it has nothing to do.
     package init?(_ drone: Drone, city: City, rules: FleetSettings) {
-        noFly = city.noFly.map { $0.polygon.corners.map { [$0.longitude, $0.latitude] } }
-        if let mission = drone.mission {
-            let pickUp = Stop(action: "pick_up", position: PositionDocument(mission.origin))
-            let dropOff = Stop(action: "drop_off", position: PositionDocument(mission.destination))
-            deliveryID = mission.deliveryID
-            stage = mission.stage.rawValue
-            isAccepted = mission.isAccepted
-            weight = mission.weightKg
-            switch mission.stage {
-            case .toOrigin: stops = [pickUp, dropOff]
-            case .toDestination: stops = [dropOff]
-            case .arrived: stops = []
-            }
-            acceptBy = mission.isAccepted ? nil : Moment(mission.givenAtMs + rules.acceptWithinMs)
-        } else {
-            guard drone.status == .charging || drone.status == .retiring, !drone.isAtCharge,
-                let point = city.chargePoint(for: drone)
-            else { return nil }
-            stage = "to_charge"
-            isAccepted = true
-            stops = [Stop(action: "charge", position: PositionDocument(point.position))]
+        let itinerary = Itinerary(of: drone, in: city)
+        guard drone.mission != nil || !itinerary.stops.isEmpty else { return nil }
+        deliveryID = drone.deliveryID
+        stage = drone.mission?.stage.rawValue ?? "to_charge"
+        isAccepted = drone.mission?.isAccepted ?? true
+        weight = drone.mission?.weightKg
+        acceptBy = isAccepted ? nil : drone.mission.map { Moment($0.givenAtMs + rules.acceptWithinMs) }
+        stops = itinerary.stops.map { Stop(action: $0.action.rawValue, position: PositionDocument($0.position)) }
+        let waypoints = itinerary.route()
+        route = waypoints.map { PositionDocument($0) }
+        altitude = rules.cruiseAltitudeM
+        let fences = city.airspace.fences(
+            near: [drone.position] + waypoints, withinM: Self.fenceReachM, cornersMax: Self.fenceCornersMax)
+        noFly = fences.prefix(Self.fencesMax).map { fence in
+            fence.polygon.corners.map { [$0.longitude.rounded(decimals: 7), $0.latitude.rounded(decimals: 7)] }
         }
-        route = []
-        var last = drone.position
-        for stop in stops {
-            route += (city.airspace.route(from: last, to: stop.position.point) ?? []).map { PositionDocument($0) }
-            last = stop.position.point
-        }
+        airspace = Hex.fixed(city.airspace.fingerprint)
+    }
+
+    /// What makes a mission another one: its stops and its airspace. The route changes with every report, and so does the
+    /// position of a vehicle that holds where it is.
+    var identity: [UInt8] {
+        let stops = stops.map { $0.action == Itinerary.Action.hold.rawValue ? $0.action : "\($0.position)" }
+        return Array("\(deliveryID ?? "") \(stage) \(stops) \(airspace)".utf8)
     }
 }

@@ -1,0 +1,44 @@
+/// An operator's command to a drone. Repeating one changes nothing.
+package enum DroneCommand: String, Sendable, Hashable, CaseIterable {
+    /// Gives up the delivery at once. A flying drone lands at the nearest charge point; any other stays where it is.
+    case ground
+    /// Delivers a parcel that is on board, and then flies to the nearest charge point, also from the ground.
+    case recall
+    /// Ends the effect of ``ground`` and ``recall``, and lets a vehicle that ignored its offers have offers again.
+    case resume
+    /// Clears the alerts that need acknowledgement.
+    case acknowledge
+}
+
+extension Drone {
+    /// The drone after a command. If it loses its mission, the dispatcher reassigns or fails the delivery.
+    package func obeying(_ command: DroneCommand, nowMs: Int64) -> Drone {
+        var drone = self
+        switch command {
+        case .ground:
+            if isVehicle, mission?.stage == .toDestination {
+                drone.raise(.parcelOnBoard, "The vehicle was grounded with a parcel on board. Unload it.", atMs: nowMs)
+            }
+            drone = drone.freed()
+            drone.withdraw(toChargePoint: isAirborne)
+        case .recall:
+            if mission?.stage == .toOrigin { drone = drone.freed() }
+            drone.withdraw(toChargePoint: !isAtCharge)
+        case .resume:
+            drone.isGrounded = false
+            drone.clear(.notAccepting)
+            if fault == .grounded { drone.returnToService() }
+        case .acknowledge:
+            drone.alerts.removeAll { $0.kind.needsAcknowledgement }
+        }
+        return drone.checked()
+    }
+
+    /// Grounds the drone. One with a mission finishes it, and one that cannot fly keeps its fault.
+    private mutating func withdraw(toChargePoint mustFly: Bool) {
+        isGrounded = true
+        guard mission == nil, fault == nil || fault == .grounded || fault == .suspended else { return }
+        sentToID = nil
+        status = mustFly || (isAtCharge && isSentToCharge) ? .retiring : .inactive
+    }
+}

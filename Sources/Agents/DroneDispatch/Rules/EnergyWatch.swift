@@ -1,0 +1,121 @@
+/// Checks with each report whether a vehicle's battery still lasts for its stops, and shortens its flight if not.
+struct EnergyWatch: Sendable {
+    private let settings: FleetSettings
+    private let city: City
+    private let energy: EnergyModel
+
+    init(settings: FleetSettings, city: City) {
+        self.settings = settings
+        self.city = city
+        energy = EnergyModel(settings)
+    }
+
+    /// The percent that must be left at the charge point. A mission is assigned with the whole reserve, so one that uses
+    /// a little more than planned goes on.
+    private var marginPercent: Double { settings.reservePercent / 2 }
+
+    /// Few vehicles report a completely full battery.
+    func isCharged(_ drone: Drone) -> Bool { drone.battery >= 0.95 * settings.chargedPercent }
+
+    /// The percent that cruising from the vehicle's position to another one takes.
+    func cruisePercent(of drone: Drone, to position: GeoPoint) -> Double {
+        let profile = settings.profile(of: drone)
+        let hours = drone.position.distance(to: position) / profile.cruiseSpeedMps / 3_600
+        return energy.percent(profile, wattHours: hours * energy.power(profile, .cruise, payloadKg: drone.payloadKg))
+    }
+
+    /// - Parameter isLanded: whether the report says that the vehicle is on the ground.
+    func check(_ drone: inout Drone, isLanded: Bool, nowMs: Int64) {
+        guard drone.battery > 0 || !drone.isBatteryUnknown else { return }
+        switch drone.mission {
+        case let mission? where mission.stage == .toOrigin: checkApproach(&drone, mission, nowMs)
+        case let mission? where mission.stage == .toDestination: checkLoadedFlight(&drone, mission, nowMs)
+        case .some: break
+        case nil: checkWayToChargePoint(&drone, nowMs)
+        }
+        if isLanded, !drone.isAtCharge, drone.has(.lowEnergy),
+            let stop = Itinerary(of: drone, in: city).stops.first,
+            let needed = percent(of: drone, to: stop.position), drone.battery < needed
+        {
+            drone = drone.stopped(by: .outOfReach)
+        }
+    }
+
+    /// Before the pick-up, a vehicle that is short of energy gives the delivery up.
+    private func checkApproach(_ drone: inout Drone, _ mission: Mission, _ nowMs: Int64) {
+        guard let empty = percent(of: drone, to: mission.origin),
+            let loadedM = city.airspace.distance(from: mission.origin, to: mission.destination)
+        else { return }
+        let needed = empty + percent(drone, loadedM, payloadKg: mission.weightKg) + homePercent(drone, mission)
+        guard drone.battery < needed + marginPercent else { return drone.clear(.lowEnergy) }
+        raise(&drone, needed: needed, nowMs)
+        drone = drone.freed()
+        guard !drone.isStranded else { return }
+        drone.status = .charging
+        drone.sentToID = city.nearestChargePoint(to: drone.position)?.chargePoint.id
+    }
+
+    /// With a parcel, it lands at the destination or at a charge point, whichever is nearer.
+    private func checkLoadedFlight(_ drone: inout Drone, _ mission: Mission, _ nowMs: Int64) {
+        guard let loaded = percent(of: drone, to: mission.destination) else { return }
+        let needed = loaded + homePercent(drone, mission)
+        let sparePercent = drone.has(.lowEnergy) && !isCharged(drone) ? settings.reservePercent : marginPercent
+        guard drone.battery < needed + sparePercent else {
+            drone.sentToID = nil
+            return drone.clear(.lowEnergy)
+        }
+        guard !drone.chargesBeforeDropOff else { return }
+        raise(&drone, needed: needed, nowMs)
+        let point = city.nearestChargePoint(to: drone.position)?.chargePoint
+        let toPoint = point.flatMap { percent(of: drone, to: $0.position) }
+        drone.sentToID = toPoint ?? .infinity < loaded ? point?.id : nil
+    }
+
+    /// Without a mission, it changes to the nearest charge point.
+    private func checkWayToChargePoint(_ drone: inout Drone, _ nowMs: Int64) {
+        let isUnderWay = drone.isSentToCharge && !city.hasReachedItsChargePoint(drone)
+        if !isUnderWay { drone.clear(.lowEnergy) }
+        guard isUnderWay || drone.fault == .outOfReach, let point = city.chargePoint(for: drone),
+            let needed = percent(of: drone, to: point.position)
+        else { return }
+        let isShort = drone.battery < needed + marginPercent
+        if isUnderWay, isShort {
+            raise(&drone, needed: needed, nowMs)
+            drone.sentToID = city.nearestChargePoint(to: drone.position)?.chargePoint.id
+        } else if !isUnderWay, !isShort {
+            // The battery was changed where the vehicle stands.
+            drone.returnToService()
+        }
+    }
+
+    private func raise(_ drone: inout Drone, needed: Double, _ nowMs: Int64) {
+        let (left, needed) = (Int(drone.battery), Int((needed + marginPercent).rounded(.up)))
+        drone.raise(.lowEnergy, "The battery holds \(left) %, and the planned flight needs \(needed) %.", atMs: nowMs)
+    }
+
+    /// The percent for the flight from the vehicle's position to a landing; nil without a route.
+    private func percent(of drone: Drone, to place: GeoPoint) -> Double? {
+        // A vehicle that descends beside its stop will not climb to the cruise again.
+        let isThere = drone.position.distance(to: place) <= Itinerary.arrivalM
+        guard let metres = isThere ? 0 : city.airspace.distance(from: drone.position, to: place) else { return nil }
+        return percent(drone, metres, payloadKg: drone.payloadKg, altitudeM: drone.altitudeM)
+    }
+
+    /// The percent for the flight from the drop-off to the nearest charge point.
+    private func homePercent(_ drone: Drone, _ mission: Mission) -> Double {
+        percent(drone, city.nearestChargePoint(to: mission.destination)?.distanceM ?? 0, payloadKg: 0)
+    }
+
+    private func percent(_ drone: Drone, _ metres: Double, payloadKg: Double, altitudeM: Double = 0) -> Double {
+        let profile = settings.profile(of: drone)
+        let leg = energy.leg(profile, distanceM: metres, payloadKg: payloadKg, altitudeM: altitudeM)
+        return energy.percent(profile, wattHours: leg.energyWh)
+    }
+}
+
+extension Drone {
+    /// Whether a vehicle with a parcel has to charge at the point ``sentToID`` before it goes on.
+    var chargesBeforeDropOff: Bool { mission?.stage == .toDestination && sentToID != nil && has(.lowEnergy) }
+
+    fileprivate var payloadKg: Double { mission.map { $0.stage == .toDestination ? $0.weightKg : 0 } ?? 0 }
+}

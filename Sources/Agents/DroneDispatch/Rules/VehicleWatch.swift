@@ -1,0 +1,140 @@
+/// The state that a real vehicle reports.
+package struct VehicleReport: Sendable, Hashable {
+    package var position: GeoPoint
+    /// Percent; nil if the vehicle does not know it.
+    package var battery: Double?
+    /// Degrees clockwise from north. Nil keeps the last value, as it does for the speed and the altitude.
+    package var heading: Double?
+    /// Metres per second over ground.
+    package var speed: Double?
+    /// Metres above ground; above 0 in flight.
+    package var altitudeM: Double?
+    /// Whether it stands at a charge point; nil lets its position decide.
+    package var isAtCharge: Bool?
+    /// The time of the measurement, in milliseconds since 1970; nil is now.
+    package var atMs: Int64?
+    /// Whether the sender has lost its link to the vehicle. The other values are then out of date.
+    package var isLinkLost = false
+
+    package init(position: GeoPoint, battery: Double?) {
+        self.position = position
+        self.battery = battery
+    }
+}
+
+/// Applies a real vehicle's messages to its state, and raises and clears its alerts.
+package struct VehicleWatch: Sendable {
+    private let settings: FleetSettings
+    private let city: City
+    private let position: PositionWatch
+    private let energy: EnergyWatch
+
+    /// Makes the rules for the city that is in force.
+    package init(settings: FleetSettings, city: City) {
+        self.settings = settings
+        self.city = city
+        position = PositionWatch(settings: settings, city: city)
+        energy = EnergyWatch(settings: settings, city: city)
+    }
+
+    /// The vehicle after it has registered. A flight under way keeps its height, its route and its charge point.
+    /// - Parameters:
+    ///   - joining: a drone with the registered values.
+    ///   - present: the stored vehicle; nil for a new one.
+    package func registering(_ joining: Drone, over present: Drone?, nowMs: Int64) -> Drone {
+        var drone = present ?? joining
+        if drone.position.distance(to: joining.position) > Itinerary.arrivalM { drone = drone.awayFromCharge() }
+        (drone.type, drone.position, drone.isVehicle) = (joining.type, joining.position, true)
+        (drone.payloadLimitKg, drone.cruiseSpeedMps) = (joining.payloadLimitKg, joining.cruiseSpeedMps)
+        drone.reportedMs = nil
+        setBattery(of: &drone, to: joining.isBatteryUnknown ? nil : joining.battery, nowMs: nowMs)
+        drone.clear(.notAccepting)
+        // Only its next report tells whether a vehicle that fell silent in the air is still flying.
+        if drone.fault == .outOfReach || (drone.fault == .silent && !drone.isAirborne) { drone.fault = nil }
+        return drone.checked()
+    }
+
+    /// The vehicle after its reports. It loses its mission if its battery no longer lasts for it.
+    /// - Parameter reports: those that are newer than the last one, oldest first. Even none are a sign of life.
+    package func applying(_ reports: [VehicleReport], to present: Drone, nowMs: Int64) -> Drone {
+        var drone = present
+        if let report = reports.last { measure(&drone, report, nowMs: nowMs) }
+        drone.clear(.silent)
+        if drone.fault == .silent {
+            drone.returnToService()
+            if drone.isAtCharge { drone.status = .charging }
+        }
+        if drone.isSentToCharge, city.hasReachedItsChargePoint(drone),
+            drone.status == .retiring || (energy.isCharged(drone) && !drone.isBatteryUnknown)
+        {
+            drone.status = drone.status == .retiring ? .inactive : .idle
+            drone.sentToID = nil
+        }
+        guard let report = reports.last else { return drone.checked() }
+        energy.check(&drone, isLanded: report.altitudeM != nil && !drone.isAirborne, nowMs: nowMs)
+        drone = drone.checked()
+        position.confirmStop(&drone)
+        position.checkAirspace(&drone, earlier: reports.dropLast(), nowMs: nowMs)
+        position.checkRoute(&drone, nowMs: nowMs)
+        return drone
+    }
+
+    /// The vehicle after its bridge has lost the link to it. A mission goes on until the vehicle's silence ends it.
+    package func losingLink(_ present: Drone, nowMs: Int64) -> Drone {
+        var drone = present
+        drone.raise(.silent, "The radio link to the vehicle is lost.", atMs: nowMs)
+        return drone.status == .idle ? drone.stopped(by: .silent) : drone
+    }
+
+    /// The vehicle after it has accepted its mission and reached a stage of it.
+    package func advancing(_ present: Drone, to stage: MissionStage, nowMs: Int64) -> Drone {
+        guard let mission = present.mission, !mission.isAccepted || mission.stage != stage else { return present }
+        var drone = present
+        drone.mission?.isAccepted = true
+        drone.mission?.stage = stage
+        drone.ignoredOffers = 0
+        if stage != mission.stage {
+            let isPickUp = stage == .toDestination
+            position.checkStop(
+                &drone, isPickUp ? .farPickUp : .farDropOff, at: isPickUp ? mission.origin : mission.destination,
+                nowMs: nowMs)
+        }
+        // A vehicle that reports the event before its position is given the next leg by that report.
+        drone.route = []
+        if drone.doubtfulStop == nil { position.checkRoute(&drone, nowMs: nowMs) }
+        return drone
+    }
+
+    private func measure(_ drone: inout Drone, _ report: VehicleReport, nowMs: Int64) {
+        if report.battery == nil {
+            drone.battery = max(0, drone.battery - energy.cruisePercent(of: drone, to: report.position))
+        }
+        drone.position = report.position
+        drone.reportedMs = report.atMs
+        setBattery(of: &drone, to: report.battery, nowMs: nowMs)
+        if let heading = report.heading { drone.heading = heading }
+        if let altitude = report.altitudeM { drone.altitudeM = altitude }
+        drone.speed = report.speed ?? (report.altitudeM == 0 ? 0 : drone.speed)
+        let (wasAtCharge, sinceMs) = (drone.isAtCharge, drone.atChargeSinceMs)
+        drone = drone.awayFromCharge()
+        drone.isAtCharge = report.isAtCharge ?? standsAtChargePoint(drone, stoodThere: wasAtCharge)
+        if drone.isAtCharge { drone.atChargeSinceMs = sinceMs ?? nowMs }
+    }
+
+    /// An estimate bridges a short gap. Without a level to start from, or for longer, the vehicle gets no offers.
+    private func setBattery(of drone: inout Drone, to percent: Double?, nowMs: Int64) {
+        if let percent { return drone.setBattery(percent) }
+        let sinceMs = drone.batteryUnknownSinceMs ?? nowMs
+        drone.batteryUnknownSinceMs = sinceMs
+        guard drone.battery <= 0 || nowMs - sinceMs >= settings.silentAfterMs else { return }
+        drone.raise(.batteryUnknown, "The vehicle reports no battery level, so it gets no offers.", atMs: nowMs)
+    }
+
+    /// Whether a vehicle that does not say so stands at a charge point: it was sent to one, or stood there before.
+    private func standsAtChargePoint(_ drone: Drone, stoodThere: Bool) -> Bool {
+        guard stoodThere || drone.isSentToCharge || drone.chargesBeforeDropOff, !drone.isAirborne,
+            let point = city.chargePoint(for: drone)
+        else { return false }
+        return point.position.distance(to: drone.position) <= Itinerary.arrivalM
+    }
+}

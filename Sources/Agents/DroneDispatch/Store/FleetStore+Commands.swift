@@ -1,0 +1,79 @@
+import ApplicationKit
+package import DroneDispatchRules
+import Wire
+
+/// The result of a command to several drones.
+package struct CommandOutcome: Encodable, Sendable, Hashable {
+    /// The drones that got the command.
+    package var drones = 0
+    /// Those of them that it changed.
+    package var changed = 0
+    /// The ids that name no drone.
+    package var missing: [String] = []
+}
+
+extension FleetStore {
+    /// The drones that get a command at the same time.
+    private static var commandsAtOnce: Int { 256 }
+
+    /// Gives one drone a command, and returns the drone as it is afterwards.
+    package func command(_ command: DroneCommand, to id: String) async throws(FleetStoreError) -> Versioned<Drone> {
+        guard let start = try await drone(id) else { throw .notFound(FleetNames.drone(id).description) }
+        return try await send(command, to: start).drone
+    }
+
+    /// Gives several drones a command, or all for nil. A failure is thrown only after every other drone has had it.
+    package func command(_ command: DroneCommand, to ids: [String]?) async throws(FleetStoreError) -> CommandOutcome {
+        var outcome = CommandOutcome()
+        var targets = ids == nil ? try await drones() : []
+        for id in ids ?? [] {
+            if let found = try await drone(id) { targets.append(found) } else { outcome.missing.append(id) }
+        }
+        var failure: FleetStoreError?
+        for first in stride(from: 0, to: targets.count, by: Self.commandsAtOnce) {
+            for result in await send(command, to: targets[first...].prefix(Self.commandsAtOnce)) {
+                switch result {
+                case .success(let isChanged):
+                    outcome.drones += 1
+                    if isChanged { outcome.changed += 1 }
+                // It has left the fleet meanwhile.
+                case .failure(.notFound): break
+                case .failure(let error): failure = error
+                }
+            }
+        }
+        if let failure { throw failure }
+        return outcome
+    }
+
+    /// Returns for each drone, in any order, whether the command changed it.
+    private func send(
+        _ command: DroneCommand, to drones: ArraySlice<Versioned<Drone>>
+    ) async -> [Result<Bool, FleetStoreError>] {
+        await withTaskGroup(of: Result<Bool, FleetStoreError>.self) { group in
+            for drone in drones {
+                group.addTask {
+                    do throws(FleetStoreError) { return .success(try await send(command, to: drone).isChanged) } catch {
+                        return .failure(error)
+                    }
+                }
+            }
+            return await group.reduce(into: []) { $0.append($1) }
+        }
+    }
+
+    private func send(
+        _ command: DroneCommand, to start: Versioned<Drone>
+    ) async throws(FleetStoreError) -> (drone: Versioned<Drone>, isChanged: Bool) {
+        // A delivery that has arrived must say so before its drone loses the mission.
+        if let mission = start.value.mission, mission.stage == .arrived {
+            _ = try await advanceDelivery(mission.deliveryID, by: start.value)
+        }
+        let (stored, document) = try await updateDrone(start) { drone in
+            let next = drone.obeying(command, nowMs: nowMs())
+            return next == drone ? nil : next
+        }
+        if let document { await publishDrone(stored, document: document) }
+        return (stored, document != nil)
+    }
+}
