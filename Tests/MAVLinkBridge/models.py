@@ -198,6 +198,7 @@ class Fleet:
         self.delivery, self.is_accepted, self.stops = None, False, []
         # `detour` is a waypoint that is added while the vehicle is west of it.
         self.areas, self.detour, self.has_route = [], None, True
+        self.airspace = None
         self.reports, self.events = [], []
 
     def offer(self, delivery, origin, destination):
@@ -234,9 +235,13 @@ class Fleet:
         route = [position for _, position in self.stops]
         if self.detour and self.reports[-1]["position"]["lon"] < self.detour.lon:
             route.insert(0, self.detour)
+        stage = "to_origin" if "pick_up" in dict(self.stops) else "to_destination" if self.delivery else "to_charge"
         return {
             "delivery_id": self.delivery,
+            "stage": stage,
             "accepted": self.is_accepted,
+            "airspace": self.airspace,
+            "altitude": 44,
             "stops": [{"action": action, "position": position._asdict()} for action, position in self.stops],
             "route": [position._asdict() for position in route[0 if self.has_route else 1 :]],
             "no_fly": [[[corner.lon, corner.lat] for corner in area] for area in self.areas],

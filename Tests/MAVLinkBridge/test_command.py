@@ -72,7 +72,7 @@ def test_a_delivery_through_lost_packets_a_closed_area_a_restart_and_an_outage(s
     stack.callback(gateway.kill)
     eventually(gateway.is_ready)
     kit.run(kit.BINARY, "fleet", "city", write_city(tmp_path / "city.geojson", FAR_AREA), "--seeds", seeds)
-    start("dispatcher", kit.BINARY, "agent", "dispatcher", "--seeds", seeds, "--silent-after", "8s")
+    start("dispatcher", kit.BINARY, "agent", "dispatcher", "--seeds", seeds)
     (tmp_path / "token").write_text(kit.run(kit.BINARY, "token", "create", "d7", "--allow", "write:drone:d7", "--seeds", seeds))
     operator = stack.enter_context(
         httpx.Client(base_url=gateway.url, headers={"Authorization": f"Bearer {kit.TOKEN}"}, trust_env=False)
@@ -80,7 +80,7 @@ def test_a_delivery_through_lost_packets_a_closed_area_a_restart_and_an_outage(s
 
     port = kit.free_port()
     flags = ["--gateway", gateway.url, "--token-file", tmp_path / "token", "--connect", f"udpin:127.0.0.1:{port}", "--arm"]
-    flags += ["--autopilot", "px4", "--ground-time", "0", "--report-interval", "0.2"]
+    flags += ["--autopilot", "px4", "--ground-time", "0", "--report-interval", "0.2", "--link-timeout", "10"]
     bridge = start("bridge", *BRIDGE, "d7", *flags)
     relay = stack.enter_context(contextlib.closing(LossyRelay(port, loss=0.05)))
     vehicle = stack.enter_context(contextlib.closing(MavsdkVehicle(relay.port, at(0, 0))))
@@ -122,9 +122,16 @@ def test_a_delivery_through_lost_packets_a_closed_area_a_restart_and_an_outage(s
     transfers = ("MISSION_COUNT", "MISSION_REQUEST_INT", "MISSION_ITEM_INT", "MISSION_ACK", "COMMAND_LONG", "COMMAND_ACK")
     assert relay.dropped >= {getattr(common, f"MAVLINK_MSG_ID_{name}") for name in transfers}
 
+    operator.post("/drones/d7/recall").raise_for_status()
+    eventually(lambda: operator.get("/drones/d7").json()["at_charge"])
+    assert vehicle.position.distance_m(at(0, 0)) < 1
+    assert operator.post("/drones/d7/resume").json()["status"] == "idle"
+
     relay.loss = 1
     logged(bridge, "link to the vehicle is lost")
     eventually(lambda: operator.get("/drones/d7").json().get("fault") == "silent")
+    alerts = operator.get("/fleet/alerts/history").json()["items"]
+    assert "link" in alerts[0]["detail"] and {alert["kind"] for alert in alerts} <= {"silent"}
     bridge.child.terminate()
     assert bridge.child.wait(kit.PATIENCE_SECONDS) == 0
 

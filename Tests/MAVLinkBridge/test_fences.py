@@ -61,8 +61,9 @@ def test_a_route_into_a_bay_stays_free():
     assert checked_fence([at(0, 900), at(0, 60)], [Area(tuple(at(*point) for point in bay.exterior.coords))], 16).areas
 
 
-def test_a_route_within_a_hole_stays_free():
-    assert checked_fence([at(-100, 0), at(100, 50)], [Area(blob(0, 0, 2000, 90), (blob(0, 0, 400, 90),))]).areas
+def test_a_route_within_the_pieces_of_a_ring_stays_free():
+    pieces = [Area(tuple(square(800 * x, 800 * y, 400))) for x in (-1, 0, 1) for y in (-1, 0, 1) if x or y]
+    assert set(checked_fence([at(-100, 0), at(100, 50)], pieces).areas) == set(pieces)
 
 
 def test_an_area_around_the_vehicle_is_omitted():

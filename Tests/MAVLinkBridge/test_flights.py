@@ -200,6 +200,40 @@ def test_a_distant_area_does_not_interrupt_a_flight(kind):
     assert len(world.copter.missions) == 2
 
 
+def test_polygons_that_change_within_one_airspace_do_not_interrupt_a_flight(kind):
+    world = ordered(kind)
+    world.fleet.airspace, world.fleet.areas = "a", [square(1000, 200, 100)]
+    fly_past(world, 600)
+    world.fleet.areas = [square(1000, 200, 101)]
+    fly_past(world, 700)
+    assert len(world.copter.missions) == 2
+    world.fleet.airspace = "b"
+    close_the_way(world)
+    assert_delivered(world)
+    assert_went_around(world)
+
+
+@pytest.mark.parametrize(("action", "is_in_flight"), [("charge", True), ("hold", False)])
+def test_a_parcel_stays_on_board_during_a_stop_on_the_way(kind, action, is_in_flight):
+    world = ordered(kind)
+    world.until(lambda: "picked_up" in world.fleet.progress)
+    if is_in_flight:
+        fly_past(world, 600)
+    world.fleet.stops.insert(0, (action, CHARGE_POINT))
+    world.run(120)
+    assert world.copter.position.distance_m(CHARGE_POINT) < 1
+    assert [action for action, _, _ in world.copter.grips] == ["grab"]
+    del world.fleet.stops[0]
+    world.until(lambda: not world.fleet.stops)
+    assert world.fleet.progress == DELIVERED and not world.has_logged("may still be on board")
+
+
+def test_the_fleet_chooses_the_altitude_unless_it_is_set():
+    world = ordered("px4", altitude_m=None)
+    assert_delivered(world)
+    assert max(report["altitude"] for report in world.fleet.reports) == 44.3
+
+
 def test_a_delivery_during_an_outage_is_reported_afterwards(kind):
     world = ordered(kind)
     fly_past(world, 600)
@@ -223,14 +257,16 @@ def test_no_flight_starts_during_an_outage(kind):
     assert_delivered(world)
 
 
-def test_a_lost_link_is_logged_and_stops_the_reports(kind):
+def test_a_lost_link_is_reported_once_even_after_an_outage(kind):
     world = ordered(kind)
     fly_past(world, 600)
-    world.loss = 1
-    world.run(6)
+    world.loss, world.fleet.is_away = 1, True
+    world.run(20)
     reports = len(world.fleet.reports)
+    world.fleet.is_away = False
     world.run(100)
-    assert len(world.fleet.reports) == reports and world.has_logged("link to the vehicle is lost")
+    assert [report["link_lost"] for report in world.fleet.reports[reports:]] == [True]
+    assert world.has_logged("link to the vehicle is lost")
     world.loss = 0
     assert_delivered(world)
 

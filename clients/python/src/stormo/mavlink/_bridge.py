@@ -47,7 +47,10 @@ class Bridge:
         message = event if isinstance(event, Message) else None
         messages = self._vehicle.maintain_link(now)
         messages += self._flight.handle(message, state, self._reporter.mission, self._reporter.is_mission_fresh(now), now)
-        call = self._reporter.next_call(state, self._flight.event, now)
+        if self._vehicle.is_linked:
+            call = self._reporter.next_call(state, self._flight.event, now)
+        else:
+            call = self._reporter.report_link_loss(now)
 
         # The journal is durable before the vehicle gets a command that it describes.
         outputs: list[Output] = [] if self._flight.journal == saved else [self._flight.journal]

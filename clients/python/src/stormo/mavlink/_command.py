@@ -94,7 +94,7 @@ def _parser() -> argparse.ArgumentParser:
     )
     add_number("--payload", "payload_kg", "KG", _number(float, 0.001, 1000), "the heaviest parcel (default: the class's)")
     add_number("--speed", "speed_mps", "M/S", _number(float, 0.5, 100), "the cruise speed (default: the autopilot's)")
-    add_number("--altitude", "altitude_m", "M", _number(float, 5, 500), "the cruise altitude above the take-off point")
+    add_number("--altitude", "altitude_m", "M", _number(float, 5, 500), "the height above take-off (default: the fleet's)")
     add_number("--fence-corners", "fence_corners", "N", _number(int, 0, FENCE_CORNERS_MAX), "the fence's size; 0 uploads none")
     add_number("--arrival-radius", "arrival_radius_m", "M", _number(float, 1, 50), "how close to a stop a landing counts")
     add_number("--ground-time", "ground_time_s", "S", _number(float, 0, 3600), "the wait at a stop before --arm takes off")

@@ -89,7 +89,7 @@ class Flight:
         if self._phase is _Phase.RELEASE:
             self._begin(_Phase.IDLE)
         # The parcel may be loaded only now that the fleet has confirmed the pick-up.
-        if stop and stop.task is Task.DROP_OFF:
+        if stop and stop.task.carries_parcel:
             self._take_off_at = now + self._settings.ground_time_s
 
     def _decide(self, state: VehicleState, mission: Mission | None, is_fresh: bool, now: float) -> None:
@@ -107,7 +107,7 @@ class Flight:
         self._track_parcel(state, is_fresh)
 
     def _track_parcel(self, state: VehicleState, is_fresh: bool) -> None:
-        if self._stop and self._stop.task is Task.DROP_OFF:
+        if self._stop and self._stop.task.carries_parcel:
             is_released = self.event is not None and self.event.progress is Progress.DELIVERED
             self.journal = replace(self.journal, has_parcel=not is_released)
         elif self.journal.has_parcel and state.is_landed and is_fresh:
@@ -280,7 +280,9 @@ class Flight:
             summary += f", {len(fence.areas)} of {len(mission.areas)} no-fly areas in the fence"
             if omitted := len(set(leg.areas) - set(fence.areas)):
                 self._notices.warn(f"the fence omits {omitted} nearby no-fly areas, which do not fit or contain the vehicle")
-        steps += [Upload(ListKind.MISSION, mission_items(leg, autopilot, self._settings, takes_off=takes_off)), *autopilot.rewind]
+        cruise_m = self._settings.altitude_m or mission.altitude_m
+        items = mission_items(leg, cruise_m, autopilot, self._settings, takes_off=takes_off)
+        steps += [Upload(ListKind.MISSION, items), *autopilot.rewind]
         self._notices.inform(f"{'uploading the leg' if takes_off else 'rerouting'} to {leg.stop}: {summary}")
         self.journal = self.journal.with_leg(leg, holds=not takes_off)
         self._served = mission

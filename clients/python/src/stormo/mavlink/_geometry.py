@@ -26,10 +26,9 @@ Ring: TypeAlias = tuple[Position, ...]
 
 @dataclass(frozen=True)
 class Area:
-    """A no-fly area."""
+    """A polygon that covers a no-fly area or a piece of one. The gateway cuts an area with holes into pieces."""
 
     border: Ring
-    holes: tuple[Ring, ...] = ()
 
 
 class Plane:
@@ -50,8 +49,7 @@ class Plane:
         return shapely.LineString(points) if len(set(points)) > 1 else shapely.Point(points[0])
 
     def polygon(self, area: Area) -> Shape:
-        border, *holes = ([self.metres(corner) for corner in ring] for ring in (area.border, *area.holes))
-        return shapely.make_valid(shapely.Polygon(border, holes))
+        return shapely.make_valid(shapely.Polygon([self.metres(corner) for corner in area.border]))
 
 
 def areas_within(distance_m: float, path: Sequence[Position], areas: Sequence[Area]) -> tuple[Area, ...]:

@@ -35,7 +35,8 @@ class Journal:
             "position": self.leg.stop.position,
             "delivery_id": self.leg.stop.delivery_id,
             "path": self.leg.path,
-            "areas": [[area.border, *area.holes] for area in self.leg.areas],
+            "airspace": self.leg.airspace,
+            "areas": [area.border for area in self.leg.areas],
         }
         return encode({"version": VERSION, "leg": leg, **{flag: getattr(self, flag) for flag in _FLAGS}})
 
@@ -54,8 +55,8 @@ class Journal:
 
 def _decode_leg(leg: dict[str, Any]) -> Leg:
     stop = Stop(Task(leg["task"]), _decode_positions([leg["position"]], 1)[0], leg["delivery_id"])
-    rings = ([_decode_positions(ring, 3) for ring in area] for area in leg["areas"])
-    return Leg(stop, _decode_positions(leg["path"], 2), tuple(Area(border, tuple(holes)) for border, *holes in rings))
+    areas = tuple(Area(_decode_positions(border, 3)) for border in leg["areas"])
+    return Leg(stop, _decode_positions(leg["path"], 2), areas, leg["airspace"])
 
 
 def _decode_positions(pairs: list[Any], count_min: int) -> Ring:

@@ -23,11 +23,12 @@ class Leg:
     path: tuple[Position, ...]
     # The no-fly areas near the path at that time.
     areas: tuple[Area, ...]
+    airspace: str | None
 
     @staticmethod
     def plan(mission: Mission, start: Position) -> "Leg":
         path = (start, *mission.route)
-        return Leg(mission.stop, path, areas_within(NEARBY_M, path, mission.areas))
+        return Leg(mission.stop, path, areas_within(NEARBY_M, path, mission.areas), mission.airspace)
 
     @property
     def length_m(self) -> float:
@@ -39,29 +40,30 @@ class Leg:
             return False
         if any(distance_to_path_m(point, self.path) > ROUTE_TOLERANCE_M for point in mission.route):
             return False
+        if self.airspace and mission.airspace == self.airspace:
+            return True
         changed = tuple(set(self.areas) ^ set(areas_within(NEARBY_M, self.path, mission.areas)))
         return not areas_within(NEARBY_M, remainder(self.path, position), changed)
 
 
-def mission_items(leg: Leg, autopilot: Autopilot, settings: Settings, *, takes_off: bool) -> tuple[Item, ...]:
+def mission_items(leg: Leg, cruise_m: float, autopilot: Autopilot, settings: Settings, *, takes_off: bool) -> tuple[Item, ...]:
     def at(action: Action, position: Position, altitude_m: float) -> Item:
         return Item(action, Frame.GLOBAL_RELATIVE_ALT_INT, (0, 0, 0, autopilot.free_yaw), *position, altitude_m)
 
     start, *waypoints = leg.path
-    holds_parcel = settings.has_gripper and leg.stop.task is Task.DROP_OFF
     items = []
     if autopilot.has_home_item:
         items.append(Item(Action.NAV_WAYPOINT, Frame.GLOBAL, (), *start))
-    if holds_parcel and takes_off:
+    if settings.has_gripper and leg.stop.task.carries_parcel and takes_off:
         items.append(Item(Action.DO_GRIPPER, parameters=GRIPPER_GRAB))
     # A vehicle that was interrupted during its climb or descent also regains the altitude before it moves on.
-    items.append(at(Action.NAV_TAKEOFF if takes_off else Action.NAV_WAYPOINT, start, settings.altitude_m))
+    items.append(at(Action.NAV_TAKEOFF if takes_off else Action.NAV_WAYPOINT, start, cruise_m))
     if settings.speed_mps is not None:
         ground_speed, same_throttle = 1, -1
         items.append(Item(Action.DO_CHANGE_SPEED, parameters=(ground_speed, settings.speed_mps, same_throttle)))
-    items += (at(Action.NAV_WAYPOINT, waypoint, settings.altitude_m) for waypoint in waypoints)
+    items += (at(Action.NAV_WAYPOINT, waypoint, cruise_m) for waypoint in waypoints)
     items.append(at(Action.NAV_LAND, leg.stop.position, 0))
-    if holds_parcel:
+    if settings.has_gripper and leg.stop.task is Task.DROP_OFF:
         items.append(Item(Action.DO_GRIPPER, parameters=GRIPPER_RELEASE))
     return tuple(items)
 

@@ -63,6 +63,8 @@ class Reporter:
         self._registration_due = float("-inf")
         self._must_register = True
         self._is_gateway_away = False
+        # The last reported position, until the fleet has been told that the link was lost there.
+        self._last_position: Document | None = None
         # An event follows only an answered report that was sent while the event was due. The fleet therefore knows where
         # the event happened, and a rejected event is repeated no faster than reports.
         self._announced: Event | None = None
@@ -85,7 +87,16 @@ class Reporter:
         elif now >= self._report_due:
             self._announced, self._report_due = event, now + self._settings.report_interval_s
             self._call = Call(Route.TELEMETRY, _telemetry(state))
+            self._last_position = self._call.body["position"]
         self._called_at = now
+        return self._call
+
+    def report_link_loss(self, now: float) -> Call | None:
+        """Returns the report of a lost link until a gateway has responded to it."""
+        if self._call or self._last_position is None or now < self._report_due:
+            return None
+        self._called_at, self._report_due = now, now + self._settings.report_interval_s
+        self._call = Call(Route.TELEMETRY, {"position": self._last_position, "link_lost": True})
         return self._call
 
     def receive(self, answer: Answer, now: float) -> None:
@@ -99,6 +110,8 @@ class Reporter:
         if self._is_gateway_away:
             self._is_gateway_away = False
             self._notices.inform("a gateway responds again")
+        if "link_lost" in call.body:
+            self._last_position = None
         if call.route is Route.REGISTER:
             # A refusal does not stop the reports: the vehicle may be registered already. If not, they get a 404.
             self._must_register = False

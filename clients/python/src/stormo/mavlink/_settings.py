@@ -15,8 +15,8 @@ class Settings:
     autopilot: str | None = None
     may_arm: bool = False
     has_gripper: bool = True
-    # Above the take-off point.
-    altitude_m: float = 60
+    # Above the take-off point. None takes the altitude for which the fleet has planned the route.
+    altitude_m: float | None = None
     # 0 leaves the vehicle's own fence in place.
     fence_corners: int = FENCE_CORNERS_MAX
     arrival_radius_m: float = 15

@@ -50,6 +50,10 @@ class Vehicle:
         self._heartbeat_due = now
         self._request_due = now
 
+    @property
+    def is_linked(self) -> bool:
+        return self._is_linked
+
     def receive(self, message: Message, now: float) -> None:
         if message.name == "STATUSTEXT" and message["severity"] <= _SEVERITY_WARNING:
             self._notices.remind(f"the vehicle reports {message['text'].strip()!r}", now)
@@ -99,7 +103,7 @@ class Vehicle:
             self._notices.inform("link to the vehicle is up")
             self._started_at = now
         elif self._is_linked and not heartbeat:
-            self._notices.warn(f"link to the vehicle is lost: no heartbeat for {timeout_s:g} s; reports to the fleet stop")
+            self._notices.warn(f"link to the vehicle is lost: no heartbeat for {timeout_s:g} s")
         self._is_linked = heartbeat is not None
         if heartbeat and self._autopilot(heartbeat) is None:
             found = f"MAV_TYPE {heartbeat['type']} and MAV_AUTOPILOT {heartbeat['autopilot']}"
