@@ -7,6 +7,7 @@ package struct CityImport: Sendable {
     /// The choices of the operator, and the circumstances in which the files are read.
     package struct Options: Sendable {
         package var rules: AirspaceRules
+        /// A restriction that has ended by this Unix time is left out.
         package var nowMs: Int64
         /// The radius of the restrictions that are points or lines and have none.
         package var radiusM: Double?
