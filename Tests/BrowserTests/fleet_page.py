@@ -29,7 +29,10 @@ class Tiles(http.server.BaseHTTPRequestHandler):
     is_down = True
 
     def do_GET(self):
-        self.send_response(503 if Tiles.is_down or "Referer" not in self.headers else 200)
+        if Tiles.is_down or "Referer" not in self.headers:
+            self.send_error(503)
+            return
+        self.send_response(200)
         self.send_header("Content-Type", "image/svg+xml")
         self.end_headers()
         self.wfile.write(b'<svg xmlns="http://www.w3.org/2000/svg" width="256" height="256"/>')
