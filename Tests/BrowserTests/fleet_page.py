@@ -61,7 +61,7 @@ def press(selector):
 
 
 def click_map(*points):
-    # The map takes a frame to make room for a form.
+    # The map takes a frame to change its size when a form opens or closes.
     page.evaluate("new Promise((resume) => requestAnimationFrame(() => requestAnimationFrame(resume)))")
     box = page.on("#map", "getBoundingClientRect().toJSON()")
     for x, y in points:
@@ -87,10 +87,10 @@ def check_closures():
     press("#closure-submit")
     expect_text("#closure-message.alarm", "crosses itself")
     press("#closure [value=circle]")
-    click_map((0.7, 0.5), (0.75, 0.5))
+    click_map((0.5, 0.12), (0.58, 0.12))
     press("#closure-submit")
     page.expect("the closures", lambda: page.texts("#closures-list .link"), [MARKUP])
-    click_map((0.72, 0.5))
+    click_map((0.5, 0.12))
     expect_text(".area-popup", MARKUP)
 
     press("#closures-list .small")
