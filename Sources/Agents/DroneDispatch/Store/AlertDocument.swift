@@ -8,6 +8,7 @@ package struct AlertDocument: Encodable, Sendable, Hashable {
     /// The format's version. A reader refuses a later one.
     static let version = 1
 
+    /// The drone that the alert is about.
     package let droneID: String
     package let alert: DroneAlert
     /// When it was cleared, in milliseconds since 1970; nil while it is open.
