@@ -111,7 +111,7 @@ struct StoredCityTests {
         let (writer, reader) = (memoryStore(cluster, clock: clock), memoryStore(cluster, clock: clock))
         #expect(try await reader.zones() == .rome)
         try await writer.change(city: rome(withAreas: 60, name: "a"))
-        try await cluster.delete(Key(cluster.keys(prefix: FleetNames.cityPartPrefix)[0]), if: .none)
+        _ = try await cluster.delete(Key(cluster.keys(prefix: FleetNames.cityPartPrefix)[0]), if: .none)
         #expect(try await reader.zones() == .rome)
         let starting = memoryStore(cluster, clock: clock)
         await #expect(throws: FleetStoreError.self) { try await starting.zones() }

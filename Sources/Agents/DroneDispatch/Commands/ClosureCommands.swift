@@ -11,7 +11,7 @@ enum ClosureCommands {
             abstract: "Close a circle or a polygon for a time.",
             discussion: """
                 Flights are rerouted, and orders that the area blocks wait until it opens. Drones avoid the area from five \
-                minutes before its start.
+                minutes before its start (the fleet's --area-lead).
 
                   stormo fleet close Fire --center 41.89,12.49 --radius 300 --for 2h
                   stormo fleet close Parade --polygon '41.89,12.48 41.89,12.49 41.895,12.49' --until 2030-06-02T14:00:00+02:00

@@ -24,11 +24,10 @@ struct FleetRouteCommand: AsyncParsableCommand {
     @OptionGroup var format: OutputOptions
 
     func run() async throws {
-        var rules = FleetSettings()
-        try RoutingFeature.configure(&rules, from: CommandContext(flags).settings)
+        let rules = try FleetScope.rules(flags)
         let city =
-            if let file { try CityFile.city(path: file) } else {
-                try await FleetSession(flags).run { try await $0.zones() }
+            if let file { try CityFile.city(path: file, rules: rules.airspace) } else {
+                try await FleetSession(flags, rules: rules).run { try await $0.zones() }
             }
         let atMs = at?.milliseconds ?? Int64(SystemClock.wallMs)
         let found = RouteDocument(in: city.with(rules: rules.airspace, atMs: atMs), from: from, to: to)

@@ -35,7 +35,7 @@ struct FlightPlanner: Sendable {
             return FlightPlan(goal: drone.chargePointID.map { .chargePoint(id: $0) } ?? .ground)
         }
         let route = stop.flatMap { city.airspace.route(from: drone.position, to: $0) }
-        if let route, canFinishMission(drone, along: route) { return FlightPlan(goal: .stop, waypoints: route) }
+        if let route, goesOnWithMission(drone, along: route) { return FlightPlan(goal: .stop, waypoints: route) }
         if let (point, route) = city.chargeRoute(for: drone, where: { percent(drone, along: $0) <= drone.battery }) {
             return FlightPlan(goal: .chargePoint(id: point.id), waypoints: route)
         }
@@ -49,9 +49,9 @@ struct FlightPlanner: Sendable {
         return FlightPlan(goal: isSentToCharge && !mayReachChargePointLater(drone) ? .stranded : .ground)
     }
 
-    /// Whether the rest of the mission is open, and the battery lasts for it and for the flight to a charge point afterwards. A
+    /// Whether the rest of the mission is open, and the drone need not charge for it and for the flight to a charge point afterwards. A
     /// detour may use up the reserve, but a drone that charges on the way restores it if it can.
-    private func canFinishMission(_ drone: Drone, along route: [GeoPoint]) -> Bool {
+    private func goesOnWithMission(_ drone: Drone, along route: [GeoPoint]) -> Bool {
         guard let mission = drone.mission else { return false }
         var needed = percent(drone, along: route)
         if mission.stage == .toOrigin {
@@ -61,6 +61,9 @@ struct FlightPlanner: Sendable {
             needed += percent(drone, metres: loadedM, payloadKg: mission.weightKg)
         }
         needed += percent(drone, metres: city.nearestChargePoint(to: mission.destination)?.distanceM ?? 0)
+        // Charging does not help a drone that stands at its stop, or whose mission no battery will ever cover.
+        if drone.altitudeM <= 0, drone.position.length(along: route) <= settings.arrivalToleranceM { return true }
+        if needed > settings.chargedPercent { return !city.hasTemporaryAreas }
         let wanted = drone.isAtCharge ? min(needed + settings.reservePercent, settings.chargedPercent) : 0
         return drone.battery >= max(needed, wanted)
     }
