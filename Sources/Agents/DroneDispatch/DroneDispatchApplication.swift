@@ -20,6 +20,7 @@ package enum DroneDispatchApplication: Application {
     /// Grants can name a drone by its id.
     package static let resourceKinds: [ResourceKind] = [.drone]
     package static let settings = gatewaySettings + features.flatMap { $0.agentSettings }
+    /// The rules that gateways and agents share, and each feature's settings for gateways.
     package static let gatewaySettings = DroneDispatchSettings.rules + features.flatMap { $0.gatewaySettings }
 
     /// What it adds to a gateway: `/deliveries`, `/drones`, `/fleet`, the map.

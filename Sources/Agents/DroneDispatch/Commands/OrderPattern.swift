@@ -1,7 +1,8 @@
+import DroneDispatchRules
 import Wire
 
 /// The demand of a benchmark's day.
-package enum OrderPattern: Sendable {
+enum OrderPattern: Sendable {
     /// Pick-ups and drop-offs anywhere in the city's zones.
     case scattered
     /// Four of five pick-ups are at five shops, which the seed places. The first shop is the busiest.
@@ -13,7 +14,7 @@ package enum OrderPattern: Sendable {
     private static let triesPerOrder = 100
 
     /// Draws up to `count` orders that can be flown, sorted by their times. The same seed draws the same orders.
-    package func orders(
+    func orders(
         _ count: Int, perMinute: Double, over city: City, settings: FleetSettings, seed: UInt64
     ) -> [RecordedOrder] {
         var generator = SplitMix64(seed: seed)
