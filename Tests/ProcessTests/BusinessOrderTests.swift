@@ -34,7 +34,8 @@ extension ProcessTests {
                     let output = try await cluster.shell("\(file) | stormo deliveries import - 2>&1")
                     #expect(output.last == "0" && output.contains { $0.hasPrefix(expected) }, "\(output)")
                 }
-                let delivery = try await http.call("GET", "/deliveries?reference=a-1").json["items"][0]
+                let found = try await http.call("GET", "/deliveries?reference=a-1").json["items"].items
+                let delivery = try #require(found.first)
                 let (id, path) = (try #require(delivery["id"].text), try #require(delivery["tracking_path"].text))
                 try await http.call("POST", "/deliveries/\(id)/cancel")
 

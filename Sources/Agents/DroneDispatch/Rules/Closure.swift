@@ -32,7 +32,9 @@ package enum ClosureLimits {
     package static let cornersMax = 1_000
     /// Corners of all closures together: about 400 KB.
     package static let totalCornersMax = 10_000
+    /// The longest name, in bytes of UTF-8.
     package static let nameBytesMax = 255
+    /// The largest radius, in metres.
     package static let radiusMaxM = 100_000.0
     /// How far ahead a closure may end. A longer restriction belongs in the city's file.
     package static let aheadMaxMs: Int64 = 366 * 86_400_000

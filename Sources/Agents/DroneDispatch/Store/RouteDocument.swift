@@ -13,6 +13,7 @@ package struct RouteDocument: Encodable, Sendable, Hashable {
     /// When the area that is in the way opens, if that is known.
     package var until: Moment?
 
+    /// Plans the route between two places, or records what blocks it.
     package init(in city: City, from: GeoPoint, to: GeoPoint) {
         let blockage = city.blockage(from: from, to: to)
         if blockage == nil, let waypoints = city.airspace.route(from: from, to: to) {
