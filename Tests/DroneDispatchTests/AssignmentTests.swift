@@ -117,7 +117,7 @@ struct AssignmentTests {
         let rome = City.rome
         let country = City(
             bounds: GeoBounds(minLatitude: 40, minLongitude: 10, maxLatitude: 45, maxLongitude: 14), zones: rome.zones,
-            chargePoints: rome.chargePoints, noFly: rome.noFly)
+            chargePoints: rome.chargePoints, areas: rome.areas)
         let wide = Assignment(settings: FleetSettings(), city: country)
         #expect(wide.impossibility(of: far) == "out_of_range")
         var forbidden = demand

@@ -86,7 +86,8 @@ struct DispatcherTests {
         }
         let rome = City.rome
         let area = Zone(id: "x", name: "X", polygon: GeoPolygon(corners))
-        let city = City(bounds: rome.bounds, zones: rome.zones, chargePoints: rome.chargePoints, noFly: [area])
+        let city = City(
+            bounds: rome.bounds, zones: rome.zones, chargePoints: rome.chargePoints, areas: [NoFlyArea(area)])
         _ = state.handle(.city(city), nowMs: 6)
         #expect(orders(state.handle(.housekeeping, nowMs: 6)) == [true])
         let trapped = drone("a").value.standing(inNoFlyArea: true)

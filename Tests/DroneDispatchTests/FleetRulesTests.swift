@@ -99,7 +99,7 @@ struct FleetRulesTests {
     @Test func dronesAreSentWhereAPlaceIsFree() throws {
         let north = ChargePoint(id: "north", position: GeoPoint(latitude: 41.92, longitude: 12.47), places: 2)
         let south = ChargePoint(id: "south", position: GeoPoint(latitude: 41.88, longitude: 12.47), places: 2)
-        let city = City(bounds: City.rome.bounds, zones: [], chargePoints: [north, south], noFly: [])
+        let city = City(bounds: City.rome.bounds, zones: [], chargePoints: [north, south], areas: [])
         let size = FleetSize(settings: settings, city: city)
         // All of them are nearer to the one in the north.
         var fleet = (1...5).map { Drone(id: "\($0)", type: .light, status: .idle, battery: 60, position: origin) }

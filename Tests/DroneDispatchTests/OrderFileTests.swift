@@ -160,7 +160,7 @@ struct OrderFileTests {
         let first = (0..<50).compactMap { _ in random.next()?.dueMs }
         #expect(first.count == 50 && first == first.sorted() && first[49] > 20_000 && first[49] < 100_000)
         let south = GeoBounds(minLatitude: 10, minLongitude: 10, maxLatitude: 11, maxLongitude: 11)
-        let other = City(bounds: south, zones: [], chargePoints: [], noFly: [])
+        let other = City(bounds: south, zones: [], chargePoints: [], areas: [])
         let changes = [random.change(to: other), once.change(to: other)]
         #expect(changes == [true, false])
         let next = random.next()?.order.demand.origin

@@ -404,6 +404,18 @@ struct VehicleWatchTests {
         #expect(!isFenced(0, 0) && !isFenced(300, 0) && !isFenced(4_000, -4_000) && !isFenced(0, 400))
     }
 
+    @Test(arguments: [100, 101]) func `a mission has every border of a city that the first release could hold`(
+        count: Int
+    ) throws {
+        let borders = (0..<count).map {
+            WatchedVehicle.square(Double($0 % 11) * 200, 2_000 + Double($0 / 11) * 200, half: 20)
+        }
+        var vehicle = WatchedVehicle(areas: borders.map { NoFlyArea(Zone(id: "a", name: "A", polygon: $0)) })
+        vehicle.accept(from: (-300, 0), to: (300, 0))
+        let whole = borders.map { $0.corners.map { [$0.longitude, $0.latitude] } }
+        #expect(try #require(vehicle.mission).noFly == (count == 100 ? whole : []))
+    }
+
     @Test func `a vehicle whose destination is closed holds at a charge point`() throws {
         var vehicle = WatchedVehicle()
         vehicle.load(to: (3_000, 0))

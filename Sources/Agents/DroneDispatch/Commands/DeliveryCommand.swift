@@ -79,20 +79,28 @@ struct DeliveryCommand: AsyncParsableCommand {
 
     struct Export: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Print all deliveries as CSV, newest first.",
+            abstract: "Print all deliveries, newest first: as CSV, or with -o as JSON.",
             discussion: "  stormo deliveries export --status delivered > delivered.csv")
 
         @OptionGroup var filter: Filter
         @OptionGroup var flags: ClientFlags
+        @OptionGroup var format: OutputOptions
 
         func run() async throws {
             struct OutputClosed: Error {}
-            let (status, reference) = (filter.status, filter.reference)
+            let (status, reference, format) = (filter.status, filter.reference, format)
             do {
                 try await FleetSession(flags).run { fleet in
-                    try await fleet.exportDeliveries(status: status, reference: reference) {
-                        guard Console.bytes($0) else { throw OutputClosed() }
+                    guard format.output != .table else {
+                        return try await fleet.exportDeliveries(status: status, reference: reference) {
+                            guard Console.bytes($0) else { throw OutputClosed() }
+                        }
                     }
+                    var list = PrintedList(format)
+                    try await fleet.forEachDeliveryPage(status: status, reference: reference) { page in
+                        guard list.add(page.map { DeliveryDocument.shown($0) }, lines: []) else { throw OutputClosed() }
+                    }
+                    list.end()
                 }
             } catch is OutputClosed {}
         }

@@ -179,7 +179,8 @@ extension Schema {
         .required("altitude", number, "The height above ground for which the route is planned, in metres."),
         .required(
             "no_fly", list(list(list(number))),
-            "Polygons of `[longitude, latitude]` corners that cover the no-fly areas near the route, nearest first."),
+            "Polygons of `[longitude, latitude]` corners that cover the no-fly areas. In a large airspace, only those near the route."
+        ),
         .required("airspace", text, "Changes whenever the no-fly areas in force do."),
         .optional("accept_by", moment, "The mission is reassigned unless it is accepted by this time."),
     ]).named("Mission")

@@ -137,6 +137,20 @@ package struct City: Sendable {
         return city
     }
 
+    /// The borders of all areas in force, if each is a plain polygon and they have at most `cornersMax` corners together.
+    package func plainBorders(cornersMax: Int) -> [GeoPolygon]? {
+        var (borders, corners) = ([GeoPolygon](), 0)
+        for area in airspace.areas {
+            guard area.band == AltitudeBand(), area.shapes.count == 1,
+                case .polygon(let border, let holes) = area.shapes[0], holes.isEmpty
+            else { return nil }
+            corners += border.corners.count
+            guard corners <= cornersMax else { return nil }
+            borders.append(border)
+        }
+        return borders
+    }
+
     // MARK: Places and ways
 
     /// The first zone in order that holds the point; nil outside all of them.
@@ -230,19 +244,4 @@ extension NoFlyArea {
     package init(_ zone: Zone) {
         self.init(id: zone.id, name: zone.name, shapes: [.polygon(zone.polygon, holes: [])])
     }
-}
-
-extension City {
-    /// A city whose no-fly areas are plain polygons.
-    package init(bounds: GeoBounds, zones: [Zone], chargePoints: [ChargePoint], noFly: [Zone]) {
-        self.init(bounds: bounds, zones: zones, chargePoints: chargePoints, areas: noFly.map(NoFlyArea.init))
-    }
-
-    /// The outlines of the areas in force.
-    package var noFly: [Zone] {
-        airspace.areas.flatMap { area in area.shapes.map { Zone(id: area.id, name: area.name, polygon: $0.outline) } }
-    }
-
-    /// The reason of ``blockage(at:)``.
-    package func obstacle(at point: GeoPoint) -> String? { blockage(at: point)?.reason }
 }

@@ -90,7 +90,9 @@ struct EnergyWatch: Sendable {
 
     private func raise(_ drone: inout Drone, needed: Double, _ nowMs: Int64) {
         let (left, needed) = (Int(drone.battery), Int((needed + marginPercent).rounded(.up)))
-        drone.raise(.lowEnergy, "The battery holds \(left) %, and the planned flight needs \(needed) %.", atMs: nowMs)
+        let level = drone.isBatteryUnknown ? "level is unknown and estimated at" : "holds"
+        drone.raise(
+            .lowEnergy, "The battery \(level) \(left) %, and the planned flight needs \(needed) %.", atMs: nowMs)
     }
 
     /// The percent for the flight from the vehicle's position to a landing; nil without a route.

@@ -33,13 +33,23 @@ extension FleetStore {
     package func exportDeliveries(
         status: DeliveryStatus? = nil, reference: String? = nil, to write: ([UInt8]) async throws -> Void
     ) async throws {
-        var (text, cursor): (String, String?) = (DeliveryExport.header, nil)
+        var header = DeliveryExport.header
+        try await forEachDeliveryPage(status: status, reference: reference) { page in
+            try await write(Array((header + page.map(DeliveryExport.line).joined()).utf8))
+            header = ""
+        }
+    }
+
+    /// Passes the deliveries to `body`, newest first. There is at least one page, which may be empty.
+    func forEachDeliveryPage(
+        status: DeliveryStatus?, reference: String?, _ body: ([Delivery]) async throws -> Void
+    ) async throws {
+        var cursor: String?
         repeat {
             let page = try await deliveries(
                 cursor: cursor, limit: 1_000, statuses: status.map { [$0] }, reference: reference)
-            for delivery in page.deliveries { text += DeliveryExport.line(delivery.value) }
-            try await write(Array(text.utf8))
-            (text, cursor) = ("", page.nextCursor)
+            try await body(page.deliveries.map(\.value))
+            cursor = page.nextCursor
         } while cursor != nil
     }
 }

@@ -31,7 +31,7 @@ package struct MissionDocument: Encodable, Sendable, Hashable {
     package var route: [PositionDocument]
     /// The height above ground for which the route is planned, in metres.
     package var altitude: Double
-    /// Polygons that cover the no-fly areas near the route, nearest first, as `[longitude, latitude]` corners.
+    /// Polygons that cover the no-fly areas, or in a larger airspace those near the route, as `[longitude, latitude]` corners.
     package var noFly: [[[Double]]]
     /// Changes whenever the no-fly areas in force do.
     package var airspace: String
@@ -59,12 +59,19 @@ package struct MissionDocument: Encodable, Sendable, Hashable {
         let waypoints = itinerary.route()
         route = waypoints.map { PositionDocument($0) }
         altitude = rules.cruiseAltitudeM
-        let fences = city.airspace.fences(
-            near: [drone.position] + waypoints, withinM: Self.fenceReachM, cornersMax: Self.fenceCornersMax)
-        noFly = fences.prefix(Self.fencesMax).map { fence in
-            fence.polygon.corners.map { [$0.longitude.rounded(decimals: 7), $0.latitude.rounded(decimals: 7)] }
-        }
+        noFly = Self.noFly(in: city, along: [drone.position] + waypoints)
         airspace = Hex.fixed(city.airspace.fingerprint)
+    }
+
+    /// Programs written for release 0.1.0 expect every border, unchanged, of a city that the release could hold.
+    private static func noFly(in city: City, along path: [GeoPoint]) -> [[[Double]]] {
+        if let borders = city.plainBorders(cornersMax: StoredCity.releasedCornersMax) {
+            return borders.map { $0.corners.map { [$0.longitude, $0.latitude] } }
+        }
+        return city.airspace.fences(near: path, withinM: fenceReachM, cornersMax: fenceCornersMax).prefix(fencesMax).map
+        {
+            $0.polygon.corners.map { [$0.longitude.rounded(decimals: 7), $0.latitude.rounded(decimals: 7)] }
+        }
     }
 
     /// What makes a mission another one: its stops and its airspace. The route changes with every report, and so does the

@@ -17,7 +17,7 @@ package struct StoredCity: Codable, Sendable, Hashable {
     static let key = "zones_config"
     private static let latestVersion = 2
     /// The corners that release 0.1.0 accepts in all no-fly areas together.
-    private static let releasedCornersMax = 400
+    static let releasedCornersMax = 400
 
     private var version: Int?
     private var bounds: ZonesConfig.Bounds
