@@ -2,6 +2,9 @@ package import CSV
 
 /// A table of any size whose columns are not known in advance. Creating it reads all rows once, to learn what each column holds.
 package struct Table: Sendable {
+    /// A header that a reader has recognised by its names: its index in ``RowSource/head()``, and whether a row of units follows.
+    package typealias KnownHeader = (row: Int, hasUnits: Bool)
+
     private let source: any RowSource
     private let header: TableHeader?
     /// With fewer rows, the shortest cell of a column is too often the last one by chance.
@@ -25,13 +28,13 @@ package struct Table: Sendable {
     package var preamble: [[String]] { header?.preamble.map { $0.record.fields.filter { !$0.isEmpty } } ?? [] }
 
     /// Finds the header and profiles the columns. `marks` decides where the numbers themselves do not.
-    /// - Parameter headerRow: the header's index in ``RowSource/head()``, for a reader that recognises it by its names.
     package init(
-        _ source: any RowSource, marks: NumberText.Marks? = nil, headerRow: Int? = nil, progress: ByteSource.Progress
+        _ source: any RowSource, marks: NumberText.Marks? = nil, header known: KnownHeader? = nil,
+        progress: ByteSource.Progress
     ) throws {
         self.source = source
         let head = try source.head()
-        let header = source.names == nil ? headerRow.map { TableHeader(head, at: $0) } ?? TableHeader(head) : nil
+        let header = source.names == nil ? known.map { TableHeader(head, at: $0) } ?? TableHeader(head) : nil
         self.header = header
         let names = source.names ?? header?.names?.record.fields ?? []
         let widths = head.dropFirst(header?.rowCount ?? 0).map(\.record.fields.count).sorted()

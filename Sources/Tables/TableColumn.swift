@@ -41,7 +41,9 @@ package struct TableColumn: Sendable {
     /// The number in this column of a row, and the unit that follows it in the cell. `other` reads another cell of the row in the same way.
     package func measurement(in row: TableRow, at other: Int? = nil) -> (value: Double, unit: String)? {
         let index = other ?? index
-        if row.storedNumbers.contains(index) { return Double(row[index]).flatMap { $0.isFinite ? ($0, "") : nil } }
+        if row.storedNumbers.contains(index) {
+            return Double(row[index]).flatMap { $0.isFinite ? ($0, row.formatUnits[index] ?? "") : nil }
+        }
         guard let found = Measurement(row[index]), let value = found.number.value(verdict.marks) else { return nil }
         return (value, found.unit)
     }
@@ -66,7 +68,7 @@ package struct TableColumn: Sendable {
         }
         numbers += 1
         if !isStored, !mayBeCut { evidence.add(found.number, writtenAs: text) }
-        if unit == nil, !found.unit.isEmpty { unit = found.unit }
+        if unit == nil { unit = found.unit.isEmpty ? row.formatUnits[index] : found.unit }
         guard !hasFractions else { return }
         guard let whole = Int(text).map(Double.init) else {
             (hasFractions, wholeRange) = (true, nil)

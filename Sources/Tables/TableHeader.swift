@@ -14,12 +14,11 @@ struct TableHeader {
     /// A summary above the header may have this many rows that look like data.
     private static let summaryRowsMax = 2
 
-    /// Takes the row at `index` as the header, and the next one as units if it has only short cells without digits.
-    init(_ rows: [TableRow], at index: Int) {
-        let below = rows.dropFirst(index + 1).first
-        let isUnits = below?.record.fields.allSatisfy { $0.count <= 16 && !$0.contains(where: \.isNumber) } ?? false
-        units = isUnits ? below : nil
-        (preamble, names, rowCount) = (Array(rows[..<index]), rows[index], index + (isUnits ? 2 : 1))
+    /// Takes the header that a reader has recognised.
+    init(_ rows: [TableRow], at known: Table.KnownHeader) {
+        units = known.hasUnits ? rows[known.row + 1] : nil
+        (preamble, names) = (Array(rows[..<known.row]), rows[known.row])
+        rowCount = known.row + (known.hasUnits ? 2 : 1)
     }
 
     /// The header is the last row of labels above the data. A row of data is told by its anchor: the first column that mostly holds

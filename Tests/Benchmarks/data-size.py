@@ -6,8 +6,8 @@
 Ten million keys take 8 GB in $TMPDIR and about ten minutes to write. Slow reads need strace and the right to attach it."""
 
 import argparse
+import concurrent.futures
 import contextlib
-import itertools
 import json
 import pathlib
 import random
@@ -24,6 +24,8 @@ NODES = ("node-1", "node-2", "node-3")
 FEW_KEYS = 100_000
 # The longest period of an idle node's work.
 IDLE_SECONDS = 60
+# A replay reads below this offset of each partition, far behind the records that are still in memory.
+OLD_OFFSETS = 50_000
 
 
 def send(connection, method, path, body=None, **headers):
@@ -89,23 +91,43 @@ def slow_reads(cluster):
 
 
 @contextlib.contextmanager
-def listing(cluster, clients):
+def reading(cluster, clients, next_path):
     stop = threading.Event()
 
-    def list_cold_keys():
+    def read():
         with contextlib.closing(cluster.connect()) as connection:
             while not stop.is_set():
-                send(connection, "GET", f"/kv?prefix=bench:{random.randrange(options.keys // 100)}")
+                send(connection, "GET", next_path())
 
-    threads = [threading.Thread(target=list_cold_keys) for _ in range(clients)]
-    for thread in threads:
-        thread.start()
-    try:
-        yield
-    finally:
-        stop.set()
-        for thread in threads:
-            thread.join()
+    with concurrent.futures.ThreadPoolExecutor(clients) as pool:
+        readers = [pool.submit(read) for _ in range(clients)]
+        try:
+            yield
+        finally:
+            stop.set()
+            for reader in readers:
+                reader.result()
+
+
+def listing(cluster):
+    return reading(cluster, 4, lambda: f"/kv?prefix=bench:{random.randrange(options.keys // 100)}")
+
+
+def replaying(cluster):
+    return reading(cluster, 1, lambda: f"/topics/old/records?partition={random.randrange(8)}&offset={random.randrange(OLD_OFFSETS)}")
+
+
+@contextlib.contextmanager
+def repairing(cluster):
+    """The nodes go on repairing afterwards, so this load comes last."""
+    with subprocess.Popen([options.program, "repair", "--data", cluster.data], stdout=subprocess.DEVNULL) as repair:
+        try:
+            time.sleep(1)
+            yield
+            if repair.poll() is not None:
+                raise SystemExit("the repair ended before the measurement: store more keys")
+        finally:
+            repair.terminate()
 
 
 def latencies(connection, *request):
@@ -119,15 +141,18 @@ def latencies(connection, *request):
 
 def beside_cold_reads(cluster):
     requests = {"cached GET": ("GET", "/kv/cached"), "publish": ("POST", "/topics/beside/records", {"records": [{"value": 1}]})}
-    rows = [["request", "clients that list cold keys", "p50 ms", "p99 ms"]]
-    create_topics(cluster, ["beside"])
+    loads = {"nothing": contextlib.nullcontext, "four clients that list cold keys": listing,
+             "a consumer of old records": replaying, "`stormo repair`": repairing}
+    rows = [["beside", *(f"{name}, {column}" for name in requests for column in ("p50 ms", "p99 ms"))]]
+    create_topics(cluster, ["beside", "old"])
+    cluster.bench("topic publish", "--topic", "old", "--batch", 100, "--concurrency", 32, "--duration", "10s")
     with contextlib.closing(cluster.connect()) as connection:
         send(connection, "PUT", "/kv/cached", {"value": 1})
         send(connection, *requests["publish"])
         with slow_reads(cluster):
-            for (name, request), clients in itertools.product(requests.items(), (0, 4)):
-                with listing(cluster, clients):
-                    rows.append([name, clients, *latencies(connection, *request)])
+            for name, load in loads.items():
+                with load(cluster):
+                    rows.append([name, *(ms for request in requests.values() for ms in latencies(connection, *request))])
     return rows
 
 

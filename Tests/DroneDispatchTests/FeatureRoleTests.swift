@@ -12,6 +12,7 @@ struct FeatureRoleTests {
         #""Category":"Flugverbotszone""#, #""type":"NEW","zoneAuthority":[]"#, #""aeroway":"aerodrome""#,
         #""tags":{"landuse":"military"}"#, #""other_tags":"\"amenity\"=>\"prison\"""#, #""military":"range""#,
         #""type":4,"icaoClass":3"#, #""TYPE_CODE":"P","LOWER_VAL":"0""#, #""CEILING":100"#, #""max_altitude_m":30"#,
+        #""leisure":"stadium""#,
     ])
     func `a polygon that is marked as a restriction is obeyed`(_ properties: String) throws {
         #expect(try Map.load(Map.city(Map.feature(properties))).closesCentre(to: 400))
@@ -45,6 +46,7 @@ struct FeatureRoleTests {
         (#""name":"No-fly zone""#, "suggests a restriction"), (#""drones":"no""#, "suggests a restriction"),
         (#""rules":[{"what":"PROHIBITED"}]"#, "suggests a restriction"), (#""kind":"nofli""#, "its kind is \"nofli\""),
         (#""kind":"zone","type":"PROHIBITED""#, "marks a restriction"),
+        (#""name":"ED-R 1""#, "suggests a restriction"), (#""status":"closed""#, "suggests a restriction"),
     ])
     func `a polygon in doubt is refused and never a zone`(_ properties: String, _ cause: String) {
         let message = Map.refusal(Map.city(Map.feature(properties)))
@@ -78,6 +80,32 @@ struct FeatureRoleTests {
     @Test func `in a file without a city every shape is a restriction`() throws {
         let result = try Map.load(Map.collection(Map.feature("")))
         #expect(result.closesCentre(to: 400) && !result.isNewCity && result.text.contains("it has no kind"))
+    }
+
+    @Test func `an unmarked drawing neither joins nor replaces the operator's city`() throws {
+        let drawing = Map.collection(Map.feature(""), Map.feature("", Map.point(0, 1_000)))
+        for files in [[drawing], [Map.city(), drawing]] {
+            let result = try Map.load(bytes: files.map { Array($0.utf8) }) { $0.radiusM = 100 }
+            #expect(result.closesCentre(to: 400) && result.isClosed(0, 1_090))
+        }
+        #expect(throws: (any Error).self) { try Map.load(Map.city(), drawing) }
+        let stored = try Map.load(Map.city(Map.feature(#""kind":"no_fly""#, Map.square(east: 1_500)))).city
+        let error = #expect(throws: (any Error).self) { try Map.load(drawing, stored: stored) }
+        #expect(error.map { "\($0)" }?.contains("would replace the stored city") == true)
+    }
+
+    @Test func `unmarked points make a first city, a new edition or a layer, with a note`() throws {
+        let depots = Map.feature("", Map.point(2_000, 2_000))
+        let stored = try Map.load(Map.city(Map.feature(#""kind":"no_fly""#))).city
+        let results = [
+            try Map.load(Map.collection(Map.feature(""), depots), stored: .rome),
+            try Map.load(Map.collection(Map.feature(""), depots), stored: stored),
+            try Map.load(Map.collection(Map.feature(#""kind":"zone""#)), Map.collection(depots)),
+        ]
+        for result in results {
+            #expect(result.city.zones.count == 1 && result.city.chargePoints.count == 1 && result.city.areas.isEmpty)
+            #expect(result.notes.contains { $0.contains("its points are charge points") })
+        }
     }
 
     @Test func `points and lines among sites need a radius and never make a city`() throws {

@@ -76,6 +76,7 @@ import Wire
         ("Data consegna,Fascia oraria", "19/03/2026,14:00-16:00"), ("time_window", "2026-03-19 14:00-16:00"),
         ("Datum,frühestens,spätestens", "19.03.2026,14:00,16:00"),
         ("ready_at (UTC),due (UTC)", "2026-03-19 13:00,2026-03-19 15:00"),
+        ("Delivery date,Time window", "3/19/2026,2:00 - 4:00 PM"),
     ])
     func `a window is read in the file's zone`(columns: String, cells: String) throws {
         let contents = try imported(file("weight,\(columns)", rows: ["1,\(cells)"], Self.rome))
@@ -104,6 +105,13 @@ import Wire
             ("weight,mass", "1,2", "could each be weight_kg", [.columns: "weight=mass"]),
             ("weight,created", "1,46099.25", "time=created:days", [.columns: "time=created:days"]),
             ("weight,date", "1,2026-03-25T10:00:00Z", "earliest=date", [.columns: "earliest=date"]),
+            ("weight,country", "1,GR", "weight_unit=country", [.columns: "weight_unit=none"]),
+            ("weight,Financial Status", "1,refunded", "status=none", [.columns: "status=none"]),
+            ("weight,latest,Time zone", "1,2026-03-19 16:00,UTC", "its time zone is", [.timeZone: "UTC"]),
+            (
+                "weight,Lieferdatum,Uhrzeit", "1,19.03.2026,14:00", "window=Lieferdatum+Uhrzeit",
+                [.columns: "window=Lieferdatum+Uhrzeit", .timeZone: "UTC"]
+            ),
         ] as [(String, String, String, Flags)])
     func `what is ambiguous names the flag that decides`(columns: String, cells: String, hint: String, flags: Flags)
         throws
@@ -115,6 +123,26 @@ import Wire
         #expect(complaint.contains(hint), "\(complaint)")
         let contents = try imported(file(columns, rows: [cells], flags))
         #expect(contents.orders.count == 1 && contents.complaints == [])
+    }
+
+    @Test(arguments: ["weight,weight_unit", "Weight,UOM", "Gewicht,Einheit", "Peso,U.M.", "weight.value,weight.units"])
+    func `a column may hold the unit of each weight`(columns: String) throws {
+        let contents = try imported(file(columns, rows: ["500,g", "16,OZ", "2,kg", "2,pcs", "2,"]))
+        #expect(contents.orders.map(\.demand.weightKg) == [0.5, 0.453592, 2] && contents.skipped == 2)
+    }
+
+    @Test func `the unit in a header goes before a column of units`() throws {
+        #expect(try imported(file("grams,weight_unit", rows: ["500,lb"])).orders.map(\.demand.weightKg) == [0.5])
+    }
+
+    @Test func `a first order without a digit is reported`() throws {
+        let contents = try imported(file("\(Self.header),weight\n#N/A,#N/A,#N/A,#N/A,#N/A\n\(Self.places),1\n"))
+        #expect(contents.orders.count == 1 && contents.complaints.map { $0.prefix(7) } == ["line 2:"])
+    }
+
+    @Test func `a day counts without a time slot`() throws {
+        let contents = try imported(file("weight,Delivery date,Time window", rows: ["1,2026-03-20,"], Self.rome))
+        #expect(contents.orders.map(\.terms.earliestMs) == [Self.ms("2026-03-19T23:00:00Z")])
     }
 
     @Test func `a replay keeps a window's distance from its order`() throws {

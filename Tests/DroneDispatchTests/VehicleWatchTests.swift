@@ -122,6 +122,28 @@ struct VehicleWatchTests {
         #expect(vehicle.open == [])
     }
 
+    @Test func `a vehicle that sets its clock back is watched again after five seconds`() {
+        var vehicle = WatchedVehicle(areas: [WatchedVehicle.circle(1_000, 0, radiusM: 450)])
+        func report(x: Double, behindMs: Int64) {
+            vehicle.nowMs += 1_000
+            var report = VehicleReport(position: WatchedVehicle.place(x, 0), battery: 100)
+            (report.altitudeM, report.atMs) = (60, vehicle.nowMs - behindMs)
+            let current = vehicle.watch.current(among: [report], of: vehicle.drone, nowMs: vehicle.nowMs)
+            vehicle.store(vehicle.watch.applying(current, to: vehicle.drone, nowMs: vehicle.nowMs))
+        }
+        for _ in 0..<10 {
+            report(x: 0, behindMs: 0)
+            report(x: 1_000, behindMs: 60_000)
+        }
+        report(x: 0, behindMs: 0)
+        for _ in 0..<5 { report(x: 1_000, behindMs: 600_000) }
+        #expect(vehicle.raised == [])
+        report(x: 1_000, behindMs: 600_000)
+        #expect(vehicle.open == [.noFly])
+        report(x: 0, behindMs: 600_000)
+        #expect(vehicle.open == [])
+    }
+
     @Test(arguments: [(60.0, false), (100.0, true), (130.0, false)])
     func `an area above the cruise counts within its band`(altitudeM: Double, isInside: Bool) {
         let band = AltitudeBand(lower: .init(metres: 90), upper: .init(metres: 120))

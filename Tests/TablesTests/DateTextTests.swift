@@ -45,4 +45,14 @@ struct DateTextTests {
         "08:15-08:30", "16.11.2026 08:15 – 08:30", "2026-11-16 08:15-08:30", "16.11.2026 08:15 bis 16.11.2026 08:30",
     ])
     func aRangeHasAnEnd(_ text: String) { #expect(DateText(text)?.end?.clockMs == 30_600_000) }
+
+    @Test(
+        arguments: [
+            ("2:00 - 4:00 PM", 14, 16), ("11:00 - 1:00 PM", 11, 13), ("12:00 - 2:00 PM", 12, 14),
+            ("9:00 AM - 5:00", 9, 17),
+            ("10:00 - 2:00 AM", 22, 2), ("2:00 - 4:00", 2, 4), ("9:00 AM - 11:00 PM", 9, 23),
+        ] as [(String, Int64, Int64)])
+    func `one AM or PM serves both ends of a range`(text: String, from: Int64, to: Int64) {
+        #expect(DateText(text)?.start.clockMs == from * 3_600_000 && DateText(text)?.end?.clockMs == to * 3_600_000)
+    }
 }

@@ -18,7 +18,7 @@ struct WorkbookTests {
             ),
             (
                 "xl/s.xml",
-                "<s><numFmt numFmtId='164' formatCode='0.0 &quot;days&quot;'/><cellXfs><xf numFmtId='164'/><xf numFmtId='22'/><xf numFmtId='20'/></cellXfs></s>"
+                "<s><numFmt numFmtId='164' formatCode='0.0 &quot;days&quot;'/><cellXfs><xf numFmtId='164'/><xf numFmtId='22'/><xf numFmtId='20'/><xf numFmtId='14'/></cellXfs></s>"
             ),
             ("xl/t.xml", "<sst><si><r><t>Ci</t></r><r><t>ttà </t></r><rPh><t>x</t></rPh></si></sst>"),
             ("xl/a.xml", "<sheetData>\(rows)</sheetData>"),
@@ -65,6 +65,20 @@ struct WorkbookTests {
             ])
         let mac = workbook(rows: "<row><c s='1'><v>44880</v></c></row>", properties: "<workbookPr date1904='1'/>")
         #expect(try rows(mac) == [["2026-11-16 00:00:00"]])
+    }
+
+    @Test func `a day has a time only if its cell shows or stores one`() throws {
+        let cells = "<row><c s='3'><v>46342</v></c><c s='3'><v>46342.5</v></c></row>"
+        #expect(try rows(workbook(rows: cells)) == [["2026-11-16", "2026-11-16 12:00:00"]])
+    }
+
+    @Test func `a sheet tells its units, hidden rows and merged rows`() throws {
+        let rows = "<row><c t='s'><v>0</v></c></row><row hidden='1'><c><v>2.5</v></c></row>"
+        let merged = ["A1:A2", "A2:B2", "B2:B3", "A3:A4"].map { "<mergeCell ref='\($0)'/>" }.joined()
+        let sheet = try Workbook(ByteSource(workbook(rows: rows + merged))).sheets[0]
+        let table = try Table(sheet, header: (row: 0, hasUnits: false)) { _ in }
+        #expect(table.columns[0].measurement(in: table.sample[0])?.unit == "days" && table.sample[0].isHidden)
+        #expect(try sheet.firstMergedRows(in: [0], from: 2) == "A3:A4")
     }
 
     @Test func aDamagedWorkbookIsNamed() {

@@ -6,6 +6,8 @@ struct DateScanner {
     private var position = 0
     /// The last offset read as the end of a range, if it can be one.
     private(set) var offsetAsEnd: DateText.Stamp?
+    /// Whether the last stamp said AM or PM.
+    private(set) var hasHalfOfDay = false
 
     init(_ text: String) { bytes = Array(text.utf8) }
 
@@ -15,6 +17,7 @@ struct DateScanner {
         var stamp = DateText.Stamp(day: attempt { $0.numericDay() } ?? attempt { $0.namedDay() })
         let hasDay = stamp.day != nil
         var isISO = false
+        hasHalfOfDay = false
         stamp.clockMs = attempt { scanner in
             isISO = hasDay && (scanner.skip("T") || scanner.skip("t"))
             scanner.skipAll(" ,_")
@@ -120,6 +123,7 @@ struct DateScanner {
         if let isAfternoon = attempt({ $0.halfOfDay() }) {
             guard (1...12).contains(hour.value) else { return nil }
             hour.value = hour.value % 12 + (isAfternoon ? 12 : 0)
+            hasHalfOfDay = true
         } else if !skipWord(in: DateWords.afterClock), !hasMinutes {
             return nil
         }

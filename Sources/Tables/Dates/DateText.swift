@@ -59,8 +59,20 @@ package struct DateText: Sendable {
         guard let stamp = scanner.stamp() else { return nil }
         (start, end) = (stamp, scanner.offsetAsEnd)
         if scanner.isAtEnd { return }
+        let startHasHalfOfDay = scanner.hasHalfOfDay
         guard scanner.skipRangeMark(), let last = scanner.stamp(), scanner.isAtEnd else { return nil }
         end = last
         start.offsetSeconds = start.offsetSeconds ?? last.offsetSeconds
+        if startHasHalfOfDay != scanner.hasHalfOfDay, last.day == nil { inferHalfOfDay(ofStart: !startHasHalfOfDay) }
+    }
+
+    /// In `2:00 - 4:00 PM` or `9:00 AM - 5:00`, the bare time is the one that makes the range at most twelve hours long.
+    private mutating func inferHalfOfDay(ofStart: Bool) {
+        let (hourMs, dayMs) = (CivilTime.dayMs / 24, CivilTime.dayMs)
+        guard let from = start.clockMs, let to = end?.clockMs, case let bare = ofStart ? from : to,
+            (hourMs..<13 * hourMs).contains(bare), !(1...12 * hourMs).contains((to - from + dayMs) % dayMs)
+        else { return }
+        let other = (bare + 12 * hourMs) % dayMs
+        if ofStart { start.clockMs = other } else { end?.clockMs = other }
     }
 }

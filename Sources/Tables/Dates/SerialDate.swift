@@ -4,13 +4,15 @@ import Wire
 package enum SerialDate {
     /// What a cell's number format shows.
     enum Format {
-        case date
+        case day
+        case dayAndClock
         case clock
 
         /// The formats that ECMA-376 defines by number.
         init?(builtIn id: Int) {
             switch id {
-            case 14...17, 22, 27...31, 36, 50...58: self = .date
+            case 14...17, 27...31, 36, 50...58: self = .day
+            case 22: self = .dayAndClock
             case 18...21, 32...35, 45...47: self = .clock
             default: return nil
             }
@@ -31,7 +33,7 @@ package enum SerialDate {
                 }
             }
             if !letters.isDisjoint(with: "dy") {
-                self = .date
+                self = letters.contains("h") ? .dayAndClock : .day
             } else if !letters.isDisjoint(with: "hms") {
                 self = .clock
             } else {
@@ -46,6 +48,7 @@ package enum SerialDate {
     }
 
     /// `2026-11-16 00:15:00`, or `00:15:00` for a time of day. A time of exactly one day is `24:00:00`.
+    /// A date that neither shows nor stores a time is `2026-11-16`.
     static func text(_ days: Double, format: Format, countsFrom1904: Bool) -> String? {
         guard let ms = localMs(days + (countsFrom1904 ? 1_462 : 0)) else { return nil }
         func digits(_ number: some BinaryInteger) -> String { number < 10 ? "0\(number)" : "\(number)" }
@@ -54,6 +57,7 @@ package enum SerialDate {
         let seconds = isClock ? Int64((days * 86_400).rounded()) : (ms - day * CivilTime.dayMs) / 1_000
         let clock = "\(digits(seconds / 3_600)):\(digits(seconds / 60 % 60)):\(digits(seconds % 60))"
         let date = CivilTime.date(day: day)
-        return isClock ? clock : "\(date.year)-\(digits(date.month))-\(digits(date.day)) \(clock)"
+        let dateText = "\(date.year)-\(digits(date.month))-\(digits(date.day))"
+        return isClock ? clock : format == .day && seconds == 0 ? dateText : "\(dateText) \(clock)"
     }
 }

@@ -5,6 +5,10 @@ package struct TableRow: Sendable {
     package var record: CSVRecords.Record
     /// The columns whose cells the format stores as numbers. Their decimal mark is a point in every locale.
     package var storedNumbers: Set<Int> = []
+    /// The units that cell formats show after stored numbers, by column.
+    var formatUnits: [Int: String] = [:]
+    /// Whether a sheet hides the row, as a filter does.
+    package var isHidden = false
     /// Why the line is not a row at all.
     package var problem: String?
 

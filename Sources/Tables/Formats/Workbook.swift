@@ -19,6 +19,7 @@ package struct Workbook: Sendable {
                 case .start("row", let attributes):
                     let line = attributes["r"].flatMap { UInt32($0) }.map(Int.init) ?? row.record.line + 1
                     (row, column) = (TableRow(CSVRecords.Record(line: line)), -1)
+                    row.isHidden = ["1", "true"].contains(attributes["hidden"])
                 case .start("c", let attributes):
                     column = attributes["r"].flatMap(Self.column) ?? column + 1
                     (type, style, text) = (attributes["t"] ?? "n", attributes["s"].flatMap { Int($0) } ?? 0, "")
@@ -34,6 +35,24 @@ package struct Workbook: Sendable {
             }
         }
 
+        /// The first range, such as `B2:B3`, that merges several rows from `line` on in one of the columns. Only its first row has the value.
+        package func firstMergedRows(in columns: Set<Int>, from line: Int) throws -> String? {
+            var found: String?
+            try parts.read(path) { event in
+                guard case .start("mergeCell", let attributes) = event, let range = attributes["ref"] else {
+                    return true
+                }
+                let lines = range.split(separator: ":").compactMap { Int($0.drop(while: \.isLetter)) }
+                if lines.count == 2, line <= lines[0], lines[0] < lines[1],
+                    Self.column(range).map(columns.contains) == true
+                {
+                    found = range
+                }
+                return found == nil
+            }
+            return found
+        }
+
         private func append(_ value: String, type: String, style: Int, at column: Int, to row: inout TableRow) throws {
             guard (row.record.fields.count..<TableLimits.columns + 1).dropLast().contains(column) else {
                 throw FileProblem("the workbook is damaged: the cells of row \(row.record.line) are out of order")
@@ -45,6 +64,7 @@ package struct Workbook: Sendable {
                 text = date
             } else if type == "n" {
                 row.storedNumbers.insert(column)
+                row.formatUnits[column] = parts.units[style]
             }
             var trimmed = text.prefix(1_000).drop(while: \.isWhitespace)
             while trimmed.last?.isWhitespace == true { trimmed.removeLast() }
@@ -96,6 +116,8 @@ private struct Parts: Sendable {
     private var sharedEnds: [UInt32] = []
     /// By the index of a cell's style; nil for a style of plain numbers.
     private var dateFormats: [SerialDate.Format?] = []
+    /// The unit that a style shows after a number, by the style's index.
+    private(set) var units: [Int: String] = [:]
 
     init(archive: ZipArchive) { self.archive = archive }
 
@@ -144,11 +166,20 @@ private struct Parts: Sendable {
             switch name {
             case "numFmt": codes[id] = attributes["formatCode"]
             case "xf" where isInCellStyles:
+                units[dateFormats.count] = codes[id].flatMap(Self.unit(inFormat:))
                 dateFormats.append(
                     codes[id].map(SerialDate.Format.init(code:)) ?? SerialDate.Format(builtIn: Int(id) ?? 0))
             default: isInCellStyles = name == "cellXfs"
             }
         }
+    }
+
+    /// The unit of a format code such as `0.0 "kg"`. A comma before it scales the number, so the stored one has another unit.
+    private static func unit(inFormat code: String) -> String? {
+        let positive = code.prefix { $0 != ";" }.replacing("General", with: "0")
+        guard let digit = positive.lastIndex(where: { "0#?".contains($0) }) else { return nil }
+        let unit = positive[digit...].dropFirst().filter { !"\"\\_".contains($0) && !$0.isWhitespace }
+        return (1...5).contains(unit.count) && unit.allSatisfy { $0.isLetter || "°³".contains($0) } ? String(unit) : nil
     }
 
     func sharedText(_ index: Int) throws(FileProblem) -> String {

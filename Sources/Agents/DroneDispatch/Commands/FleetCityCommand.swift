@@ -86,7 +86,7 @@ struct FleetCityCommand: AsyncParsableCommand {
     ) async throws -> (CityImport, notes: [String]) {
         // A city's file also replaces a stored city that is damaged.
         let stored = read.contains(where: \.isCity) ? try? await fleet.publishedCity() : try await fleet.publishedCity()
-        let base = replace ? stored?.with(areas: [], atMs: options.nowMs) : stored
+        let base = replace && !read.contains(where: \.isCity) ? stored?.with(areas: [], atMs: options.nowMs) : stored
         let result = try CityImport(read, stored: base, options: options)
         let opened = stored.map(result.areasOpened)?.count ?? 0
         var notes = opened == 0 ? [] : ["\(opened) stored no-fly areas are not in these files, and are removed by them"]
@@ -117,7 +117,7 @@ struct FleetCityCommand: AsyncParsableCommand {
             progress.show("reading \(path)", change: nil)
             read.append(try CityFile(path: path))
         }
-        return read
+        return CityFile.settled(read, hasRadius: radius != nil)
     }
 
     private func importOptions(_ rules: FleetSettings) -> CityImport.Options {
@@ -131,7 +131,7 @@ struct FleetCityCommand: AsyncParsableCommand {
         let verdict =
             check ? "can be used" : result.isNewCity ? "is the fleet's city now" : "is in the fleet's airspace now"
         let summary = "\(files.joined(separator: " + ")) \(verdict): \(Self.summary(of: result.city))"
-        let notes = result.city.warnings.map { "note: \($0)" }
+        let notes = result.notes.map { "note: \($0)" }
         format.print(
             Output(city: result.city, reports: result.reports),
             lines: [summary] + result.reports.flatMap(\.lines) + notes.map(TerminalText.line))

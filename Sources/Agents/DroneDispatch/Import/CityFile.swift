@@ -11,10 +11,26 @@ package struct CityFile: Sendable {
 
     let path: String
     /// Whether the file describes a city. If not, it holds only airspace and needs a city from elsewhere.
-    let isCity: Bool
+    private(set) var isCity: Bool
     let features: [(feature: GeoFeature, evidence: RoleEvidence)]
     /// The GeoJSON `bbox`.
     let box: GeoBounds?
+
+    /// Whether only unmarked points make the file a city's. It may as well be a drawing of restrictions.
+    var isPresumedCity: Bool { isCity && !features.contains(where: \.evidence.isDeclared) }
+
+    /// The files, with a presumed city taken as airspace if another file has the charge points, or if it is alone with a radius.
+    static func settled(_ files: [CityFile], hasRadius: Bool) -> [CityFile] {
+        let hasCity = files.contains {
+            $0.isCity && !$0.isPresumedCity && $0.features.contains(where: \.evidence.isChargePoint)
+        }
+        guard hasCity || hasRadius && files.count == 1 else { return files }
+        return files.map { file in
+            var file = file
+            if file.isPresumedCity { file.isCity = false }
+            return file
+        }
+    }
 
     /// Reads a whole city from one file.
     package static func city(path: String, rules: AirspaceRules = AirspaceRules()) throws(DocumentError) -> City {

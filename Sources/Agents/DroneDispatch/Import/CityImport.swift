@@ -25,15 +25,25 @@ package struct CityImport: Sendable {
     package let isNewCity: Bool
     /// One report for each file.
     package let reports: [AirspaceReport]
+    /// What the operator should check: guesses about the files, and weaknesses of the city.
+    package let notes: [String]
 
     /// Combines files. If none of them describes a city, their areas are added to `stored`.
     /// - Throws: an error that names the file and the features, unless every feature was used or accounted for.
     package init(_ files: [CityFile], stored: City? = nil, options: Options) throws(DocumentError) {
+        let files = CityFile.settled(files, hasRadius: options.radiusM != nil)
         let paths = files.map(\.path).joined(separator: ", ")
         func refusal(_ problem: String) -> DocumentError { DocumentError(key: paths, problem: problem, isFile: true) }
         isNewCity = files.contains(where: \.isCity)
         guard let base = isNewCity ? try CityGround(files).city(orRefusal: refusal) : stored else {
             throw refusal("there is no charge point; drones need one at least")
+        }
+        if isNewCity, files.allSatisfy({ !$0.isCity || $0.isPresumedCity }), let stored,
+            Self.isDrawing(base, over: stored)
+        {
+            throw refusal(
+                "its unmarked points would replace the stored city's charge points and remove its no-fly areas: "
+                    + "give --radius if it holds restrictions, or give its points the kind charge_point")
         }
         var airspace = AirspaceImport(within: base.bounds, keeping: base.areas, options: options)
         reports = try files.map { file throws(DocumentError) in try airspace.add(file) }
@@ -49,6 +59,19 @@ package struct CityImport: Sendable {
             let hint = reports.contains { $0.silentCount > 0 } ? "; a polygon that is a zone needs the kind zone" : ""
             throw refusal(problem + hint)
         }
+        notes =
+            files.filter(\.isPresumedCity).map {
+                "no feature of \($0.path) has a kind, so its points are charge points and its polygons zones"
+            } + city.warnings
+    }
+
+    /// Whether a presumed city is more likely a drawing of restrictions: it lies in the operator's own city, and has none of its charge points.
+    private static func isDrawing(_ presumed: City, over stored: City) -> Bool {
+        let isOperatorsOwn = !stored.areas.isEmpty && stored.chargePoints.map(\.id) != City.rome.chargePoints.map(\.id)
+        return isOperatorsOwn && stored.bounds.contains(presumed.bounds.center)
+            && !presumed.chargePoints.contains { new in
+                stored.chargePoints.contains { $0.position.distance(to: new.position) < 100 }
+            }
     }
 
     /// The areas of an earlier city that reach into this one, and of whose name it has none.

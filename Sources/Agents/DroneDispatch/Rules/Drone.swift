@@ -116,6 +116,8 @@ package struct Drone: Sendable, Hashable {
     package var isVehicle = false
     /// The time that its last report gives, by the vehicle's own clock, milliseconds since 1970.
     package var reportedMs: Int64?
+    /// Since when all its reports have been older than ``reportedMs``, in milliseconds since 1970.
+    package var behindSinceMs: Int64?
     /// What it carries at most, in kilograms, where that is not what its class does.
     package var payloadLimitKg: Double?
     /// Its cruise speed in metres per second, where that is not its class's.

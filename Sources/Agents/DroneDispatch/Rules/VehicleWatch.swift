@@ -24,6 +24,9 @@ package struct VehicleReport: Sendable, Hashable {
 
 /// Applies a real vehicle's messages to its state, and raises and clears its alerts.
 package struct VehicleWatch: Sendable {
+    /// A vehicle that has sent only outdated reports for this long has set its clock back.
+    private static let clockStepMs: Int64 = 5_000
+
     private let settings: FleetSettings
     private let city: City
     private let position: PositionWatch
@@ -46,7 +49,7 @@ package struct VehicleWatch: Sendable {
         if drone.position.distance(to: joining.position) > Itinerary.arrivalM { drone = drone.awayFromCharge() }
         (drone.type, drone.position, drone.isVehicle) = (joining.type, joining.position, true)
         (drone.payloadLimitKg, drone.cruiseSpeedMps) = (joining.payloadLimitKg, joining.cruiseSpeedMps)
-        drone.reportedMs = nil
+        (drone.reportedMs, drone.behindSinceMs) = (nil, nil)
         setBattery(of: &drone, to: joining.isBatteryUnknown ? nil : joining.battery, nowMs: nowMs)
         drone.clear(.notAccepting)
         // Only its next report tells whether a vehicle that fell silent in the air is still flying.
@@ -54,11 +57,18 @@ package struct VehicleWatch: Sendable {
         return drone.checked()
     }
 
+    /// The reports that describe the present: those that are not older than the last one, by the vehicle's own clock.
+    package func current(among reports: [VehicleReport], of drone: Drone, nowMs: Int64) -> [VehicleReport] {
+        if let sinceMs = drone.behindSinceMs, nowMs - sinceMs >= Self.clockStepMs { return reports }
+        return reports.filter { $0.atMs ?? nowMs >= drone.reportedMs ?? .min }
+    }
+
     /// The vehicle after its reports. It loses its mission if its battery no longer lasts for it.
-    /// - Parameter reports: those that are newer than the last one, oldest first. Even none are a sign of life.
+    /// - Parameter reports: the current ones, oldest first. Even none are a sign of life.
     package func applying(_ reports: [VehicleReport], to present: Drone, nowMs: Int64) -> Drone {
         var drone = present
         if let report = reports.last { measure(&drone, report, nowMs: nowMs) }
+        drone.behindSinceMs = reports.isEmpty ? drone.behindSinceMs ?? nowMs : nil
         drone.clear(.silent)
         if drone.fault == .silent {
             drone.returnToService()

@@ -52,6 +52,7 @@ package struct DroneDocument: Sendable, Hashable {
             $0.member("position", drone.position)
             if drone.isQueued { $0.member("queued", true) }
             if let reported = drone.reportedMs { $0.member("reported_at", Self.text(reported)) }
+            if let since = drone.behindSinceMs { $0.member("reports_behind_since", Self.text(since)) }
             if !drone.route.isEmpty {
                 $0.name("route")
                 $0.array { for point in drone.route { $0.point(point) } }
@@ -190,6 +191,7 @@ extension FieldReader {
         if has("fault") { drone.fault = word("fault", DroneFault.self) }
         if has("vehicle") { drone.isVehicle = flag("vehicle") ?? false }
         if has("reported_at") { drone.reportedMs = moment("reported_at") }
+        if has("reports_behind_since") { drone.behindSinceMs = moment("reports_behind_since") }
         if has("payload_kg") { drone.payloadLimitKg = number("payload_kg") }
         if has("cruise_speed") { drone.cruiseSpeedMps = number("cruise_speed") }
         readSupervision(into: &drone)

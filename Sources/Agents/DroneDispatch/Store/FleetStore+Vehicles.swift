@@ -85,8 +85,7 @@ extension FleetStore {
         var ordered = reports
         for index in ordered.indices { ordered[index].atMs = min(ordered[index].atMs ?? now, now) }
         ordered.sort { $0.atMs ?? now < $1.atMs ?? now }
-        // By the vehicle's own clock, which may be behind ours.
-        let new = ordered.filter { $0.atMs ?? now >= start.value.reportedMs ?? .min }
+        let new = watch.current(among: ordered, of: start.value, nowMs: now)
         // With others before it the last one belongs to the same part of the way.
         if ordered.count > 1 || new.isEmpty { try await recordTrail(ordered, of: start.value) }
         var mission: Mission?

@@ -27,13 +27,14 @@ struct RoleEvidence {
     private static let restrictions: Words.Vocabulary = """
         no_fly* nofly* no_flight* no_drone* nodrone* no_go nogo keep_out keepout nfz frz tfr notam geozone* airspace* \
         prohibit* restrict* forbid* banned exclusion req_authori* *verbot* *sperrgebiet* *sperrzone* *beschrankung* \
-        interdi* vietat* divieto prohibid* proibi* restringid* verboden
+        interdi* vietat* divieto prohibid* proibi* restringid* verboden ed_r ed_d li_p li_r lf_p lf_r
         """
     /// These words mean a restriction only as the value of a property such as `type`.
     private static let categories: Words.Vocabulary = "conditional uspace u_space danger* ctr atz geofence"
     private static let sites: Words.Vocabulary = """
         aeroway aerodrome airport airfield airstrip heliport helipad runway military barracks prison hospital police \
-        embassy nuclear plant substation nature_reserve protected_area national_park
+        embassy nuclear plant substation nature_reserve protected_area national_park stadium school kindergarten \
+        courthouse diplomatic landing_site
         """
     private static let flying: Words.Vocabulary = "drone* uas uav fly* flight* overfl*"
     private static let permissions: Words.Vocabulary = "no_restriction* norestriction"
@@ -77,6 +78,12 @@ struct RoleEvidence {
             || !isKML && !all.contains { $0.sign?.strength == .site }
                 && all.contains { $0.hasOnlyPoints && $0.isSilent }
     }
+
+    /// Whether the feature states its role.
+    var isDeclared: Bool { declared != nil }
+
+    /// Whether the feature is a charge point if its file is a city's.
+    var isChargePoint: Bool { (try? role(inCity: true)) == .chargePoint }
 
     /// Whether nothing in the feature says what it is.
     var isSilent: Bool { declared == nil && sign == nil && !isInformation }
@@ -135,7 +142,7 @@ struct RoleEvidence {
         }
         if key.has(Self.restrictions) { return ["true", "yes", "1"].contains(text) ? .rule : .wording }
         if key.has("aeroway military") { return .site }
-        if hasOnlyPoints, key.has("*radius*") { return .wording }
+        if hasOnlyPoints ? key.has("*radius*") : ["closed", "gesperrt", "chiuso"].contains(text) { return .wording }
         return Self.mentionsRestriction(entry.value) ? .wording : nil
     }
 

@@ -6,7 +6,7 @@ struct OrderColumns: Sendable {
     /// A table with all of these may have any other columns, so nothing in those can make it unreadable.
     private static let basic: [OrderField] = [.time, .originLat, .originLon, .destinationLat, .destinationLon, .weight]
 
-    /// One column each, or for times a date and a time of day.
+    /// One column each. Times may have a date and a time of day, and a qualifier has all columns that are named like it.
     private var chosen: [OrderField: [TableColumn]] = [:]
     /// The units that the user gave after the names.
     private(set) var units: [OrderField: String] = [:]
@@ -17,11 +17,16 @@ struct OrderColumns: Sendable {
     init(_ table: Table, options: OrderFileOptions) throws(FileProblem) {
         isBasic = Self.basic.allSatisfy { table.column(named: $0.rawValue) != nil }
         for (field, text) in options.columns { try assign(text, to: field, in: table, options: options) }
-        let taken = Set(chosen.values.joined().map(\.index))
-        let candidates = table.columns.filter { !taken.contains($0.index) }.compactMap(Candidate.init)
+        let taken = indices
+        let free = Dictionary(
+            grouping: table.columns.filter { !taken.contains($0.index) }, by: OrderField.init(qualifying:))
+        let candidates = free[nil, default: []].compactMap(Candidate.init)
         for field in OrderField.allCases where chosen[field] == nil {
-            chosen[field] = try choose(among: candidates.filter { $0.field == field }, options: options)
+            let named = try choose(among: candidates.filter { $0.field == field }, options: options)
+            chosen[field] = free[field] ?? named
         }
+        // Shops export grams beside the unit in which they display them.
+        if weightUnit != nil, options.columns[.weightUnit] == nil { chosen[.weightUnit] = [] }
         let places: [OrderField] =
             (self[.origin].isEmpty ? [.originLat, .originLon] : [])
             + (self[.destination].isEmpty ? [.destinationLat, .destinationLon] : [])
@@ -34,18 +39,29 @@ struct OrderColumns: Sendable {
 
     subscript(_ field: OrderField) -> [TableColumn] { chosen[field] ?? [] }
 
+    /// The unit that the user or the header gives for all weights.
+    var weightUnit: WeightUnit? {
+        self[.weight].first.flatMap { weight in
+            units[.weight].flatMap { WeightUnit($0) } ?? OrderLabel(weight.name)?.unit
+                ?? weight.notes.lazy.compactMap { WeightUnit($0) }.first
+        }
+    }
+
+    /// The indices of the columns that are read.
+    var indices: Set<Int> { Set(chosen.values.joined().map(\.index)) }
+
     /// Which column is read as what, and which are not read.
     func summary(of table: Table) -> [String] {
         let fields = OrderField.allCases.filter { !self[$0].isEmpty }
         let read = fields.map { "\($0.rawValue) = \(self[$0].map(\.name.quoted).joined(separator: " + "))" }
-        let used = Set(chosen.values.joined().map(\.index))
+        let used = indices
         let others = table.columns.filter { !used.contains($0.index) && $0.filled > 0 }
         return ["columns: \(read.joined(separator: ", "))"]
             + (others.isEmpty ? [] : ["not read: \(Self.names(others))"])
     }
 
-    /// The index of the first row with the most known column names, and their number.
-    static func header(in head: [TableRow], options: OrderFileOptions) -> (row: Int, names: Int)? {
+    /// The first row with the most known column names, and their number.
+    static func header(in head: [TableRow], options: OrderFileOptions) -> (place: Table.KnownHeader, names: Int)? {
         let given = Set(options.columns.values.flatMap { $0.lowercased().split { "+:".contains($0) } })
         let counts = head.map { row in
             row.record.fields.prefix(256).count { cell in
@@ -53,7 +69,12 @@ struct OrderColumns: Sendable {
             }
         }
         guard let most = counts.max(), most >= 2, let row = counts.firstIndex(of: most) else { return nil }
-        return (row, most)
+        // An order without a digit is invalid, and must be reported rather than taken for units.
+        let below = head.dropFirst(row + 1).first?.record.fields ?? []
+        let hasUnits =
+            !below.joined().contains(where: \.isNumber)
+            && zip(head[row].record.fields, below).contains { OrderLabel($0)?.hasUnit($1) == true }
+        return ((row, hasUnits), most)
     }
 
     private struct Candidate {
@@ -64,6 +85,8 @@ struct OrderColumns: Sendable {
 
         init?(_ column: TableColumn) {
             guard let found = OrderLabel(column.name)?.field(of: column) else { return nil }
+            // An empty column of time slots must not hide the column of their days.
+            guard found.field != .window || column.filled > 0 else { return nil }
             (self.column, field) = (column, found.field)
             rank = column.name.lowercased() == field.rawValue ? 0 : found.rank
         }

@@ -79,11 +79,17 @@ package struct OrderFile: Sendable {
     ) throws {
         self.path = path
         let rows = try Self.rows(of: source, options: options)
-        let header = OrderColumns.header(in: try rows.head(), options: options)?.row
-        table = try Table(rows, marks: options.decimal, headerRow: header, progress: progress)
+        let header = OrderColumns.header(in: try rows.head(), options: options)?.place
+        table = try Table(rows, marks: options.decimal, header: header, progress: progress)
         layout = try TripTable(table).map(Layout.trips) ?? .orders(OrderTable(table, options: options))
         guard table.rowCount > 0 else { throw FileProblem("has no line below its header") }
         guard table.rowCount <= Self.rowsMax else { throw FileProblem("has more than \(Self.rowsMax) rows: split it") }
+        if case .orders(let orders) = layout, let sheet = rows as? Workbook.Sheet,
+            let range = try sheet.firstMergedRows(in: orders.columns.indices, from: table.sample[0].record.line)
+        {
+            throw FileProblem(
+                "has the merged cells \(range.quoted), which may be one order or several: give each order one row")
+        }
     }
 
     /// How the file is read, as lines for the user to check.

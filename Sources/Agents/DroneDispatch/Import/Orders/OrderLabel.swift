@@ -14,11 +14,29 @@ enum OrderField: String, CaseIterable, Sendable {
     case priority, earliest, latest
     /// The day of the delivery, a range of times, or both.
     case window
+    case weightUnit = "weight_unit"
+    case timeZone = "time_zone"
+    case status
 
     /// The field that a column is named after in the documented form.
     init?(label: String) { self.init(rawValue: label == "weight" ? "weight_kg" : label) }
 
     var holdsTimes: Bool { [.time, .earliest, .latest, .window].contains(self) }
+
+    /// The field of a column that says how other cells of its row are meant.
+    init?(qualifying column: TableColumn) {
+        let name = Words(column.name)
+        let holdsUnits = column.values.contains { WeightUnit($0) != nil }
+        if name.has("*status* stato") {
+            self = .status
+        } else if name.has("time_zone timezone tz zeitzone fuso") {
+            self = .timeZone
+        } else if name.has("unit* uom um u_m *einheit* measure*"), holdsUnits {
+            self = .weightUnit
+        } else {
+            return nil
+        }
+    }
 }
 
 /// The unit of a weight.
@@ -56,7 +74,7 @@ struct OrderLabel {
     enum Meaning {
         case origin, destination, start, end, latitude, longitude
         case time, placed, earliest, latest, negation, window
-        case order, reference, number, weight, priority
+        case order, reference, number, weight, value, priority
     }
 
     private static let vocabularies: [(Meaning, Words.Vocabulary)] = [
@@ -86,7 +104,7 @@ struct OrderLabel {
         (.negation, "not nicht non"), (.window, "window slot timeslot *fenster* fascia finestra"),
         (.order, "order bestell* auftrag* ordine"), (.reference, "ref reference *referenz* rif riferimento"),
         (.number, "id no nr num number code *nummer *nr n numero codice"),
-        (.weight, "weight wt mass payload *gewicht masse peso"),
+        (.weight, "weight wt mass payload *gewicht masse peso"), (.value, "value wert valore"),
         (.priority, "priority prio priorit* urgency dringlichkeit urgenza"),
     ]
     private static let fillers: Words.Vocabulary = """
@@ -114,6 +132,12 @@ struct OrderLabel {
     /// Whether a column's name states that its times are in UTC.
     static func saysUTC(_ name: String) -> Bool { Words(name).has("utc gmt") }
 
+    /// Whether a cell below a header of this label can be its unit.
+    func hasUnit(_ cell: String) -> Bool {
+        has(.latitude, .longitude)
+            ? cell.contains("°") || Words(cell).has("deg* grad*") : has(.weight) && WeightUnit(cell) != nil
+    }
+
     /// Whether the label names the origin or the destination; nil for neither or both.
     var isOrigin: Bool? {
         let (origin, destination) = has(.origin, .destination) ? (Meaning.origin, Meaning.destination) : (.start, .end)
@@ -133,6 +157,7 @@ struct OrderLabel {
             return (has(.latitude) ? latitude : longitude, 1)
         }
         if has(.weight) || meanings.isEmpty { return (.weight, 1) }
+        if has(.value) { return nil }
         if has(.priority) { return (.priority, 1) }
         if has(.reference) { return (.reference, 1) }
         if has(.time, .placed, .earliest, .latest, .window) || column.holdsTimes { return timeField }

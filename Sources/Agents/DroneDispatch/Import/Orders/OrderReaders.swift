@@ -2,6 +2,7 @@ import ApplicationKit
 import CSV
 import DroneDispatchRules
 import Tables
+import TimeZones
 import Wire
 import WireTransport
 
@@ -52,6 +53,9 @@ struct ReplayReader {
 struct ImportReader {
     /// An order time may be this far ahead because of a wrong clock, or of an unknown zone.
     private static let (skewMs, zoneSpreadMs): (Int64, Int64) = (3_600_000, 14 * 3_600_000)
+    private static let endedStatuses: Words.Vocabulary = """
+        cancel* refunded void* delivered fulfilled storn* *erstattet zugestellt *geliefert annullat* rimborsat* consegnat*
+        """
 
     private let table: OrderTable
     private let nowMs: Int64
@@ -66,6 +70,7 @@ struct ImportReader {
     }
 
     mutating func order(in row: TableRow) throws -> OrderFile.Order {
+        try checkIsWanted(row)
         let demand = try table.demand(in: row)
         var terms = try table.terms(in: row)
         (terms.earliestMs, terms.latestMs) = try window(in: row)
@@ -80,11 +85,22 @@ struct ImportReader {
             idempotencyKey: "import-\(digest)-\(occurrences[digest] ?? 0)")
     }
 
+    private func checkIsWanted(_ row: TableRow) throws(FileProblem) {
+        if row.isHidden { throw FileProblem("the sheet hides it: show it, or leave it out with --skip-invalid") }
+        guard let ended = table.columns[.status].first(where: { Words(row[$0.index]).has(Self.endedStatuses) }) else {
+            return
+        }
+        throw FileProblem(
+            "\(ended.name) is \(row[ended.index].quoted): leave it out with --skip-invalid, or place it with --columns status=none"
+        )
+    }
+
     private mutating func window(in row: TableRow) throws -> (earliestMs: Int64?, latestMs: Int64?) {
         let today = times.day(ofMs: nowMs)
         // An unreadable order time matters only if the window needs its day.
         let ordered = Result { try times.time(.time, in: row, firstDay: today) }
         let window = try times.window(in: row) { try ordered.get().map { times.day(ofMs: $0.ms) } ?? today }
+        if window.earliest ?? window.latest != nil { try checkZone(of: row) }
         guard window.earliest?.isAnchored != false, window.latest?.isAnchored != false else {
             throw FileProblem(
                 table.options.zone == nil
@@ -100,5 +116,14 @@ struct ImportReader {
                     + "to fly it now")
         }
         return (window.earliest?.ms, window.latest?.ms)
+    }
+
+    /// Times without an offset are read in the zone of the flag, so a row must not name another.
+    private func checkZone(of row: TableRow) throws(FileProblem) {
+        let named = table.text(.timeZone, in: row)
+        let filled = [OrderField.earliest, .latest, .window].flatMap { table.columns[$0] }.filter { $0.filled > 0 }
+        guard !named.isEmpty, named != table.options.zone?.name, !filled.allSatisfy(\.dates.hasOffsets) else { return }
+        throw FileProblem(
+            "its time zone is \(named.quoted): give that as --time-zone, or ignore it with --columns time_zone=none")
     }
 }

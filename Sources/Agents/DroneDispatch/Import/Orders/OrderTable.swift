@@ -20,16 +20,16 @@ struct OrderTable: Sendable {
         self.table = table
         self.options = options
         columns = try OrderColumns(table, options: options)
-        let weight = columns[.weight][0]
-        weightUnit =
-            columns.units[.weight].flatMap { WeightUnit($0) } ?? OrderLabel(weight.name)?.unit
-            ?? weight.notes.lazy.compactMap { WeightUnit($0) }.first
-        if let doubt = weightDoubt ?? (columns.isBasic ? nil : timeDoubt) { throw FileProblem(doubt) }
+        weightUnit = columns.weightUnit
+        if let doubt = unitDoubt ?? weightDoubt ?? (columns.isBasic ? nil : timeDoubt ?? clockDoubt) {
+            throw FileProblem(doubt)
+        }
     }
 
     /// How the file is read, and what may still be wrong.
     var summary: [String] {
-        let unit = weightUnit?.rawValue ?? "kg, since the column names no unit"
+        let hasOwnUnits = !columns[.weightUnit].isEmpty || columns[.weight][0].unit != nil
+        let unit = hasOwnUnits ? "the unit of each row" : weightUnit?.rawValue ?? "kg, since the column names no unit"
         let cut = table.shortLastCell.map { "the file may be truncated: it ends in the short cell \($0.quoted)" }
         return ["\(table.format), rows: \(table.rowCount), weights in \(unit)"] + columns.summary(of: table)
             + [timeDoubt.map { "times are read as seconds; \($0)" }, cut].compactMap(\.self)
@@ -89,9 +89,12 @@ struct OrderTable: Sendable {
 
     private func kilograms(in row: TableRow) throws(FileProblem) -> Double {
         let column = columns[.weight][0]
-        guard let found = column.measurement(in: row),
-            let unit = found.unit.isEmpty ? weightUnit ?? .kg : WeightUnit(found.unit)
-        else { throw FileProblem("\(column.name) is not a weight in kg, g, lb or oz: \(row[column.index].quoted)") }
+        let rowUnit = columns[.weightUnit].isEmpty ? weightUnit ?? .kg : WeightUnit(text(.weightUnit, in: row))
+        guard let found = column.measurement(in: row), let unit = found.unit.isEmpty ? rowUnit : WeightUnit(found.unit)
+        else {
+            let cells = ([column] + columns[.weightUnit]).map { row[$0.index] }.joined(separator: " ")
+            throw FileProblem("\(column.name) is not a weight in kg, g, lb or oz: \(cells.quoted)")
+        }
         return unit == .kg ? found.value : (found.value * unit.kilograms).rounded(decimals: 6)
     }
 
@@ -111,6 +114,31 @@ struct OrderTable: Sendable {
             .first
     }
 
+    /// A bare time of day beside a day of delivery may be the time of the order or of the delivery.
+    private var clockDoubt: String? {
+        guard options.columns[.time] == nil, columns[.time].count == 1, let clock = columns[.time].first,
+            clock.dates.days == 0, clock.dates.clocks > 0, OrderLabel(clock.name)?.meanings == [.time]
+        else { return nil }
+        for field in [OrderField.window, .latest, .earliest] {
+            guard columns[field].count == 1, let day = columns[field].first, day.dates.days > 0, !day.dates.hasTimeOfDay
+            else { continue }
+            let flag = options.flag(.columns)
+            return "\(clock.name.quoted) may belong to \(day.name.quoted) or be the time of the order: give "
+                + "\(flag) '\(field.rawValue)=\(day.name)+\(clock.name)' or \(flag) 'time=\(clock.name)'"
+        }
+        return nil
+    }
+
+    /// A column of an unknown name that holds nothing but units of weight. `GR` and `LB` are countries too.
+    private var unitDoubt: String? {
+        guard weightUnit == nil, columns[.weightUnit].isEmpty, options.columns[.weightUnit] == nil,
+            let column = table.columns.first(where: { $0.filled > 0 && $0.values.allSatisfy { WeightUnit($0) != nil } })
+        else { return nil }
+        let flag = options.flag(.columns)
+        return "\(column.name.quoted) may hold the unit of the weights: give \(flag) 'weight_unit=\(column.name)' or "
+            + "\(flag) weight_unit=none"
+    }
+
     /// Weights that would be a thousand times too large or too small without being refused in every row.
     private var weightDoubt: String? {
         let column = columns[.weight][0]
@@ -118,12 +146,13 @@ struct OrderTable: Sendable {
             NumberText(text)?.value(column.verdict.marks).map { (text, $0) }
         }
         let tooHeavy = numbers.filter { $0.1 > FleetSettings().heaviestPayloadKg }
-        if weightUnit == nil, let example = tooHeavy.first, 3 * tooHeavy.count > numbers.count {
+        let units = [weightUnit] + (columns[.weightUnit].flatMap(\.values) + [column.unit ?? ""]).map { WeightUnit($0) }
+        if units.allSatisfy({ $0 == nil }), let example = tooHeavy.first, 3 * tooHeavy.count > numbers.count {
             return
                 "\(column.name.quoted) names no unit, and \(example.0) is too much for kilograms: give the unit, as in "
                 + "\(options.flag(.columns)) 'weight=\(column.name):g'"
         }
-        guard weightUnit == .g, options.decimal == nil, column.evidence.proven == nil, table.separator != nil,
+        guard units.contains(.g), options.decimal == nil, column.evidence.proven == nil, table.separator != nil,
             let example = numbers.first(where: { $0.1 != $0.1.rounded() })
         else { return nil }
         let flag = options.flag(.decimal)
