@@ -113,6 +113,19 @@ import Wire
         }
     }
 
+    @Test func `a page of large values ends early, and its cursor leads to the rest`() async throws {
+        try await RealGateway.with { gateway in
+            let value = Array("\"\(String(repeating: "x", count: 1_000_000))\"".utf8)
+            for index in 10..<40 { try await gateway.client.put(Key("big/\(index)"), value) }
+            let first = try await gateway.call("GET /kv?prefix=big/")
+            let second = try await gateway.call("GET /kv?prefix=big/&cursor=\(try #require(first.word("next_cursor")))")
+            let counts = [first, second].map {
+                if case .array(let items)? = $0.body?["items"] { items.count } else { 0 }
+            }
+            #expect((17...25).contains(counts[0]) && counts[0] + counts[1] == 30)
+        }
+    }
+
     @Test func eachKeyOfABatchHasItsOwnOutcome() async throws {
         try await RealGateway.with { gateway in
             let version = try #require(try await gateway.client.put(Key("old"), [0x30]).version)

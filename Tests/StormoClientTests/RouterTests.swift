@@ -348,6 +348,43 @@ import WireTransport
         await cluster.stop()
     }
 
+    @Test func `large writes beyond a connection's room are refused unsent, and small ones pass`() async throws {
+        let cluster = try await FakeCluster.start(1)
+        cluster.nodes[0].script { message in if case .writeRequest = message { .silence } else { nil } }
+        try await cluster.withClient({ $0.operationTimeoutMs = 2_000 }) { client in
+            let refused = await withTaskGroup(of: Bool.self) { group in
+                for (index, key) in keys(25).enumerated() {
+                    group.addTask {
+                        do throws(ClientError) {
+                            try await client.put(key, [UInt8](repeating: 1, count: index < 20 ? 1 << 20 : 1))
+                            return false
+                        } catch { if case .overloaded = error { return true } else { return false } }
+                    }
+                }
+                return await group.reduce(0) { $0 + ($1 ? 1 : 0) }
+            }
+            #expect(refused == 12)
+            await eventually("the eight large and five small writes") { cluster.nodes[0].received.count == 13 }
+            cluster.nodes[0].script { _ in nil }
+            let later = try await client.put(Key("later"), [UInt8](repeating: 1, count: 1 << 20))
+            #expect(later.applied)
+        }
+        await cluster.stop()
+    }
+
+    @Test func `held writes are sent as room becomes free`() async throws {
+        let cluster = try await FakeCluster.start(1)
+        try await cluster.withClient({ $0.operationTimeoutMs = 60_000 }) { client in
+            try await withThrowingDiscardingTaskGroup { group in
+                for key in keys(40) {
+                    group.addTask { try await client.put(key, [UInt8](repeating: 1, count: 1 << 20)) }
+                }
+            }
+        }
+        #expect(cluster.store.state.withLock { $0.writes } == 40)
+        await cluster.stop()
+    }
+
     @Test func aNewRingIsLearned() async throws {
         let cluster = try await FakeCluster.start(3)
         cluster.setRing(epoch: 1, Array(cluster.nodes.prefix(1)))

@@ -134,6 +134,8 @@ extension Operation {
     static func listKeys(_ limits: GatewayLimits) -> Operation {
         Operation(
             "listKeys", .keys, "Lists keys in sorted order.",
+            details:
+                "A page may have fewer items than `limit`: it ends soon after \(KeyRoutes.pageBytesMax >> 20) MiB of values. Only the last page has no `next_cursor`.",
             parameters: [
                 .query("prefix", .text(0...WireLimits.keyBytesMax), "Only keys with this prefix."), .limit(limits),
                 .cursor,

@@ -126,6 +126,8 @@ struct KeyRoutes {
     /// Scans for one page, and keys that each of them reads at least, once the first has not filled it.
     private static let scansMax = 32
     private static let scannedMin = 500
+    /// A page begins no further scan once its values have this size.
+    static let pageBytesMax = 16 << 20
 
     private func list(_ call: Call) async throws -> Response {
         let limits = services.configuration.limits
@@ -139,14 +141,16 @@ struct KeyRoutes {
         let patterns = try call.identity.readableKeys(under: prefix)
         var next: [UInt8]? = try PageCursor.place(.keys, in: call.query) ?? []
         var found: [ScanItem] = []
+        var bytes = 0
         // Deleted keys take up room in what a scan reads, and none on a page.
         for scans in 0..<Self.scansMax {
-            guard let after = next, found.count < limit else { break }
+            guard let after = next, found.count < limit, bytes < Self.pageBytesMax else { break }
             let room = limit - found.count
             let page = try await services.client.scan(
                 patterns, after: after, limit: scans == 0 ? room : max(room, Self.scannedMin), keysOnly: keysOnly)
             let keys = page.items.filter { !$0.key.isSystem }
             found += keys.prefix(room)
+            for item in keys { if case .value(let value) = item.cell.content { bytes += value.count } }
             next = keys.count > room ? found.last?.key.bytes : page.resumeAfter
         }
         let items = found

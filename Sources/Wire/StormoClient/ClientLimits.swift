@@ -37,7 +37,11 @@ enum ClientLimits {
     /// The greatest age of the partition count by which records with a key are routed, in milliseconds. A publisher refreshes
     /// it in the background at half this age, and adding partitions takes this long.
     static let partitionCountAgeMaxMs: Int64 = 1_000
-    /// Operations that wait for a node to become reachable; more are refused as `overloaded`.
+    /// Bytes of large values in flight to one node: twice what a node starts at a time, so that it always has the next ones.
+    static let largeBytesInFlightMax = 8 << 20
+    /// Values up to this size do not count as large, as on a node.
+    static let smallValueBytesMax = 2 << 10
+    /// Operations that wait for a node to become reachable, or for room in its connection; more are refused as `overloaded`.
     static let waitingMax = 65_536
     /// Raw bytes of records in one batch: large enough for LZ4 to reach its ratio, small enough to pass in a few
     /// milliseconds. A single larger record makes a batch of its own.

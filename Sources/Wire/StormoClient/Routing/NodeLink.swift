@@ -27,6 +27,8 @@ final class NodeLink: ConnectionDelegate, @unchecked Sendable {
     var isLeaving = false
     /// Whether neither a seed nor the members lead to it any more.
     var isUnwanted = false
+    /// Whether large writes wait for room in its connection. Later ones queue behind them.
+    var hasHeldWrites = false
     /// Whether frames were sent that have not been flushed.
     var isDirty = false
     /// Whether it rests because another address leads to the same node.
@@ -113,6 +115,9 @@ final class NodeLink: ConnectionDelegate, @unchecked Sendable {
         engine.logger.warning(
             "no connection to '\(name)' at \(address) (\(status)): other nodes forward requests to it")
     }
+
+    /// Whether a large write may be sent now.
+    var takesLargeWrite: Bool { !hasHeldWrites && requests.largeBytes < ClientLimits.largeBytesInFlightMax }
 
     /// Whether there is no reason to prefer another node.
     var isGood: Bool { !isSilent && !isDoubted && isClockRight }

@@ -34,6 +34,8 @@ final class Operation: @unchecked Sendable {
     let message: Message
     let route: Route
     let safety: Safety
+    /// The size of a put's value if it is large, and otherwise 0.
+    let largeBytes: Int
     /// When it ends without an answer.
     let deadline: NIODeadline
     private let timeoutMs: Int64
@@ -69,6 +71,13 @@ final class Operation: @unchecked Sendable {
         self.message = message
         self.route = route
         self.safety = safety
+        if case .writeRequest(let request) = message, case .put(let value, _, _) = request.change,
+            value.count > ClientLimits.smallValueBytesMax
+        {
+            largeBytes = value.count
+        } else {
+            largeBytes = 0
+        }
         deadline = .now() + .milliseconds(Int64(timeoutMs))
         self.timeoutMs = Int64(timeoutMs)
         self.attemptMs = Int64(attemptMs)

@@ -1,3 +1,4 @@
+import NIOCore
 import Wire
 
 /// The requests in flight on one connection by their ids. Ids count up and are not used again before all 32 bits are,
@@ -15,6 +16,8 @@ struct RequestTable {
 
     /// Requests in flight.
     private(set) var count = 0
+    /// The bytes of the large values among them.
+    private(set) var largeBytes = 0
 
     /// A table for at most `max` requests.
     init(max: Int) { self.max = max }
@@ -27,6 +30,7 @@ struct RequestTable {
         repeat { lastID &+= 1 } while lastID == 0 || slots[place(lastID)] != nil
         slots[place(lastID)] = Slot(id: lastID, operation: operation)
         count += 1
+        largeBytes += operation.largeBytes
         return RequestID(lastID)
     }
 
@@ -36,6 +40,7 @@ struct RequestTable {
         guard let slot = slots[index], slot.id == id.rawValue else { return nil }
         slots[index] = nil
         count -= 1
+        largeBytes -= slot.operation.largeBytes
         return slot.operation
     }
 
@@ -46,7 +51,24 @@ struct RequestTable {
             guard let slot = slots[index], isOver(slot.operation) else { continue }
             slots[index] = nil
             count -= 1
+            largeBytes -= slot.operation.largeBytes
         }
+    }
+
+    /// Takes out what is done or past its deadline. Returns the latter, and the reads that have gone unanswered for too long.
+    mutating func sweep(at now: NIODeadline) -> (over: [Operation], silent: [Operation]) {
+        var silent: [Operation] = []
+        var over: [Operation] = []
+        removeAll { operation in
+            if operation.isDone { return true }
+            if now >= operation.deadline + .milliseconds(operation.isOnce ? ClientLimits.answerGraceMs : 0) {
+                over.append(operation)
+                return true
+            }
+            if now >= operation.attemptDeadline, !operation.isOnce { silent.append(operation) }
+            return false
+        }
+        return (over, silent)
     }
 
     /// Takes out everything, in the order of the ids.
@@ -54,7 +76,7 @@ struct RequestTable {
         // Behind a wrap of the ids the order is the wrong way round, which does no harm.
         let all = slots.compactMap { $0 }.sorted { $0.id < $1.id }.map(\.operation)
         slots = Array(repeating: nil, count: 64)
-        count = 0
+        (count, largeBytes) = (0, 0)
         return all
     }
 

@@ -29,11 +29,6 @@ final class RouterEngine: @unchecked Sendable {
         case node(NodeID)
     }
 
-    private struct ReadyWaiter {
-        var deadline: NIODeadline
-        var continuation: CheckedContinuation<ClientError?, Never>
-    }
-
     private let inbox = LoopInbox<Operation>()
     private var lifecycle = Lifecycle.idle
     private var links: [NodeLink] = []
@@ -42,7 +37,7 @@ final class RouterEngine: @unchecked Sendable {
     private var ring: KnownRing?
     private var book: AddressBook
     private var waiting: [Operation] = []
-    private var readyWaiters: [ReadyWaiter] = []
+    private var readyWaiters = ReadyWaiters()
     private var dirty: [NodeLink] = []
     private var sweep: Scheduled<Void>?
     private var refreshTimer: RepeatedTask?
@@ -118,8 +113,7 @@ final class RouterEngine: @unchecked Sendable {
             operation.complete(.failure(.outcomeUnknown("the client was closed before a node answered")))
         }
         for operation in requests + unsent { operation.complete(.failure(.closed)) }
-        for waiter in readyWaiters { waiter.continuation.resume(returning: .closed) }
-        readyWaiters = []
+        readyWaiters.resume(returning: .closed)
         isRefreshing = false
         nextRefresh = nil
     }
@@ -128,7 +122,7 @@ final class RouterEngine: @unchecked Sendable {
     func whenReady(timeoutMs: UInt64, _ continuation: CheckedContinuation<ClientError?, Never>) {
         if lifecycle == .closed { return continuation.resume(returning: .closed) }
         if isReady { return continuation.resume(returning: nil) }
-        readyWaiters.append(ReadyWaiter(deadline: .now() + .milliseconds(Int64(timeoutMs)), continuation: continuation))
+        readyWaiters.add(continuation, timeoutMs: timeoutMs)
         armSweep()
     }
 
@@ -179,6 +173,7 @@ final class RouterEngine: @unchecked Sendable {
             let connection = link.connection, let node = link.nodeID
         else { return noNode(operation, now) }
         if let refusal = link.refusal(of: operation.message) { return fail(operation, refusal) }
+        guard operation.largeBytes == 0 || link.takesLargeWrite else { return hold(operation, for: link, now) }
         guard let id = link.requests.insert(operation) else {
             counters.overloaded.count()
             return fail(
@@ -196,6 +191,26 @@ final class RouterEngine: @unchecked Sendable {
         guard !link.isDirty else { return }
         link.isDirty = true
         dirty.append(link)
+    }
+
+    /// Keeps a large write out of a full connection. Here `finalOverload` can refuse it, whereas in the socket it could time out.
+    private func hold(_ operation: Operation, for link: NodeLink, _ now: NIODeadline) {
+        let refusal = ClientError.overloaded(
+            "the write was not sent, because earlier large writes wait for '\(link.name)'")
+        guard waiting.count < ClientLimits.waitingMax else {
+            counters.overloaded.count()
+            return fail(operation, refusal)
+        }
+        link.hasHeldWrites = true
+        (operation.lastError, operation.retryAt) = (refusal, now)
+        waiting.append(operation)
+    }
+
+    /// Empties the list for a pass in order of arrival, which holds again the writes that still find no room.
+    private func takeWaiting() -> [Operation] {
+        for link in links { link.hasHeldWrites = false }
+        defer { waiting.removeAll(keepingCapacity: true) }
+        return waiting
     }
 
     /// The node to which another must forward the operation: this client has no connection to it, yet the cluster sees it alive.
@@ -373,23 +388,11 @@ final class RouterEngine: @unchecked Sendable {
         if seedCheck.isCountingDown { checkSeeds() }
         let now = NIODeadline.now()
         for link in links where link.requests.count > 0 {
-            var silent: [Operation] = []
-            var over: [Operation] = []
-            link.requests.removeAll { operation in
-                if operation.isDone { return true }
-                if now >= operation.deadline + .milliseconds(operation.isOnce ? ClientLimits.answerGraceMs : 0) {
-                    over.append(operation)
-                    return true
-                }
-                if now >= operation.attemptDeadline, !operation.isOnce { silent.append(operation) }
-                return false
-            }
+            let (over, silent) = link.requests.sweep(at: now)
             for operation in over { end(operation, at: link) }
             for operation in silent { askAnother(operation, than: link, now) }
         }
-        let operations = waiting
-        waiting.removeAll(keepingCapacity: true)
-        for operation in operations where !operation.isDone {
+        for operation in takeWaiting() where !operation.isDone {
             if now >= operation.deadline {
                 counters.timeouts.count()
                 operation.complete(.failure(operation.lastError ?? .unreachable(report)))
@@ -436,16 +439,12 @@ final class RouterEngine: @unchecked Sendable {
 
     private func settleReady(_ now: NIODeadline) {
         guard !readyWaiters.isEmpty else { return }
-        let isReady = isReady
+        if isReady { return readyWaiters.resume(returning: nil) }
         // A wrong secret stays wrong, however long one waits.
         var refusal = links.refusal
         if case .conflict(let text) = seedCheck.verdict { refusal = (.wrongCluster, text) }
-        readyWaiters.removeAll { waiter in
-            guard isReady || refusal != nil || now >= waiter.deadline else { return false }
-            let error = refusal.map { ClientError.refused($0.code, $0.words) } ?? .unreachable(report)
-            waiter.continuation.resume(returning: isReady ? nil : error)
-            return true
-        }
+        if let refusal { return readyWaiters.resume(returning: .refused(refusal.code, refusal.words)) }
+        readyWaiters.resume(dueBy: now, returning: .unreachable(report))
     }
 
     // MARK: The cluster
@@ -492,9 +491,7 @@ final class RouterEngine: @unchecked Sendable {
     /// Tries everything that waits now instead of after its pause.
     private func wake() {
         let now = NIODeadline.now()
-        let operations = waiting
-        waiting.removeAll(keepingCapacity: true)
-        for operation in operations { dispatch(operation, now) }
+        for operation in takeWaiting() { dispatch(operation, now) }
         settleReady(now)
         flush()
         armSweep()
