@@ -23,6 +23,9 @@ package struct CoreLimits: Sendable {
     package var graceMs: UInt64 = 86_400_000
     /// Bytes that may wait for the journal before new writes are refused as overloaded.
     package var backlogBytesMax = 64 << 20
+    /// The backlog up to which a follower takes records. It is above the one at which primaries refuse publishes, so that a publish that has
+    /// started can finish.
+    var followerBacklogBytesMax: Int { backlogBytesMax / 2 * 3 }
     /// How far the persisted ballot ceiling runs ahead of the clock, in milliseconds. A restarted node proposes nothing
     /// until its clock has passed the ceiling of the run before; a busy node writes one a half of this time.
     package var ballotCeilingLeadMs: UInt64 = 1_000

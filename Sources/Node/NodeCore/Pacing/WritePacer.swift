@@ -113,7 +113,9 @@ struct WritePacer<ID: Hashable> {
 
     private mutating func update(_ pressure: WritePressure, nowMs: UInt64) {
         budget.update(pressure, nowMs: nowMs)
-        alarm.record(waitingFor, forMs: nowMs - lastMs)
+        // Publishes do not wait here, but a full backlog refuses them.
+        let isFull = pressure.excessBytes > 0 && pressure.excessBytes + pressure.unsyncedBytes >= waitingBytesMax
+        alarm.record(waitingFor ?? (isFull ? .flush : nil), forMs: nowMs - lastMs)
         lastMs = nowMs
     }
 

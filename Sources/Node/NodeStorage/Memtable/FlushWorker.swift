@@ -142,7 +142,7 @@ final class FlushWorker: Sendable {
         writer.restBetweenPieces {
             // A commit or a checkpoint can take seconds, for which the journal must not wait.
             self.prepareUrgentSlot(journal)
-            self.rest()
+            self.rest(journal)
         }
         // What the first flush needs is read again, so that damage is found which has come meanwhile.
         writer.releaseMemory()
@@ -173,7 +173,7 @@ final class FlushWorker: Sendable {
                 do throws(FlushFailure) { try storedKeys.build(from: writer) } catch {
                     mailbox.withLock { $0.mayBuildFilter = false }
                 }
-                if storedKeys.needsBuilding { rest() } else { notice.news() }
+                if storedKeys.needsBuilding { rest(journal) } else { notice.news() }
             }
         }
         writer.close()
@@ -326,7 +326,7 @@ final class FlushWorker: Sendable {
             }
             indexedBytes = try writer.write(flush.memtable, use: flush.use) { () throws(FlushFailure) in
                 try between(journal)
-                rest()
+                rest(journal)
             }
         }
         guard done else { return false }
@@ -372,10 +372,10 @@ final class FlushWorker: Sendable {
     }
 
     // Leaves the disk and the processor to those that clients wait for: there are tens of seconds until the next memtable is full,
-    // and one takes a second of work.
-    private func rest() {
+    // and one takes a second of work. While the journal has no segment, all writes wait for this thread.
+    private func rest(_ journal: JournalWorker) {
         let workedMs = Int(clamping: (StorageCounters.now() - workBeganNs.load(ordering: .relaxed)) / 1_000_000)
-        guard workedMs >= configuration.flushWorkMs else { return }
+        guard workedMs >= configuration.flushWorkMs, !journal.awaitsSegment else { return }
         let pauseMs = min(workedMs * pausesPerWork.load(ordering: .relaxed), configuration.flushPauseMsMax)
         if pauseMs > 0 {
             _ = mailbox.wait(atMostMs: pauseMs) { $0.closing || !$0.prepares.isEmpty || !$0.flushes.isEmpty ? () : nil }
