@@ -143,6 +143,19 @@ struct DispatchPolicyTests {
         #expect(desk.reason(of: "A10") == "drones_charging" && desk.reason(of: "A39") == "queued")
     }
 
+    @Test(arguments: [(DroneClass.light, "heavy"), (.heavy, "light")])
+    func `the last heavy drone is kept for heavy parcels`(charging: DroneClass, carrier: String) throws {
+        var desk = Desk()
+        for number in 0..<60 {
+            try desk.put(Drone(id: "c\(number)", type: charging, status: .charging, battery: 20, position: origin))
+        }
+        for number in 0..<200 { try desk.put(drone("f\(number)", northM: 5_000)) }
+        try desk.put(drone("heavy", .idle, .heavy))
+        try desk.put(drone("light"))
+        try desk.put(order("A"))
+        #expect(desk.carrier(of: "A") == carrier)
+    }
+
     @Test func anOrderThatIsNotDueTakesNoDroneAndWakesNone() throws {
         var desk = Desk()
         try desk.put(drone("a"))

@@ -160,10 +160,18 @@ package struct DispatchPolicy: Sendable {
     /// What later orders lose when a drone takes a parcel: the cover that it gave, and a payload that they might need.
     private func price(among drones: [Drone]) -> (Departure, _ weightKg: Double) -> Double {
         // By Little's law, about as many orders arrive during a drone's absence as drones are absent now.
-        let absent = Double(drones.count { $0.status == .busy || $0.status == .charging })
-        let oversizeMs = settings.policy.oversizeMs * absent / Double(max(1, drones.count))
+        var (absent, heavy, absentHeavy) = (0.0, 0.0, 0.0)
+        for index in drones.indices {
+            let absence = drones[index].status == .busy || drones[index].status == .charging ? 1.0 : 0
+            absent += absence
+            if drones[index].type == .heavy { (heavy, absentHeavy) = (heavy + 1, absentHeavy + absence) }
+        }
+        // The heavy drones are the fastest, so they could all be away while most of the fleet is idle. Their price rises as they run out.
+        let count = Double(max(1, drones.count))
+        let rarity = (count - absent + 1) / (count + 1) * (heavy + 1) / (heavy - absentHeavy + 1)
+        let oversizeMs = settings.policy.oversizeMs * absent / count * max(1, rarity)
         let lossMs = coverage?.lossMs ?? [:]
-        return { [settings] departure, weightKg in
+        return { [settings, absent] departure, weightKg in
             let oversize =
                 settings.weightClass(of: departure.profile.payloadLimitKg) - settings.weightClass(of: weightKg)
             return Double(oversize) * oversizeMs
