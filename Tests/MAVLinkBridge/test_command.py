@@ -130,7 +130,8 @@ def test_a_delivery_through_lost_packets_a_closed_area_a_restart_and_an_outage(s
     relay.loss = 1
     logged(bridge, "link to the vehicle is lost")
     eventually(lambda: operator.get("/drones/d7").json().get("fault") == "silent")
-    alerts = operator.get("/fleet/alerts/history").json()["items"]
+    # The event is published after the drone's document is written.
+    alerts = eventually(lambda: operator.get("/fleet/alerts/history").json().get("items"))
     assert "link" in alerts[0]["detail"] and {alert["kind"] for alert in alerts} <= {"silent"}
     bridge.child.terminate()
     assert bridge.child.wait(kit.PATIENCE_SECONDS) == 0
