@@ -14,6 +14,7 @@ extension ProcessTests {
             ("host m1 ::1 node ssh=-oProxyCommand=id", "expected ssh=[USER@]HOST[:PORT]"),
             ("host m1 ::1 node\nhost m2 [::1] node", "m2 has the address of m1"),
             ("host m1 ::1 nodes=0", "expected nodes=1 to nodes=64"),
+            ("host m1 ::1 nodes=4 nodes=2", "m1 has both nodes=4 and nodes=2"),
             ("host m1 ::1 nodes=65", "has 65 nodes, and a cluster has at most 64"),
             ("host m1 ::1 nodes=2\nhost m2 127.0.0.1 nodes=2", "3 replicas need as many hosts with nodes"),
         ])

@@ -70,7 +70,7 @@ while read -r -a words || [ ${#words[@]} -gt 0 ]; do
       for other in "${names[@]}"; do
         [ "${address[$other],,}" != "${host,,}" ] || fail "$here: $name has the address of $other"
       done
-      names+=("$name") address[$name]=$host zone[$name]=default runs[$name]=''
+      names+=("$name") address[$name]=$host zone[$name]=default runs[$name]='' counted=''
       setLogin "$name" "$host"
       for word in "${words[@]:3}"; do
         case $word in
@@ -79,6 +79,7 @@ while read -r -a words || [ ${#words[@]} -gt 0 ]; do
           node|nodes=*)
             [[ $word =~ ^node(s=([1-9][0-9]?))?$ ]] || fail "$here: expected nodes=1 to nodes=$nodesMax, found '$word'"
             [ -z "${nodeCount[$name]:-}" ] || [ "$word" != node ] || continue
+            [ "$word" = node ] || [ "${counted:=$word}" = "$word" ] || fail "$here: $name has both $counted and $word"
             [ -n "${nodeCount[$name]:-}" ] || runs[$name]+='node '
             nodeCount[$name]=${BASH_REMATCH[2]:-1} ;;
           gateway) runs[$name]+="$word " ;;
