@@ -29,10 +29,25 @@ package struct CSVRecords: Sequence, IteratorProtocol {
         }
 
         /// Why the fields cannot be trusted under a header of that many columns; nil for a good record.
-        package func problem(columns: Int) -> String? {
+        /// - Parameter narrowest: between commas, the fewest fields of a record that fills the header. An empty field beyond
+        ///   them may have been pushed there by a decimal comma.
+        package func problem(columns: Int, narrowest: Int? = nil) -> String? {
             if hasUnclosedQuote { return "it has a quote that is not closed" }
-            let surplus = fields.count > columns ? fields[columns...].count { !$0.isEmpty } : 0
-            return surplus == 0 ? nil : "it has \(surplus) more than the \(columns) columns of the header"
+            guard fields.count > columns else { return nil }
+            let surplus = fields[columns...].count { !$0.isEmpty }
+            guard surplus == 0 else { return "it has \(surplus) more than the \(columns) columns of the header" }
+            guard fields.count > narrowest ?? .max, let number = fields.indices.lazy.compactMap(splitNumber).first
+            else { return nil }
+            return "it has more commas than other rows, so \(number) may be one number: put it in quotes, "
+                + "or remove the last comma"
+        }
+
+        /// The field at an index and the next one, as `1,5`, if they may be one number with an unquoted decimal comma.
+        package func splitNumber(at index: Int) -> String? {
+            guard index + 1 < fields.count, Int(fields[index]) != nil, (1...17).contains(fields[index + 1].utf8.count),
+                fields[index + 1].utf8.allSatisfy((UInt8(ascii: "0")...UInt8(ascii: "9")).contains)
+            else { return nil }
+            return "\(fields[index]),\(fields[index + 1])"
         }
     }
 

@@ -65,10 +65,12 @@ package struct CSVTable: Sendable {
                 unclearNumbers = Dictionary(
                     zip(found, verdicts).compactMap { name, verdict in verdict.unclearExample.map { (name, $0) } }
                 ) { first, _ in first }
+                let narrowest = below.lazy.map(\.fields.count).filter { $0 >= found.count }.min()
                 rows = below.map {
                     Row(
                         line: $0.line, fields: $0.fields, marks: marks,
-                        problem: $0.problem(columns: found.count))
+                        problem: $0.problem(
+                            columns: found.count, narrowest: separator == UInt8(ascii: ",") ? narrowest : nil))
                 }
                 return
             }

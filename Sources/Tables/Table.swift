@@ -7,6 +7,10 @@ package struct Table: Sendable {
 
     private let source: any RowSource
     private let header: TableHeader?
+    /// Whether a comma between digits may be a separator as well as a decimal mark.
+    private let hasAmbiguousCommas: Bool
+    /// The fewest cells of a row that has one for each column.
+    private var narrowestFullRow: Int?
     /// With fewer rows, the shortest cell of a column is too often the last one by chance.
     private static let rowsToCompareMin = 20
 
@@ -33,6 +37,7 @@ package struct Table: Sendable {
         progress: ByteSource.Progress
     ) throws {
         self.source = source
+        hasAmbiguousCommas = source.separator == UInt8(ascii: ",") && marks != .point
         let head = try source.head()
         let header = source.names == nil ? known.map { TableHeader(head, at: $0) } ?? TableHeader(head) : nil
         self.header = header
@@ -70,6 +75,23 @@ package struct Table: Sendable {
         }
     }
 
+    /// Why the cells of a row cannot be trusted; nil for a good row. A row may have `extraCells` more than the table has columns.
+    package func problem(in row: TableRow, extraCells: Int = 0) -> String? {
+        // Only in a text file can a surplus cell have shifted the others.
+        row.problem
+            ?? row.record.problem(
+                columns: separator == nil ? .max : columns.count + extraCells,
+                narrowest: hasAmbiguousCommas ? narrowestFullRow : nil)
+    }
+
+    /// An example such as `1,5`, if each row has a cell too many and an unquoted decimal comma in this column would explain it.
+    package func splitNumber(in column: TableColumn) -> String? {
+        guard hasAmbiguousCommas, narrowestFullRow ?? 0 > columns.count, column.wholeRange != nil,
+            let next = columns.dropFirst(column.index + 1).first, next.wholeRange != nil, next.numbers == column.numbers
+        else { return nil }
+        return sample.lazy.compactMap { $0.record.splitNumber(at: column.index) }.first
+    }
+
     /// The column of this name, regardless of case and of white space around it.
     package func column(named name: String) -> TableColumn? {
         func words(_ text: String) -> [Substring] { text.lowercased().split(whereSeparator: \.isWhitespace) }
@@ -79,6 +101,7 @@ package struct Table: Sendable {
     private mutating func profile(progress: ByteSource.Progress) throws {
         var (columns, sample, count, narrowest) = (columns, sample, 0, Int.max)
         var (shortestLast, shortLastCell): (Int, String?) = (.max, nil)
+        var narrowestFull: Int?
         try scan(progress: progress) { row in
             let record = row.record
             // A footer has no digit where the data has one.
@@ -92,6 +115,7 @@ package struct Table: Sendable {
             }
             count += 1
             if record.fields.count > 1 { narrowest = min(narrowest, record.fields.count) }
+            if record.fields.count >= columns.count { narrowestFull = min(narrowestFull ?? .max, record.fields.count) }
             if sample.count < min(TableLimits.headRows, 10 * TableLimits.columns / max(1, columns.count)) {
                 sample.append(row)
             }
@@ -104,5 +128,6 @@ package struct Table: Sendable {
             shortestLast = min(shortestLast, length)
         }
         (self.columns, self.sample, rowCount, self.shortLastCell) = (columns, sample, count, shortLastCell)
+        narrowestFullRow = narrowestFull
     }
 }

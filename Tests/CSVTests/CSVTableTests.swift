@@ -100,6 +100,15 @@ struct CSVTableTests {
             table.rows.map(\.problem) == ["it has 1 more than the 2 columns of the header", nil, nil, nil])
     }
 
+    @Test func aDecimalCommaBeforeAnEmptyLastFieldIsNoticed() throws {
+        func problems(_ text: String) throws -> [Bool] {
+            try CSVTable(Array(text.utf8), headers: Self.headers).rows.map { $0.problem?.contains("1,5 may") == true }
+        }
+        #expect(try problems("place,weight,note\na,1,5,\nb,2,\nc,3,x,\n") == [true, false, false])
+        #expect(try problems("place,weight,count\na,1,5,\nb,2,3,\n") == [false, false])
+        #expect(try problems("place;weight;count\na;1;5;\nb;2;\n") == [false, false])
+    }
+
     @Test func quotesHoldSeparatorsAndQuotes() throws {
         #expect(try values(Array("place,weight\n\"a, \"\"b\"\"\",1\n".utf8)) == ["a, \"b\":1.0"])
     }

@@ -70,6 +70,22 @@ import Wire
                 == [0.5, 1.25].map { DeliveryDemand(origin: origin, destination: destination, weightKg: $0) })
     }
 
+    @Test func `an unquoted decimal comma before an empty last cell is not read as a whole weight`() throws {
+        func weights(_ rows: [String], _ flags: Flags = [:]) throws -> [Double] {
+            try imported(file("weight_kg,note", rows: rows, flags)).orders.map(\.demand.weightKg)
+        }
+        let mixed = try imported(file("weight_kg,note", rows: ["1,5,", "2,"]))
+        #expect(mixed.orders.map(\.demand.weightKg) == [2])
+        #expect(mixed.complaints.count == 1 && mixed.complaints[0].contains("1,5 may be one number"))
+
+        let error = #expect(throws: OrderFileError.self) { try weights(["1,5,", "2,25,"]) }
+        #expect(error?.problem.contains("1,5 may be one weight") == true)
+        #expect(try weights(["1,5,", "2,25,"], [.decimal: "point"]) == [1, 2])
+        #expect(try weights(["1,5,", "2,"], [.decimal: "point"]) == [1, 2])
+        #expect(try weights(["1,5,", "2.5,7,"]) == [1, 2.5])
+        #expect(try weights(["\"1,5\",,", "2,,"]) == [1.5, 2])
+    }
+
     @Test(arguments: [
         ("earliest,latest", "2026-03-19T14:00:00+01:00,2026-03-19T15:00:00Z"),
         ("not_before,deadline", "19.03.2026 14:00,19.03.2026 16:00"), ("Lieferdatum,von,bis", "19.03.2026,14:00,16:00"),

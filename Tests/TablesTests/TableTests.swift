@@ -26,6 +26,12 @@ struct TableTests {
         #expect(try numbers(table("Parcels\nplace\tweight\na\t1,5 kg\nb\t2 kg\n"), 1) == [1.5, 2])
     }
 
+    @Test func aRowThatADecimalCommaMayHaveWidenedHasAProblem() throws {
+        let table = try table("time,kwh,note\n2026-01-01,-1,05,\n2026-01-02,2,\n2026-01-03,2.5,7,\n")
+        #expect(table.sample.map { table.problem(in: $0)?.contains("-1,05 may be one number") } == [true, nil, nil])
+        #expect(table.problem(in: table.sample[0], extraCells: 1) == nil)
+    }
+
     @Test func theWholeColumnDecidesTheOrderOfDates() throws {
         func order(_ dates: String...) throws -> String {
             switch try table("day,n\n" + dates.map { "\($0),1\n" }.joined()).columns[0].dates.order {

@@ -176,10 +176,8 @@ package struct OrderFile: Sendable {
         _ read: (TableRow, inout Contents<Order>) throws -> Void
     ) throws {
         try table.scan(progress: progress) { row in
-            // Only in a text file can a surplus cell have shifted the others.
-            let width = table.separator == nil ? Int.max : table.columns.count
             do {
-                if let problem = row.problem ?? row.record.problem(columns: width) { throw FileProblem(problem) }
+                if let problem = table.problem(in: row) { throw FileProblem(problem) }
                 try read(row, &contents)
             } catch let problem as FileProblem {
                 contents.complain(line: row.record.line, problem.description)

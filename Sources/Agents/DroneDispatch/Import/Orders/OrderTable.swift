@@ -21,7 +21,7 @@ struct OrderTable: Sendable {
         self.options = options
         columns = try OrderColumns(table, options: options)
         weightUnit = columns.weightUnit
-        if let doubt = unitDoubt ?? weightDoubt ?? (columns.isBasic ? nil : timeDoubt ?? clockDoubt) {
+        if let doubt = unitDoubt ?? commaDoubt ?? weightDoubt ?? (columns.isBasic ? nil : timeDoubt ?? clockDoubt) {
             throw FileProblem(doubt)
         }
     }
@@ -137,6 +137,14 @@ struct OrderTable: Sendable {
         let flag = options.flag(.columns)
         return "\(column.name.quoted) may hold the unit of the weights: give \(flag) 'weight_unit=\(column.name)' or "
             + "\(flag) weight_unit=none"
+    }
+
+    /// Weights that may have lost their fraction to the next column in every row.
+    private var commaDoubt: String? {
+        table.splitNumber(in: columns[.weight][0]).map {
+            "each row has more commas than the header, so \($0) may be one weight: put the weights in quotes, or give "
+                + "\(options.flag(.decimal)) point"
+        }
     }
 
     /// Weights that would be a thousand times too large or too small without being refused in every row.

@@ -68,9 +68,7 @@ struct TableRecorder {
     private mutating func add(_ row: TableRow) throws {
         let line = row.record.line
         let surplus = times.slots?.columns.last?.index == table.columns.count - 1 ? 12 : 0
-        if let problem = row.problem
-            ?? row.record.problem(columns: table.separator == nil ? .max : table.columns.count + surplus)
-        {
+        if let problem = table.problem(in: row, extraCells: surplus) {
             return recording.findings.skip(line: line, problem)
         }
         guard
