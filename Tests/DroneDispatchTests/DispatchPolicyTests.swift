@@ -110,6 +110,34 @@ struct DispatchPolicyTests {
         return desk.state.drone("a")?.deliveryID
     }
 
+    @Test func `an order sees every change of the fleet since the last match`() throws {
+        func carrier(after change: (inout Desk) throws -> Void) throws -> String? {
+            var desk = Desk()
+            for (id, northM) in [("a", 500.0), ("b", 1_500), ("c", 1_000)] { try desk.put(drone(id, northM: northM)) }
+            try desk.handle(.round, at: 0)
+            try change(&desk)
+            try desk.put(order("1"))
+            return desk.carrier(of: "1")
+        }
+        #expect(try carrier { _ in } == "a")
+        #expect(try carrier { try $0.put(drone("a", .inactive, northM: 500)) } == "c")
+        #expect(try carrier { _ = $0.state.handle(FleetEvent.Movement(drone("b")), of: "b", nowMs: 0) } == "b")
+        #expect(try carrier { try $0.handle(.droneGone("a"), at: 0) } == "c")
+        for (northM, expected) in [(0.0, "d"), (1_200, "c")] {
+            let found = try carrier {
+                try $0.handle(.droneGone("a"), at: 0)
+                try $0.put(drone("d", northM: northM))
+            }
+            #expect(found == expected)
+        }
+        let afterBriefVisit = try carrier {
+            try $0.put(drone("d"))
+            try $0.handle(.droneGone("d"), at: 0)
+        }
+        #expect(afterBriefVisit == "a")
+        #expect(try carrier { try $0.handle(.city(rome(closing: north(500))), at: 0) } == "c")
+    }
+
     // MARK: Priorities and windows
 
     @Test func aHigherPriorityIsSeenBeyondTheOrdersThatARoundConsiders() throws {

@@ -85,11 +85,13 @@ struct DeliveryScheduler: Sendable {
             order.refusedBy = refusals.current(of: delivery, nowMs: nowMs, lastingMs: limits.refusedForMs)
             waiting.append(order)
         }
+        var isFreed = [Bool](repeating: false, count: view.drones.count)
+        for place in freed.compactMap(view.place) { isFreed[place] = true }
+        let changed = view.takeChangedPlaces()
         // The least delay makes a delivery that wants the drone wait for the next round.
-        var round = policy.match(waiting, among: view.drones, nowMs: nowMs) { [view, freed] place in
-            let isFreed = freed.contains(view.drones[place].id)
-            if view.isHeld(at: place) { return isFreed || view.drones[place].status == .busy ? 1 : nil }
-            return yieldsToBacklog && (isFreed || view.drones[place].status != .idle) ? 1 : 0
+        var round = policy.match(waiting, among: view.drones, changed: changed, nowMs: nowMs) { place, status in
+            if view.isHeld(at: place) { return isFreed[place] || status == .busy ? 1 : nil }
+            return yieldsToBacklog && (isFreed[place] || status != .idle) ? 1 : 0
         }
         for (id, offer) in round.assigned {
             guard let delivery = view.delivery(id) else { continue }

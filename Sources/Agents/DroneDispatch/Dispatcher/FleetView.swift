@@ -5,17 +5,14 @@ import StormoClient
 ///
 /// Every job of the dispatcher reads the fleet here and starts its actions here, so that no two actions touch one document.
 struct FleetView: Sendable {
-    private struct Entry {
-        var stored: Versioned<Drone>
-        var isHeld = false
-    }
-
     private let actionsMax: Int
 
     /// The fleet with its latest movements. A drone's index in this array is its place.
     private(set) var drones: [Drone] = []
-    private var entries: [Entry] = []
+    private var documents: [Versioned<Drone>] = []
+    private var heldDrones: [Bool] = []
     private var places: [String: Int] = [:]
+    private var changedPlaces: Set<Int> = []
 
     /// Deliveries that are open, or whose end is not settled yet.
     private var deliveries: [String: Versioned<Delivery>] = [:]
@@ -39,21 +36,30 @@ struct FleetView: Sendable {
     func place(of droneID: String) -> Int? { places[droneID] }
     func drone(_ id: String) -> Drone? { places[id].map { drones[$0] } }
     /// The last full document of a drone, with the version that a compare-and-set must name.
-    func stored(at place: Int) -> Versioned<Drone> { entries[place].stored }
+    func stored(at place: Int) -> Versioned<Drone> { documents[place] }
     /// Whether an action on the drone is running.
-    func isHeld(at place: Int) -> Bool { entries[place].isHeld }
+    func isHeld(at place: Int) -> Bool { heldDrones[place] }
+
+    /// Returns the places whose drone has changed since the last call. A place may have ceased to exist.
+    mutating func takeChangedPlaces() -> Set<Int> {
+        defer { changedPlaces = [] }
+        return changedPlaces
+    }
 
     /// Stores a drone. Returns false if it is no newer than the known one.
     mutating func update(_ drone: Versioned<Drone>) -> Bool {
         guard let place = places[drone.value.id] else {
             places[drone.value.id] = drones.count
+            changedPlaces.insert(drones.count)
             drones.append(drone.value)
-            entries.append(Entry(stored: drone))
+            documents.append(drone)
+            heldDrones.append(false)
             return true
         }
-        guard drone.version > entries[place].stored.version else { return false }
+        guard drone.version > documents[place].version else { return false }
         drones[place] = drone.value
-        entries[place].stored = drone
+        documents[place] = drone
+        changedPlaces.insert(place)
         return true
     }
 
@@ -64,6 +70,7 @@ struct FleetView: Sendable {
         drones[place].heading = movement.heading
         drones[place].battery = movement.battery
         drones[place].updatedAtMs = nowMs
+        changedPlaces.insert(place)
         return true
     }
 
@@ -71,11 +78,14 @@ struct FleetView: Sendable {
     mutating func removeDrone(_ id: String) {
         guard let place = places[id] else { return }
         drones.swapAt(place, drones.count - 1)
-        entries.swapAt(place, entries.count - 1)
+        documents.swapAt(place, documents.count - 1)
+        heldDrones.swapAt(place, heldDrones.count - 1)
         places[drones[place].id] = place
         drones.removeLast()
-        entries.removeLast()
+        documents.removeLast()
+        heldDrones.removeLast()
         places[id] = nil
+        changedPlaces.insert(place)
     }
 
     // MARK: Deliveries
@@ -125,13 +135,13 @@ struct FleetView: Sendable {
     mutating func start(_ action: DispatcherState.Output) -> Bool {
         let (droneIDs, deliveryID) = action.documents
         let held = droneIDs.compactMap { places[$0] }
-        if held.contains(where: { entries[$0].isHeld }) { return false }
+        if held.contains(where: { heldDrones[$0] }) { return false }
         if let deliveryID, heldDeliveries.contains(deliveryID) { return false }
         guard actionsInFlight < actionsMax else {
             actionsPutOff += 1
             return false
         }
-        for place in held { entries[place].isHeld = true }
+        for place in held { heldDrones[place] = true }
         if let deliveryID { heldDeliveries.insert(deliveryID) }
         actionsInFlight += 1
         started.append(action)
@@ -143,7 +153,7 @@ struct FleetView: Sendable {
         // Stepping down is the one action that is never started here, because nothing may put it off.
         if case .stepDown = action { return }
         let (droneIDs, deliveryID) = action.documents
-        for place in droneIDs.compactMap({ places[$0] }) { entries[place].isHeld = false }
+        for place in droneIDs.compactMap({ places[$0] }) { heldDrones[place] = false }
         if let deliveryID {
             heldDeliveries.remove(deliveryID)
             settle(deliveryID)

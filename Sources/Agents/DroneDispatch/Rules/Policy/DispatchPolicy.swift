@@ -24,6 +24,13 @@ package struct DispatchPolicy: Sendable {
         package init() {}
     }
 
+    /// All that a match reads of every drone. A large fleet's documents do not fit into the processor's cache, and these do.
+    private struct Standing {
+        var departure: Departure?
+        var status: DroneStatus
+        var type: DroneClass
+    }
+
     /// The orders from which demand is learned: the latest so many, and none older than two hours.
     private static let recentMax = 128
     private static let recentMs = 7_200_000.0
@@ -39,6 +46,8 @@ package struct DispatchPolicy: Sendable {
     private var lengths: RouteLengths
     package private(set) var backlog: Backlog
 
+    /// By the drone's index, as of the last match.
+    private var standings: [Standing] = []
     private var recent: [(atMs: Int64, demand: DeliveryDemand)] = []
     private var coverage: Coverage?
     private var coverageAtMs: Int64?
@@ -63,6 +72,7 @@ package struct DispatchPolicy: Sendable {
         size = FleetSize(settings: settings, city: city)
         lengths = RouteLengths(city.airspace)
         backlog.change(city: city)
+        standings = []
     }
 
     /// Adds a pending delivery to the backlog and to the demand.
@@ -104,18 +114,24 @@ package struct DispatchPolicy: Sendable {
     }
 
     /// Matches deliveries with the drones that are free or about to be.
-    /// - Parameter holdUpMs: an extra delay of the drone at an index, or nil to leave it out.
+    /// - Parameters:
+    ///   - changed: the indices of the drones that differ from those of the last call; nil if any may.
+    ///   - holdUpMs: an extra delay of the drone at an index, or nil to leave it out.
     package mutating func match(
-        _ waiting: [WaitingDelivery], among drones: [Drone], nowMs: Int64, holdUpMs: (Int) -> Double? = { _ in 0 }
+        _ waiting: [WaitingDelivery], among drones: [Drone], changed: Set<Int>? = nil, nowMs: Int64,
+        holdUpMs: (Int, DroneStatus) -> Double? = { _, _ in 0 }
     ) -> Round {
+        renewStandings(of: drones, changed: changed)
         var round = Round()
         guard !waiting.isEmpty else { return round }
-        let departures = drones.indices.compactMap { index -> Departure? in
-            guard var departure = departure(of: drones[index], index: index), let extraMs = holdUpMs(index) else {
-                return nil
+        var departures: [Departure] = []
+        departures.reserveCapacity(standings.count)
+        for standing in standings {
+            guard var departure = standing.departure, let extraMs = holdUpMs(departure.index, standing.status) else {
+                continue
             }
             departure.delayMs += extraMs
-            return departure
+            departures.append(departure)
         }
         lengths.beginRound(searches: limits.searchesMax)
         let offers = Matching(departures, of: drones, by: assignment, price: price(among: drones))
@@ -134,6 +150,18 @@ package struct DispatchPolicy: Sendable {
             }
         }
         return round
+    }
+
+    private mutating func renewStandings(of drones: [Drone], changed: Set<Int>?) {
+        guard let changed, standings.count == drones.count else {
+            standings = drones.indices.map { standing(of: drones[$0], index: $0) }
+            return
+        }
+        for index in changed where index < drones.count { standings[index] = standing(of: drones[index], index: index) }
+    }
+
+    private func standing(of drone: Drone, index: Int) -> Standing {
+        Standing(departure: departure(of: drone, index: index), status: drone.status, type: drone.type)
     }
 
     /// Nil unless the drone is free now or within the look-ahead.
@@ -161,10 +189,10 @@ package struct DispatchPolicy: Sendable {
     private func price(among drones: [Drone]) -> (Departure, _ weightKg: Double) -> Double {
         // By Little's law, about as many orders arrive during a drone's absence as drones are absent now.
         var (absent, heavy, absentHeavy) = (0.0, 0.0, 0.0)
-        for index in drones.indices {
-            let absence = drones[index].status == .busy || drones[index].status == .charging ? 1.0 : 0
+        for standing in standings {
+            let absence = standing.status == .busy || standing.status == .charging ? 1.0 : 0
             absent += absence
-            if drones[index].type == .heavy { (heavy, absentHeavy) = (heavy + 1, absentHeavy + absence) }
+            if standing.type == .heavy { (heavy, absentHeavy) = (heavy + 1, absentHeavy + absence) }
         }
         // The heavy drones are the fastest, so they could all be away while most of the fleet is idle. Their price rises as they run out.
         let count = Double(max(1, drones.count))
