@@ -371,6 +371,17 @@ def test_a_vehicle_can_do_without_a_gripper_and_a_fence(kind):
     assert world.fleet.progress == DELIVERED and not world.copter.grips
 
 
+@pytest.mark.parametrize("level", [80, -1])
+def test_the_registration_waits_a_while_for_the_first_battery_level(level):
+    world = World("px4")
+    world.copter.battery = -1
+    world.run(3)
+    assert not world.fleet.is_registered
+    world.copter.battery = level
+    world.until(lambda: world.fleet.reports, seconds=2 if level == 80 else 5)
+    assert world.fleet.reports[0].get("battery", -1) == level
+
+
 def test_an_unknown_battery_stays_unknown():
     world = World("px4")
     world.run(3)

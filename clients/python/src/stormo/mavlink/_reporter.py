@@ -8,11 +8,14 @@ from .._errors import Denied, NotFound, Refused, StormoError
 from ._missions import Mission, read_mission
 from ._notices import Notices
 from ._settings import Settings
-from ._vehicle import VehicleState
+from ._vehicle import STREAM_REQUEST_INTERVAL_S, VehicleState
 
 # The vehicle takes off only on a mission that the gateway has confirmed this recently.
 MISSION_AGE_MAX_S = 5.0
 REGISTRATION_RETRY_S = 5.0
+# The first position can arrive before the first battery level, and registering without a level raises an alert. The wait
+# covers one repetition of the request for that stream.
+BATTERY_WAIT_S = STREAM_REQUEST_INTERVAL_S + 1
 # The fleet treats altitude 0 as landed, but a flying vehicle can be below its take-off point.
 _AIRBORNE_ALTITUDE_MIN_M = 0.1
 
@@ -62,6 +65,7 @@ class Reporter:
         self._report_due = float("-inf")
         self._registration_due = float("-inf")
         self._must_register = True
+        self._first_state_at = float("inf")
         self._is_gateway_away = False
         # The last reported position, until the fleet has been told that the link was lost there.
         self._last_position: Document | None = None
@@ -75,6 +79,9 @@ class Reporter:
     def next_call(self, state: VehicleState | None, event: Event | None, now: float) -> Call | None:
         """Returns nothing without a state, so that the fleet never takes an old position for a current one."""
         if self._call or state is None:
+            return None
+        self._first_state_at = min(self._first_state_at, now)
+        if self._must_register and state.battery_percent is None and now < self._first_state_at + BATTERY_WAIT_S:
             return None
         if self._must_register and now >= self._registration_due:
             self._registration_due = now + REGISTRATION_RETRY_S
