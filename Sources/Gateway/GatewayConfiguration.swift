@@ -1,3 +1,4 @@
+import Telemetry
 package import WireTransport
 
 /// Settings of a gateway.
@@ -9,7 +10,7 @@ package struct GatewayConfiguration: Sendable {
     /// What `X-Served-By` says.
     package var name = "gateway"
     /// The version that `/health` reports.
-    package var version = "0.1.0"
+    package var version: String = ProgramVersion.text
     /// Who may sign in. Listening beyond loopback needs one at least.
     package var users: [GatewayUser] = []
     /// The topic into which administrative calls are copied; nil for none.

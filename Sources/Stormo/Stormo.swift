@@ -3,6 +3,7 @@ import Certificates
 import CommandKit
 import Settings
 import StormoClient
+import Telemetry
 import Wire
 import WireTransport
 
@@ -164,6 +165,5 @@ extension CommandExit {
 
 /// The version of this program.
 enum Version {
-    /// As in CHANGELOG.md.
-    static let text = "0.1.0"
+    static let text = ProgramVersion.text
 }
