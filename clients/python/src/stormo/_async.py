@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, TypeVar
 
 import httpx
 
-from . import _http, _keys, _locks, _queues, _topics, _watches
+from . import _http, _keys, _locks, _network, _queues, _topics, _watches
 from ._effects import Abandoned, Close, Closing, Effect, Emit, Plan, Read, Send, Source, Wait
 from ._errors import ClientClosed
 from ._http import AnyPlan, Authority, Done
@@ -24,7 +24,7 @@ T = TypeVar("T")
 class _Shell:
     def __init__(self, gateways: str | Sequence[str], token: str | None, ca: Authority, timeout: float) -> None:
         self.session = Session(gateways, token, timeout, self)
-        self._http = httpx.AsyncClient(**_http.client_options(ca))
+        self._http = httpx.AsyncClient(**_http.client_options(ca, _network.AsyncTransport))
         self._loop: asyncio.AbstractEventLoop | None = None
         # The plans whose last item is with the application. Removing a plan grants the right to resume it.
         self._suspended: dict[AnyPlan, bool] = {}

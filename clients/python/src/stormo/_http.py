@@ -18,8 +18,6 @@ Method = TypeVar("Method", bound=Callable[..., Any])
 Authority: TypeAlias = str | os.PathLike[str] | ssl.SSLContext | None
 AnyPlan: TypeAlias = Generator[Effect | Emit[Any], Any, Any]
 
-# Every open stream and every waiting request holds a connection. Gateways close idle ones after 60 s.
-_LIMITS = httpx.Limits(max_connections=1024, max_keepalive_connections=32, keepalive_expiry=30)
 _NOT_SENT = (httpx.ConnectError, httpx.ConnectTimeout, httpx.PoolTimeout)
 
 
@@ -33,13 +31,13 @@ def now() -> float:
     return time.clock_gettime(time.CLOCK_BOOTTIME) if hasattr(time, "CLOCK_BOOTTIME") else time.monotonic()
 
 
-def client_options(ca: Authority) -> dict[str, Any]:
+def client_options(ca: Authority, make_transport: Callable[[ssl.SSLContext], object]) -> dict[str, Any]:
     """Returns httpx's options. They ignore proxy variables and .netrc, so that a token goes only to the gateways."""
     try:
         context = ca if isinstance(ca, ssl.SSLContext) else ssl.create_default_context(cafile=ca)
     except OSError as error:
         raise ValueError(f"cannot read the certificate authority {ca}: {error}") from error
-    return {"verify": context, "limits": _LIMITS, "trust_env": False}
+    return {"transport": make_transport(context), "trust_env": False}
 
 
 def step(plan: AnyPlan, result: object, error: BaseException | None) -> Effect | Emit[Any] | Done:

@@ -5,11 +5,12 @@ import math
 import os
 import socket
 from collections.abc import Callable
+from contextlib import suppress
 from typing import Any, Generic, TypeVar
 
 from ._documents import Document
 from ._effects import Closing, Emit, Plan, Signal, Source, Wait
-from ._errors import LockHeld, LockLost, StormoError, Unavailable
+from ._errors import ClientClosed, LockHeld, LockLost, StormoError, Unavailable
 from ._session import CLEANUP_MAX, PAUSE_MAX, POLL_MAX, Request, Safety, Session, log
 from ._streams import ServerEvent, subscribe
 
@@ -18,6 +19,9 @@ E = TypeVar("E", bound=Signal)
 # The hosts' clocks may differ by this many seconds, so a lease may end that much early.
 CLOCK_SKEW = 0.5
 RENEWALS_PER_LEASE = 3
+# Timers stand still while the host is suspended, so the lease's end is compared with the clock at least this often, in seconds.
+EXPIRY_CHECK_INTERVAL = 0.25
+_TOO_LATE = "it was not renewed in time"
 
 
 class Lock(Generic[E]):
@@ -55,6 +59,8 @@ class _Lease:
         # No later than the start of the lease in the cluster.
         self._began_at = began_at
         self._ended = session.runtime.make_signal()
+        # Removing the entry, which is atomic, grants the right to report the loss.
+        self._unreported = {"loss": True}
         self.lock = Lock(name, token, session.runtime.make_signal(), self._is_valid)
 
     def _is_valid(self) -> bool:
@@ -80,7 +86,7 @@ class _Lease:
         return self._is_valid()
 
     def keep_renewing(self, on_lost: Callable[[], object] | None) -> Plan[None]:
-        reason = "it was not renewed in time"
+        reason = _TOO_LATE
         try:
             while True:
                 yield Wait(max(0, self.seconds_until_renewal()), self._ended)
@@ -98,11 +104,21 @@ class _Lease:
             if not self._ended.is_set():
                 self.report_loss(reason, on_lost)
 
+    def watch_expiry(self, on_lost: Callable[[], object] | None) -> Plan[None]:
+        """Reports the loss when the lease runs out. It sends nothing, so a renewal that hangs cannot delay it."""
+        with suppress(ClientClosed):
+            while self._is_valid():
+                remaining = self._began_at + self._length - self._now()
+                yield Wait(max(0, min(remaining, EXPIRY_CHECK_INTERVAL)), self._ended)
+            if not self._ended.is_set():
+                self.report_loss(_TOO_LATE, on_lost)
+
     def report_loss(self, reason: str, on_lost: Callable[[], object] | None) -> None:
-        if self.lock.lost.is_set():
+        is_first = self._unreported.pop("loss", False)
+        self.lock.lost.set()
+        if not is_first:
             return
         log.warning("the lock %r is lost: %s", self.lock.name, reason)
-        self.lock.lost.set()
         if on_lost:
             on_lost()
 
@@ -163,6 +179,7 @@ def lock(
     holder = f"{socket.gethostname()}:{os.getpid()}" if owner is None else owner
     lease = yield from session.outlast(f"the lock {name!r}", lambda: _acquire(session, name, holder, ttl, until), until)
     session.runtime.spawn(lease.keep_renewing(on_lost))
+    session.runtime.spawn(lease.watch_expiry(on_lost))
     try:
         yield Emit(lease.lock)
     except (Closing, GeneratorExit):

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, TypeVar
 
 import httpx
 
-from . import _http, _keys, _locks, _queues, _topics, _watches
+from . import _http, _keys, _locks, _network, _queues, _topics, _watches
 from ._effects import Abandoned, Close, Closing, Effect, Emit, Plan, Read, Send, Source, Wait
 from ._errors import ClientClosed
 from ._http import AnyPlan, Authority, Done
@@ -25,7 +25,7 @@ T = TypeVar("T")
 class _Shell:
     def __init__(self, gateways: str | Sequence[str], token: str | None, ca: Authority, timeout: float) -> None:
         self.session = Session(gateways, token, timeout, self)
-        self._http = httpx.Client(**_http.client_options(ca))
+        self._http = httpx.Client(**_http.client_options(ca, _network.Transport))
         self._pid = os.getpid()
         # The plans whose last item is with the application. Removing a plan grants the right to resume it.
         self._suspended: dict[AnyPlan, bool] = {}
