@@ -1,6 +1,9 @@
 # An image of the Debian package: make deb, then
 #     docker build -f deploy/Dockerfile -t stormo .
-FROM debian:bookworm-slim
+# The package needs a C library as new as that of the host that built it. Name that host's distribution if it is newer than
+# Debian 12, as in: --build-arg BASE=ubuntu:24.04
+ARG BASE=debian:bookworm-slim
+FROM $BASE
 COPY .build/stormo_*.deb /tmp/
 # The package brings ca-certificates (https webhooks), tzdata (time zones) and the licences of all that is linked in.
 # libmosquitto1 is for `stormo agent mqtt`.

@@ -1,30 +1,34 @@
-# Settings of the services stormo-node, stormo-gateway and stormo-agent@NAME. Change the three marked lines, then:
+# Settings of the services stormo-node, stormo-gateway and stormo-agent@NAME. Follow the six numbered steps, then:
 #     systemctl enable --now stormo-node
 # Further nodes on this host share this file (stormo-node@2, stormo-node@3): see docs/operations/big-hosts.md.
 # Every other setting has a default: man stormo-node.
 
-# 1. The initial nodes of the cluster, the same list on every host.
+# 1. The initial nodes of the cluster, the same list on every host. A cluster of one host lists only its own address.
 seeds:
   - 192.0.2.11:7400
   - 192.0.2.12:7400
   - 192.0.2.13:7400
 
-# The same file on every host. Make it once: openssl rand -hex 32 > /etc/stormo/secret
+# 2. The same file on every host. Make it once: openssl rand -hex 32 > /etc/stormo/secret
 # and let Stormo read it: chown stormo: /etc/stormo/secret; chmod 600 /etc/stormo/secret
 secret-file: /etc/stormo/secret
 # There only while one secret replaces another.
 accepted-secret-file: /etc/stormo/secret.accepted
 
-# This host's certificate, as 'stormo cert node' makes it: see docs/operations/network.md.
+# 3. This host's certificate, as 'stormo cert node' makes it: see docs/operations/network.md.
 tls: /etc/stormo/tls
 
 node:
-  # 2. Unique in the cluster.
+  # 4. Unique in the cluster.
   name: n1
-  # 3. This host's address, as the others reach it.
+  # 5. This host's address, as the others reach it and as it stands among the seeds.
   advertise: 192.0.2.11:7400
+  # 6. The number of seeds: 1 for a cluster of one host.
+  bootstrap-expect: 3
   listen: 0.0.0.0:7400
-  # Another directory must be opened to the service: systemctl edit stormo-node, with [Service] and ReadWritePaths=/srv/stormo.
+  # Another directory must exist, belong to the user stormo, and be opened to each unit under [Service]:
+  #     systemctl edit stormo-node      ReadWritePaths=/srv/stormo
+  #     systemctl edit stormo-node@     ReadWritePaths=/srv/stormo-%i     (further nodes use /srv/stormo-2 and so on)
   data: /var/lib/stormo
 
 gateway:

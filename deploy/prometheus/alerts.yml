@@ -26,6 +26,14 @@ groups:
           summary: The gateway {{ $labels.instance }} does not answer.
           action: Look at its log. Nothing can be said about the cluster while all gateways are down.
 
+      - alert: StormoAgentDown
+        expr: up{job="stormo-agents"} == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: The agent or node {{ $labels.instance }} does not answer.
+          action: Read its log (`journalctl -u 'stormo-*'`).
+
       - alert: StormoCertificateExpires
         expr: stormo_certificate_valid_seconds < 21 * 86400
         for: 1h
@@ -63,7 +71,8 @@ groups:
           action: Shorten the retention of topics, or add nodes.
 
       - alert: StormoOutcomesUnknown
-        expr: sum by (node) (rate(stormo_node_outcomes_unknown_total[5m])) > 0.1
+        # Every gateway reports the same counter of each node.
+        expr: max by (node) (rate(stormo_node_outcomes_unknown_total[5m])) > 0.1
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -19,6 +19,8 @@ mkdir -p /var/lib/apt/lists
 mount -t tmpfs tmpfs /var/lib/apt/lists
 # Nothing of this machine's own installation.
 rm -rf /etc/stormo /var/lib/stormo /usr/bin/stormo /etc/default/stormo
+# A container image forbids packages to start and stop services, and a host does not.
+rm -f /usr/sbin/policy-rc.d
 mkdir -p /run/sshd /run/systemd/system /etc/ssh/keys
 install -m 755 "$here/systemctl" /usr/bin/systemctl
 install -m 600 "$key" /etc/ssh/keys/root
