@@ -83,7 +83,7 @@ def gateway():
     with local_cluster(options.program, "--apps", "none") as cluster:
         for method in ("get", "put"):
             (run,) = bench(cluster, f"http {method}", "--concurrency", "64")
-            rows.append([method.upper(), number(run["per_second"]), *latency(run), cpu_us(run, "gateway")])
+            rows.append([f"{method.upper()} of a single key", number(run["per_second"]), *latency(run), cpu_us(run, "gateway")])
     return [rows]
 
 
@@ -243,5 +243,6 @@ for position, name in enumerate(chosen, 1):
     progress(f"{name} ({position} of {len(chosen)})")
     for table in map(markdown, SECTIONS[name]()):
         print(table, flush=True)
-        if options.update:
+        # The page takes the rates of keys from peers.py, so that each figure stands there once.
+        if options.update and name != "keys":
             replace_in_page(table)

@@ -1,15 +1,14 @@
 #!/usr/bin/env python3
-"""Measures CPU time per operation with 3, 6 and 12 nodes, and prints the tables of docs/operations/big-hosts.md.
+"""Measures CPU time per operation with 3, 6 and 12 nodes, and prints that table of docs/benchmarks/README.md.
 
     Tests/Benchmarks/sizing.py .build/release/stormo
 
 Each cluster runs on this machine as three hosts with 1, 2 or 4 nodes. The figure is CPU time, because the nodes may have to share
-few cores. The second table is calculated from the first."""
+few cores."""
 
 import argparse
 import contextlib
 import json
-import math
 import pathlib
 import socket
 import statistics
@@ -27,10 +26,6 @@ WORKLOADS = {"put": ["kv", "put"], "get": ["kv", "get"], "publish": ["topic", "p
 IN_FLIGHT_PER_NODE = 64
 PARTITIONS = 12
 READY_SECONDS_MAX = 60
-# Cores of a host, and the nodes that the guide recommends for it.
-NODES_BY_CORES = {16: 8, 64: 16}
-# The share of one core per node that the calculation plans with.
-UTILISATION = 0.7
 
 
 def run(program: str, *arguments: str) -> str:
@@ -88,20 +83,6 @@ def measure(program: str, count: int, duration: str) -> dict[str, float]:
     return costs
 
 
-def calculate(costs: dict[int, dict[str, float]]) -> list[list[str]]:
-    """Returns the rates of big hosts: if the cost keeps growing with the nodes as measured, and if it grows no further."""
-    fewest, most = min(costs), max(costs)
-    rows = [["cores per host", "nodes per host", *(f"{name} per second" for name in WORKLOADS)]]
-    for cores, per_host in NODES_BY_CORES.items():
-        count, cells = HOSTS * per_host, []
-        for name in WORKLOADS:
-            exponent = max(0.0, math.log(costs[most][name] / costs[fewest][name], most / fewest))
-            best = count * UTILISATION * 1e6 / costs[most][name]
-            cells.append(" to ".join(f"{float(f'{rate:.2g}'):,.0f}" for rate in (best * (most / count) ** exponent, best)))
-        rows.append([str(cores), str(per_host), *cells])
-    return rows
-
-
 def print_table(rows: list[list[str]]) -> None:
     for row in [rows[0], ["---"] * len(rows[0]), *rows[1:]]:
         print(f"| {' | '.join(row)} |")
@@ -118,14 +99,12 @@ def main() -> None:
         {count: measure(options.program, count, options.duration) for count in NODE_COUNTS} for _ in range(options.rounds)
     ]
     samples = {count: {name: [each[count][name] for each in rounds] for name in WORKLOADS} for count in NODE_COUNTS}
-    medians = {count: {name: statistics.median(us) for name, us in samples[count].items()} for count in NODE_COUNTS}
 
     measured = [["nodes", *(f"{name}, µs" for name in WORKLOADS)]]
     for count in NODE_COUNTS:
         cells = [f"{statistics.median(us):.0f} ({min(us):.0f}-{max(us):.0f})" for us in samples[count].values()]
         measured.append([str(count), *cells])
     print_table(measured)
-    print_table(calculate(medians))
 
 
 if __name__ == "__main__":
