@@ -13,6 +13,7 @@ import tempfile
 from collections import defaultdict
 from pathlib import Path
 
+import python_api
 import swift_api
 from programs import Programs, reserved_port
 
@@ -137,6 +138,7 @@ def interface(binary, source_tree):
             **settings(programs.output("reference")),
             **exit_codes(programs, f"127.0.0.1:{port}"),
             **{f"swift {name}": members for name, members in swift_api.declarations(Path(source_tree)).items()},
+            **{f"python {name}": members for name, members in python_api.declarations(Path(source_tree)).items()},
         }
 
 
@@ -146,7 +148,9 @@ def missing_entries(released_lines, present):
         offered = present.get(subject, set())
         for entry in entries:
             if entry not in offered and not any(
-                subject.startswith("swift ") and swift_api.accepts_calls_of(other, entry) for other in offered
+                (subject.startswith("swift ") and swift_api.accepts_calls_of(other, entry))
+                or (subject.startswith("python ") and python_api.accepts_calls_of(other, entry))
+                for other in offered
             ):
                 yield f"{subject}: {entry}"
 

@@ -15,6 +15,7 @@ import time
 from datetime import UTC, datetime
 from pathlib import Path
 
+import later_data
 from programs import Programs, eventually, free_port
 
 # The stored ring names these addresses. They lie between the ports of the other tests and the ephemeral ones.
@@ -109,15 +110,16 @@ def read_accounts(programs, gateway, seeds, accounts):
     }
 
 
-def snapshot(programs, gateway, seeds, accounts):
-    """Reads all keys, records, group positions and accounts, and the applications' views of them."""
+def snapshot(programs, gateway, seeds, accounts, paths):
+    """Reads all keys, records, group positions, queues and accounts, and the applications' views at `paths`."""
     groups = {group["name"]: read_group(gateway, group["name"]) for group in gateway.get("/groups")["items"]}
     return {
         "keys": read_keys(gateway),
         "topics": {topic["name"]: read_topic(gateway, topic["name"]) for topic in gateway.get("/topics")["items"]},
         "groups": {name: positions for name, positions in groups.items() if positions},
+        "queues": later_data.read_queues(gateway),
         "accounts": read_accounts(programs, gateway, seeds, accounts),
-        "applications": {path: gateway.get(path) for path in APPLICATION_PATHS},
+        "applications": {path: gateway.get(path) for path in paths},
     }
 
 
@@ -193,7 +195,8 @@ def main(way, binary, fixture):
             seeds = restore(programs, "backups")
         gateway = programs.start_gateway(seeds, ADMIN_TOKEN)
         gateway.get("/ready")
-        expected, found = stored["snapshot"], snapshot(programs, gateway, seeds, stored["accounts"])
+        expected = stored["snapshot"]
+        found = snapshot(programs, gateway, seeds, stored["accounts"], expected["applications"])
         if way != "open":
             accept_rewritten_keys(expected, found)
         problems = list(differences(expected, found))
@@ -204,6 +207,8 @@ def main(way, binary, fixture):
         status, _ = gateway.attempt("POST", "/lock/acquire", {"name": "report", "owner": "other"})
         assert status == (409 if way == "open" else 200), f"acquiring the stored lock answers {status}"
         require_work_goes_on(programs, gateway, seeds, expected)
+        if "later" in stored:
+            later_data.require_work_goes_on(gateway, stored["later"])
         records = sum(len(p["records"]) for topic in expected["topics"].values() for p in topic["partitions"])
         print(f"{len(expected['keys'])} keys, {records} records and {len(expected['groups'])} groups are as stored")
 

@@ -14,8 +14,17 @@ import time
 from datetime import UTC, datetime
 from pathlib import Path
 
+import later_data
 from programs import Programs, eventually
-from stored_data import ADMIN_TOKEN, NODES, SEEDS, reading, snapshot, start_nodes
+from stored_data import (
+    ADMIN_TOKEN,
+    APPLICATION_PATHS,
+    NODES,
+    SEEDS,
+    reading,
+    snapshot,
+    start_nodes,
+)
 
 OLD, NEW = "written-first-and-flushed", "written-last-into-the-journal"
 
@@ -141,16 +150,18 @@ def main(binary, destination):
             programs.start(agent, "agent", agent, "--name", agent, "--seeds", SEEDS)
         write_fleet(gateway)
         write_energy(gateway)
+        later = later_data.write(programs, gateway, SEEDS)
+        paths = [*APPLICATION_PATHS, *later["paths"]]
         programs.stop(*agents)
         fill_memtables(gateway)
         write_last_changes(programs, gateway)
-        expected = snapshot(programs, gateway, SEEDS, accounts)
+        expected = snapshot(programs, gateway, SEEDS, accounts, paths)
         programs.output("backup", "save", "backups", "--seeds", SEEDS)
-        assert snapshot(programs, gateway, SEEDS, accounts) == expected, "the data changed during the backup"
+        assert snapshot(programs, gateway, SEEDS, accounts, paths) == expected, "the data changed during the backup"
         programs.kill(*NODES)
         require_content_in_every_layer(folder)
 
-        (folder / "expected.json").write_text(json.dumps({"accounts": accounts, "snapshot": expected}, indent=1))
+        (folder / "expected.json").write_text(json.dumps({"accounts": accounts, "later": later, "snapshot": expected}, indent=1))
         destination.mkdir(parents=True, exist_ok=True)
         (destination / "written-at").write_text(f"{int(time.time()) + 1}\n")
         with tarfile.open(destination / "data.tar.xz", "w:xz") as archive:
