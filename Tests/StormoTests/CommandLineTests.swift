@@ -31,6 +31,9 @@ import Wire
         ["nod"], ["up", "extra"], ["node", "--name"], ["agent", "no-such-agent"], ["kv", "get"],
         ["bench", "kv", "fly"], ["ring", "add"], ["ring", "replace", "n1"], ["ring", "set-replicas", "many"],
         ["ring", "fly"], ["member", "forget"], ["repair", "extra"], ["kv", "watch", "a", "b"],
+        ["backup", "restore", "b", "--dry-run"], ["backup", "restore", "b", "--overwrite"],
+        ["backup", "restore", "b", "--topic", "t", "--queue", "q", "--as", "x"],
+        ["backup", "restore", "b", "--topic", "t", "--as", "a/b"],
     ])
     func `wrong arguments are usage errors`(_ arguments: [String]) {
         #expect {

@@ -24,6 +24,11 @@ package enum Console {
         errorBytes(Array((JournalStream.prefix(priority: 3) + text + "\n").utf8))
     }
 
+    /// Writes a line to standard error about something that does not stop the command.
+    package static func warning(_ text: String) {
+        errorBytes(Array((JournalStream.prefix(priority: 4) + "warning: " + text + "\n").utf8))
+    }
+
     /// Writes bytes to standard error. A failure is ignored, because there is no other place to report it.
     package static func errorBytes(_ bytes: [UInt8]) {
         try? Descriptor.writeAll(errorIsTerminal ? TerminalText.escaped(bytes) : bytes, to: STDERR_FILENO)

@@ -8,7 +8,7 @@ import WireTransport
 /// `stormo backup`: copies of a whole cluster, made while it runs.
 struct BackupCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "backup", abstract: "Save a running cluster, and restore it into an empty one.",
+        commandName: "backup", abstract: "Save a running cluster, and restore all or a part of it.",
         discussion: """
             Everything is in it: keys, topics with their records, positions of consumer groups, users and tokens. Each key is as \
             it was at some moment while the backup was made; locks are not saved, since their holders are gone after a restore.
@@ -123,20 +123,29 @@ struct BackupCommand: AsyncParsableCommand {
 
     struct Restore: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Bring a backup into an empty cluster.",
+            abstract: "Restore a backup into an empty cluster, or a part of it into a running one.",
             discussion: """
                 The backup is verified first. Start applications and gateways afterwards. The cluster may have another number of \
                 nodes than the one that was saved. When it is interrupted, run it again: it goes on.
+
+                --prefix, --topic and --queue restore only that part, into a cluster that is in use. Nothing is replaced without \
+                --overwrite. Stop the publishers and consumers of a topic first, or restore it under another name.
+
+                  stormo backup restore /srv/backups --prefix billing/ --dry-run
+                  stormo backup restore /srv/backups --topic orders --as orders-restored
+                  stormo backup restore /srv/backups --queue mail --overwrite
                 """)
 
         @Argument(help: "Directory of the backups.") var directory: String
         @Option(help: "Name of the backup; the newest by default.") var name: String?
+        @OptionGroup var selection: RestoreSelection
         @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
         func run() async throws {
             let session = try ClientSession(flags, name: "backup")
             let entry = try BackupFolder(path: directory).entry(named: name)
+            guard selection.isEmpty else { return try await restoreSelection(of: entry, session) }
             try await BackupCommand.verify(entry)
             let progress = BackupProgress()
             try await session.run { client in
@@ -153,6 +162,17 @@ struct BackupCommand: AsyncParsableCommand {
                         + restored.summary,
                     "users, passwords and tokens are those of the backup now",
                 ])
+        }
+
+        private func restoreSelection(of entry: BackupFolder.Entry, _ session: ClientSession) async throws {
+            let progress = BackupProgress()
+            let report = try await session.run { [selection] client in
+                try await progress.show(selection.dryRun ? "comparing" : "restoring") {
+                    try await PartialRestore(client: client, entry: entry, selection: selection, progress: progress)
+                        .run()
+                }
+            }
+            format.print(report, lines: report.lines)
         }
     }
 }

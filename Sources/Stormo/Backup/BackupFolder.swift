@@ -119,6 +119,14 @@ extension BackupFolder.Entry {
         return bytes
     }
 
+    /// Reads a file of keys.
+    func keys(_ part: BackupManifest.Part) throws(BackupError) -> [KeyPart.Item] {
+        let bytes = try read(part)
+        do throws(WireError) { return try KeyPart.items(bytes) } catch {
+            throw .damaged(file: part.file, found: "\(error)")
+        }
+    }
+
     /// Reads a file of a log.
     func batches(_ part: BackupManifest.Part) throws(BackupError) -> [RecordBatch] {
         let bytes = try read(part)

@@ -113,6 +113,17 @@ extension BackupManifest.Topic {
             retentionBytes: configuration.retentionBytes, isCompacted: configuration.cleanup == .compact,
             partitions: partitions)
     }
+
+    var configuration: TopicConfiguration {
+        TopicConfiguration(
+            partitions: UInt32(partitions.count), replicationFactor: replicationFactor, minInSync: minInSync,
+            retentionMs: retentionMs, retentionBytes: retentionBytes, cleanup: isCompacted ? .compact : .delete)
+    }
+}
+
+extension BackupManifest.Partition {
+    /// The offsets that the backup has.
+    var offsets: Range<Offset> { firstOffset..<max(firstOffset, highWatermark) }
 }
 
 /// Why a backup cannot be made or used.
@@ -131,6 +142,8 @@ enum BackupError: Error, Hashable, Sendable, CustomStringConvertible {
     case unfinished(String)
     /// The log of a partition is not as the backup needs it.
     case log(String)
+    /// The selected part is not in the backup, or the cluster has something in its place.
+    case selection(String)
 
     var description: String {
         switch self {
@@ -145,8 +158,8 @@ enum BackupError: Error, Hashable, Sendable, CustomStringConvertible {
         case .unfinished(let name):
             "the restore of backup \(name) was not finished, so the cluster has only a part of it: run 'stormo backup restore DIRECTORY --name \(name)' again"
         case .notEmpty(let what):
-            "\(what): a backup is restored into an empty cluster, so that nothing is overwritten"
-        case .log(let problem): problem
+            "\(what): a backup is restored into an empty cluster, so that nothing is overwritten; --prefix, --topic and --queue restore a part of it here"
+        case .log(let problem), .selection(let problem): problem
         }
     }
 }

@@ -20,11 +20,12 @@ struct BackupRun: Sendable {
     /// Writes all parts; what is returned says what they are.
     func run(cluster: String) async throws -> BackupManifest {
         // As the newest backup it would take the place of a whole one.
-        if let unfinished = try await UnfinishedRestore.backup(in: client) { throw BackupError.unfinished(unfinished) }
+        let unfinished = try await BackupRetry.run { try await UnfinishedRestore.backup(in: client) }
+        if let unfinished { throw BackupError.unfinished(unfinished) }
         var manifest = BackupManifest(cluster: cluster, version: Version.text, startedMs: SystemClock.wallMs)
-        let positions = try await positions()
+        let positions = try await BackupRetry.run { try await self.positions() }
         manifest.keys = try await keys()
-        let topics = try await client.topics()
+        let topics = try await BackupRetry.run { try await client.topics() }
         for topic in topics { manifest.topics.append(try await read(topic)) }
         let ids = Dictionary(topics.map { ($0.id, $0.name) }) { first, _ in first }
         manifest.positions = positions.compactMap { position in
@@ -54,11 +55,15 @@ struct BackupRun: Sendable {
     private func keys() async throws -> [BackupManifest.Part] {
         var parts = KeyParts(writer: writer, progress: progress)
         // Of the system's own keys only the users and the queues: the others belong to this cluster alone.
-        if let accounts = try await client.get(Accounts.key) { try parts.add(Accounts.key, accounts) }
-        for (key, value) in try await QueueBackup.registers(of: client) { try parts.add(key, value) }
+        let accounts = try await BackupRetry.run { try await client.get(Accounts.key) }
+        if let accounts { try parts.add(Accounts.key, accounts) }
+        let registers = try await BackupRetry.run { try await QueueBackup.registers(of: client) }
+        for (key, value) in registers { try parts.add(key, value) }
         var after: [UInt8]? = []
         while let from = after {
-            let page = try await client.scan(prefix: [], after: from, limit: WireLimits.scanItemsMax)
+            let page = try await BackupRetry.run {
+                try await client.scan(prefix: [], after: from, limit: WireLimits.scanItemsMax)
+            }
             for item in page.items {
                 if let value = VersionedValue(item.cell) { try parts.add(item.key, value) }
             }
@@ -95,12 +100,12 @@ struct BackupRun: Sendable {
     private func read(
         _ topic: TopicInfo, _ index: UInt32, _ known: BackupManifest.Partition?
     ) async throws -> BackupManifest.Partition {
-        let extent = try await client.find(topic.name, partition: index, .latest)
+        let extent = try await BackupRetry.run { try await client.find(topic.name, partition: index, .latest) }
         var kept: [BackupManifest.LogPart] = []
         if let known { kept = try await keep(known, topic, index, extent) }
         var log = LogParts(firstOffset: extent.firstOffset, kept: kept, writer: writer, progress: progress)
         while log.end < extent.highWatermark {
-            let batches = try await client.batches(topic, partition: index, from: log.end)
+            let batches = try await BackupRetry.run { try await client.batches(topic, partition: index, from: log.end) }
             for batch in batches where batch.baseOffset >= log.end && batch.baseOffset < extent.highWatermark {
                 guard batch.baseOffset == log.end || log.isEmpty else {
                     throw BackupError.log(
@@ -118,9 +123,12 @@ struct BackupRun: Sendable {
         _ known: BackupManifest.Partition, _ topic: TopicInfo, _ index: UInt32, _ extent: OffsetAnswer
     ) async throws -> [BackupManifest.LogPart] {
         let whole = known.parts.filter { $0.part.bytes >= LogParts.partBytes && $0.end > extent.firstOffset }
-        guard let last = whole.last, last.end <= extent.highWatermark,
-            let batch = try await client.batches(topic, partition: index, from: last.end - 1).first,
-            batch.endOffset == last.end, UInt64(batch.epoch) == last.lastEpoch, batch.checksum == last.lastChecksum
+        guard let last = whole.last, last.end <= extent.highWatermark else { return [] }
+        let batches = try await BackupRetry.run {
+            try await client.batches(topic, partition: index, from: last.end - 1)
+        }
+        guard let batch = batches.first, batch.endOffset == last.end, UInt64(batch.epoch) == last.lastEpoch,
+            batch.checksum == last.lastChecksum
         else { return [] }
         var kept: [BackupManifest.LogPart] = []
         for old in whole {

@@ -11,8 +11,6 @@ import WireTransport
 struct RestoreRun: Sendable {
     /// Keys that are written at the same time.
     private static let keysMax = 256
-    /// Partitions that are written at the same time.
-    private static let partitionsMax = 8
 
     let client: StormoClient
     let entry: BackupFolder.Entry
@@ -35,7 +33,10 @@ struct RestoreRun: Sendable {
     }
 
     private func bring() async throws {
-        for topic in entry.manifest.topics { try await restore(topic) }
+        for topic in entry.manifest.topics {
+            let log = TopicRestore(client: client, entry: entry, saved: topic, name: topic.name, progress: progress)
+            try await log.appendRecords(to: try await log.create())
+        }
         for part in entry.manifest.keys { try await restore(keys: part) }
         let firstOffsets = entry.manifest.topics.map { ($0.name, $0.partitions.map(\.firstOffset)) }
         try await QueueBackup.attachRestoredQueues(in: client, firstOffsets: Dictionary(firstOffsets) { $1 })
@@ -66,11 +67,7 @@ struct RestoreRun: Sendable {
     }
 
     private func restore(keys part: BackupManifest.Part) async throws {
-        let bytes = try entry.read(part)
-        let items: [KeyPart.Item]
-        do throws(WireError) { items = try KeyPart.items(bytes) } catch {
-            throw BackupError.damaged(file: part.file, found: "\(error)")
-        }
+        let items = try entry.keys(part)
         try await withThrowingTaskGroup(of: Void.self) { group in
             for (index, item) in items.enumerated() {
                 if index >= Self.keysMax { try await group.next() }
@@ -105,41 +102,6 @@ struct RestoreRun: Sendable {
                 guard pause.failures < 20 else { throw error }
                 try await Task.sleep(for: .milliseconds(pause.nextMs()))
             }
-        }
-    }
-
-    private func restore(_ topic: BackupManifest.Topic) async throws {
-        let configuration = TopicConfiguration(
-            partitions: UInt32(topic.partitions.count), replicationFactor: topic.replicationFactor,
-            minInSync: topic.minInSync, retentionMs: topic.retentionMs, retentionBytes: topic.retentionBytes,
-            cleanup: topic.isCompacted ? .compact : .delete)
-        guard let info = try await client.topic(topic.name, creating: configuration) else {
-            throw BackupError.log("topic '\(topic.name)' could not be made")
-        }
-        try await withThrowingTaskGroup(of: Void.self) { group in
-            for (index, partition) in topic.partitions.enumerated() {
-                if index >= Self.partitionsMax { try await group.next() }
-                group.addTask {
-                    try await restore(partition, PartitionID(topic: info.id, index: UInt32(index)), topic.name)
-                }
-            }
-            try await group.waitForAll()
-        }
-    }
-
-    private func restore(_ partition: BackupManifest.Partition, _ id: PartitionID, _ topic: String) async throws {
-        let end = try await client.find(topic, partition: id.index, .latest).highWatermark
-        var writer = client.batchWriter(of: id, topic: topic, from: end)
-        try await writer.skip(to: partition.firstOffset)
-        for part in partition.parts where part.end > end {
-            for batch in try entry.batches(part.part) where batch.endOffset > writer.end {
-                try await writer.append(batch)
-                progress.add(records: UInt64(batch.count), bytes: batch.encodedCount)
-            }
-        }
-        guard writer.end == max(partition.highWatermark, partition.firstOffset) else {
-            throw BackupError.log(
-                "partition \(id.index) of topic '\(topic)' ends at \(writer.end) instead of \(partition.highWatermark)")
         }
     }
 }

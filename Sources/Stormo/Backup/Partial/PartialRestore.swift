@@ -1,0 +1,90 @@
+import Diagnosis
+import StormoClient
+import Wire
+
+/// Restores selected keys, topics and queues into a running cluster. Each step skips what is there already, so an interrupted
+/// restore is completed by running it again.
+struct PartialRestore: Sendable {
+    let client: StormoClient
+    let entry: BackupFolder.Entry
+    let selection: RestoreSelection
+    let progress: BackupProgress
+
+    func run() async throws -> PartialRestoreReport {
+        let unfinished = try await BackupRetry.run { try await UnfinishedRestore.backup(in: client) }
+        if let unfinished { throw BackupError.unfinished(unfinished) }
+        let keys = PrefixRestore(client: client, entry: entry, selection: selection, progress: progress)
+        let keyParts = try keys.selectedParts()
+        let plan = try await PartialRestorePlan(client: client, entry: entry, selection: selection, progress: progress)
+        // A damaged file must be found before a topic is deleted for it.
+        for topic in plan.topics where topic.action != .unchanged {
+            for part in topic.restore.saved.partitions.flatMap(\.parts) {
+                progress.add(bytes: try entry.read(part.part).count)
+            }
+        }
+
+        var report = PartialRestoreReport(name: entry.name, dryRun: selection.dryRun, warnings: plan.warnings)
+        for topic in plan.topics {
+            let saved = topic.restore.saved
+            let records = saved.partitions.flatMap(\.parts).reduce(0) { $0 + $1.part.items }
+            report.topics.append(
+                .init(name: saved.name, target: topic.restore.name, action: topic.action, records: records))
+            let queues = plan.queues.filter { $0.saved.topic == topic.restore.name }
+            report.queues += queues.map { .init(name: $0.name, target: $0.saved.target, action: $0.action) }
+            guard !selection.dryRun else { continue }
+            let id = try await restoreRecords(topic)
+            if !topic.isInUse { report.warnings += try await restorePositions(topic, id) }
+            for queue in queues where queue.action != .unchanged {
+                try await BackupRetry.run {
+                    try await queue.saved.restore(
+                        in: client, on: id, saved: saved.partitions.map(\.offsets), replacing: queue.action == .replaced
+                    )
+                }
+            }
+        }
+        if !keyParts.isEmpty { report.keys = try await keys.run(keyParts) }
+        return report
+    }
+
+    /// Returns the id of the topic that holds the saved records.
+    private func restoreRecords(_ planned: PartialRestorePlan.Topic) async throws -> TopicID {
+        if planned.action == .unchanged, let existing = planned.existing { return existing.id }
+        let restore = planned.restore
+        if planned.action == .replaced { try await BackupRetry.run { try await client.deleteTopic(restore.name) } }
+        let topic = try await restore.create()
+        // A publisher creates a missing topic, and may have been faster.
+        guard [.same, .incomplete].contains(try await restore.relation(to: topic)) else {
+            throw BackupError.selection(
+                "another client writes to topic '\(restore.name)': stop its publishers and repeat with --overwrite, or use --as"
+            )
+        }
+        try await restore.appendRecords(to: topic)
+        return topic.id
+    }
+
+    /// Sets the saved positions of consumer groups, and returns a warning for each group that keeps another one.
+    private func restorePositions(_ topic: PartialRestorePlan.Topic, _ id: TopicID) async throws -> [String] {
+        let name = topic.restore.name
+        var keptGroups: Set<String> = []
+        for position in entry.manifest.positions where position.topic == topic.restore.saved.name {
+            let key = GroupRegister.key(
+                group: position.group, partition: PartitionID(topic: id, index: position.partition))
+            let offset = try await BackupRetry.run {
+                try await client.get(key).flatMap { try GroupRegister($0.value).offset }
+            }
+            guard offset != position.offset else { continue }
+            guard offset == nil || (selection.overwrite && topic.isSelected) else {
+                keptGroups.insert(position.group)
+                continue
+            }
+            try await BackupRetry.run {
+                try await client.seek(
+                    group: position.group, topic: name, partition: position.partition, to: .offset(position.offset))
+            }
+        }
+        guard topic.isSelected else { return [] }
+        return keptGroups.sorted().map {
+            "group '\($0)' keeps its position in topic '\(name)'; --overwrite sets the saved one"
+        }
+    }
+}

@@ -1,0 +1,92 @@
+import QueueCore
+package import Wire
+
+/// One queue of a backup, to be restored into a running cluster under its own name or another one.
+package struct SavedQueue: Sendable {
+    /// What the cluster has under the queue's new name.
+    package enum Presence: Sendable {
+        case absent
+        /// The result of an earlier restore of this queue from the same backup.
+        case restored
+        case other
+    }
+
+    /// The queue's name in the cluster.
+    package let target: String
+    /// The saved definition with the id that a restore gives it. The same backup always yields the same id.
+    private var definition: QueueDefinition
+    private var states: [UInt32: QueueState] = [:]
+
+    package var topic: String { definition.topic }
+    /// Nil when the topic was deleted before the backup.
+    package var topicID: TopicID? { definition.topicID }
+
+    /// Returns the name of the queue to which a register belongs; nil for any other key.
+    package static func name(of key: Key) -> String? {
+        switch QueueKey(key) {
+        case .definition(let queue), .state(let queue, _, _): queue
+        case nil: nil
+        }
+    }
+
+    /// Reads a queue from its saved registers; nil when they have no definition. `backupMs` is the time at which the backup began.
+    package init?(_ name: String, as target: String, registers: [Key: [UInt8]], backupMs: UInt64) throws(QueueError) {
+        try QueueLimits.check(name: target)
+        guard let bytes = registers[QueueKey.definition(queue: name).key] else { return nil }
+        self.target = target
+        do throws(WireError) {
+            definition = try QueueDefinition(bytes)
+            for (key, bytes) in registers {
+                guard case .state(name, definition.id, let partition) = QueueKey(key) else { continue }
+                states[partition] = try QueueState(bytes)
+            }
+        } catch { throw .cluster(QueueDirectory.unreadable(name, error)) }
+        definition.id = XXH64.hash(Array("\(backupMs) \(target)".utf8), seed: definition.id)
+        if definition.deadLetterTopic == QueueConfiguration.defaultDeadLetterTopic(of: name) {
+            definition.deadLetterTopic = QueueConfiguration.defaultDeadLetterTopic(of: target)
+        }
+        _ = try QueueConfiguration(definition).validated(for: target)
+    }
+
+    /// Looks the new name up. `topic` is the id of the topic that the queue is to read; nil when that topic is yet to be created.
+    package func presence(in client: StormoClient, on topic: TopicID?) async throws(QueueError) -> Presence {
+        guard let found = try await QueueDirectory(client: client).definition(of: target)?.value else { return .absent }
+        return found.id == definition.id && topic != nil && found.topicID == topic ? .restored : .other
+    }
+
+    /// Returns the queue with a random id. A queue that replaces another must not accept its receipts or share its registers.
+    package func withNewID() -> SavedQueue {
+        var queue = self
+        queue.definition.id = .random(in: .min ... .max)
+        return queue
+    }
+
+    /// Writes the states and then the definition, so the queue appears at once and whole. It can be repeated.
+    /// - Parameter saved: the offsets that the backup has of each partition of the topic.
+    package func restore(
+        in client: StormoClient, on topic: TopicID, saved: [Range<Offset>], replacing: Bool
+    ) async throws(QueueError) {
+        let directory = QueueDirectory(client: client)
+        let existing = try await directory.definition(of: target)
+        if let existing {
+            if existing.value.id == definition.id, existing.value.topicID == topic { return }
+            guard replacing else { throw .conflict(queue: target, existing: QueueConfiguration(existing.value)) }
+        }
+        _ = try await Array(saved.indices).mapConcurrently { index throws(QueueError) in
+            let partition = UInt32(index)
+            var state = states[partition] ?? definition.initialState(of: partition)
+            state.truncate(to: saved[index].upperBound)
+            state.loseRecords(before: saved[index].lowerBound)
+            let key = QueueKey.state(queue: target, id: definition.id, partition: partition).key
+            return try await inCluster { () throws(ClientError) in try await client.put(key, state.encoded) }
+        }
+        var attached = definition
+        attached.topicID = topic
+        let condition: Condition = existing.map { .version($0.version) } ?? .absent
+        let answer = try await inCluster { () throws(ClientError) in
+            try await client.compareAndSet(QueueKey.definition(queue: target).key, attached.encoded, if: condition)
+        }
+        guard answer.applied else { throw .cluster(.overloaded("another client is changing queue '\(target)'")) }
+        await directory.deleteOrphanedStates(of: target)
+    }
+}
