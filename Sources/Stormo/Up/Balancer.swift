@@ -90,6 +90,8 @@ struct Balancer: Sendable {
                 bind 127.0.0.1:\(ports.first ?? 0)\(limits ?? "")
                 use_backend streams if { req.hdr(Accept) -m sub text/event-stream } || { path_end /stream /missions /watch /receive } || { url_param(wait_ms) -m found }
                 use_backend streams if { path /lock/acquire } { req.body -m sub wait_ms }
+                use_backend slow if !METH_GET { path_beg /imports } || { method DELETE } { path_beg /floors/ }
+                use_backend slow if { path /admin/destinations/test /building/report /fleet/ground /fleet/recall /fleet/resume }
                 default_backend gateways
 
             backend gateways
@@ -98,6 +100,16 @@ struct Balancer: Sendable {
                 http-check expect status 200
                 http-request disable-l7-retry if METH_POST !{ req.hdr(Idempotency-Key) -m found } !{ path_end /telemetry /mission /readings /mark_read /acknowledge /cancel /ack /nack /extend /reject }
                 http-request disable-l7-retry if !METH_GET { req.hdr(If-Match) -m found } or !METH_GET { req.hdr(If-None-Match) -m found }
+                default-server check inter 500ms fall 1 rise 2 maxconn 4000
+            \(servers.joined(separator: "\n"))
+
+            backend slow
+                balance roundrobin
+                timeout server 10m
+                retry-on conn-failure empty-response 503
+                http-request disable-l7-retry if METH_POST !{ req.hdr(Idempotency-Key) -m found }
+                option httpchk GET /ready
+                http-check expect status 200
                 default-server check inter 500ms fall 1 rise 2 maxconn 4000
             \(servers.joined(separator: "\n"))
 
