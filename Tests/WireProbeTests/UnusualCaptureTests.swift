@@ -31,23 +31,28 @@ struct UnusualCaptureTests {
             }
     }
 
+    private func block(_ type: UInt32, _ words: [UInt32], _ data: [UInt8] = []) -> [UInt8] {
+        var block = ByteWriter()
+        let padded = data + [UInt8](repeating: 0, count: -data.count & 3)
+        let length = UInt32(12 + 4 * words.count + padded.count)
+        for word in [type, length] + words { block.integer(word) }
+        block.raw(padded)
+        block.integer(length)
+        return block.bytes
+    }
+
+    private var section: [UInt8] { block(0x0A0D_0D0A, [0x1A2B_3C4D, 1, .max, .max]) }
+
+    /// An IP packet with one frame.
+    private var packet: [UInt8] { Array(pcap([(1, Self.frame)]).dropFirst(24 + 16)) }
+
     /// The time of the only packet of a pcapng file.
     private func timeUs(ticks: UInt64, resolution: UInt8, offsetSeconds: Int64 = 0) throws -> UInt64? {
-        var file = ByteWriter()
-        func block(_ type: UInt32, _ words: [UInt32], _ data: [UInt8] = []) {
-            let padded = data + [UInt8](repeating: 0, count: -data.count & 3)
-            let length = UInt32(12 + 4 * words.count + padded.count)
-            for word in [type, length] + words { file.integer(word) }
-            file.raw(padded)
-            file.integer(length)
-        }
-        let packet = Array(pcap([(1, Self.frame)]).dropFirst(24 + 16))
         let offset = [offsetSeconds, offsetSeconds >> 32].map { UInt32(truncatingIfNeeded: $0) }
-        block(0x0A0D_0D0A, [0x1A2B_3C4D, 1, .max, .max])
-        block(1, [101, 0, 0x1_0009, UInt32(resolution), 0x8_000E] + offset + [0])
+        var file = section + block(1, [101, 0, 0x1_0009, UInt32(resolution), 0x8_000E] + offset + [0])
         let size = UInt32(packet.count)
-        block(6, [0, UInt32(ticks >> 32), UInt32(truncatingIfNeeded: ticks), size, size], packet)
-        guard case .frame(let frame)? = try parts(file.bytes).first else { return nil }
+        file += block(6, [0, UInt32(ticks >> 32), UInt32(truncatingIfNeeded: ticks), size, size], packet)
+        guard case .frame(let frame)? = try parts(file).first else { return nil }
         return frame.timeUs
     }
 
@@ -58,6 +63,22 @@ struct UnusualCaptureTests {
         #expect(try timeUs(ticks: .max, resolution: 0) == .max)
         #expect(try timeUs(ticks: 5_000, resolution: 3, offsetSeconds: -2) == 3_000_000)
         for resolution in UInt8.min...UInt8.max { #expect(try timeUs(ticks: .max, resolution: resolution) != nil) }
+    }
+
+    @Test func simplePacketBlocksAreReadWithoutATime() throws {
+        let size = UInt32(packet.count)
+        let found = try parts(section + block(1, [101, 0]) + block(3, [size], packet))
+        guard case .frame(let frame)? = found.first else { throw CaptureError(description: "no frame in \(found)") }
+        #expect(found.count == 1 && frame.bytes == Self.frame && frame.timeUs == nil)
+        // The padding after a packet that was cut is not data.
+        let cut = section + block(1, [101, 61]) + block(3, [size], Array(packet.prefix(61)))
+        #expect(try notes(cut).contains { $0.contains("cut to 61 bytes") })
+        #expect(throws: CaptureError.self) { try parts(section + block(3, [size], packet)) }
+    }
+
+    @Test func anUnknownLinkTypeIsNamed() throws {
+        let notes = try notes(section + block(1, [127, 0]) + block(3, [UInt32(packet.count)], packet))
+        #expect(notes.count == 1 && notes[0].hasPrefix("1 packet of link type 127 cannot be read"))
     }
 
     @Test func encryptedTrafficPointsToTheTap() throws {

@@ -45,6 +45,10 @@ package struct Capture {
     private var streams: [Direction: Stream] = [:]
     private var order: [Direction] = []
     private var packets = 0
+    /// Packets of each link type that cannot be read.
+    private var skippedByLink: [UInt32: Int] = [:]
+    /// Whether any packet had no time. Streams carry 0 for it.
+    private var hasUntimedPackets = false
     /// Whether an earlier connection with the ports of a later one had frames.
     private var hadFrames = false
     /// Packets that were not captured whole, and how much of the longest of them.
@@ -78,6 +82,10 @@ package struct Capture {
             var parts: [Part] = []
             defer { form = .packets(reader) }
             while let packet = try reader.next() {
+                guard TCPSegment.headerBytes(ofLink: packet.link) != nil else {
+                    skippedByLink[packet.link, default: 0] += 1
+                    continue
+                }
                 packets += 1
                 parts += take(packet)
             }
@@ -114,7 +122,7 @@ package struct Capture {
                         "\(cut.packets) packets were cut to \(cut.bytes) bytes when they were captured, and frames are missing for "
                             + "it: capture whole packets (tcpdump -s 0)"))
             }
-            return parts + notesOnOtherTraffic
+            return parts + notesOnLinks + notesOnOtherTraffic
         case .bytes(var scanner): return Self.end(&scanner)
         case .digits(var scanner, let digits):
             return Self.end(&scanner)
@@ -126,9 +134,17 @@ package struct Capture {
         "encrypted with TLS and cannot be decoded: a node records its frames in the clear with "
         + "'stormo wire tap NODE --write FILE'"
 
+    private var notesOnLinks: [Part] {
+        skippedByLink.sorted { $0.key < $1.key }.map { link, count in
+            .note(
+                "\(count) \(count == 1 ? "packet" : "packets") of link type \(link) cannot be read: expected Ethernet, loopback, "
+                    + "Linux cooked capture or raw IP, as 'tcpdump -i any' writes")
+        }
+    }
+
     /// Explains the TCP streams in which no frame was found.
     private var notesOnOtherTraffic: [Part] {
-        guard packets > 0 else { return [.note("the capture has no packets")] }
+        guard packets > 0 else { return skippedByLink.isEmpty ? [.note("the capture has no packets")] : [] }
         let scanners = streams.values.map(\.scanner)
         let encrypted = scanners.count(where: \.isEncrypted)
         guard encrypted > 0 || hadFrames || scanners.contains(where: \.hasFrames) else {
@@ -197,7 +213,8 @@ package struct Capture {
             hadFrames = hadFrames || streams[direction]?.scanner.hasFrames == true
             streams[direction] = Stream()
         }
-        let pieces = streams[direction, default: Stream()].bytes.add(segment, timeUs: packet.timeUs)
+        if packet.timeUs == nil { hasUntimedPackets = true }
+        let pieces = streams[direction, default: Stream()].bytes.add(segment, timeUs: packet.timeUs ?? 0)
         return parts + pieces.flatMap { take($0, direction) }
     }
 
@@ -213,6 +230,10 @@ package struct Capture {
     /// One note at the end says of all cut packets what one for each would say.
     private func shown(_ part: FrameScanner.Part, _ direction: Direction) -> [Part] {
         if case .skipped = part, cut.packets > 0 { return [] }
+        if case .frame(let bytes, 0) = part, hasUntimedPackets {
+            let (source, destination) = (direction.source.text, direction.destination.text)
+            return [.frame(CapturedFrame(timeUs: nil, source: source, destination: destination, bytes: bytes))]
+        }
         return [Self.part(part, direction)]
     }
 }

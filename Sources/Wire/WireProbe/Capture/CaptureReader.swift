@@ -2,8 +2,8 @@ import Wire
 
 /// A packet of a capture: the bytes from the link's header on, as far as they were kept.
 struct CapturedPacket {
-    /// When it was seen, in microseconds since 1970.
-    let timeUs: UInt64
+    /// When it was seen, in microseconds since 1970; nil in a Simple Packet Block, which has no time.
+    let timeUs: UInt64?
     /// What the first bytes are (LINKTYPE_… of tcpdump.org).
     let link: UInt32
     let bytes: ArraySlice<UInt8>
@@ -39,6 +39,8 @@ struct CaptureReader {
     /// A network interface on which packets were captured.
     private struct Interface {
         let link: UInt32
+        /// The most bytes that were kept of one packet; 0 for no limit.
+        var snapLength: UInt32 = 0
         /// pcapng's `if_tsresol`: a tick is 10^-n seconds, or 2^-n when the top bit is set.
         var resolution: UInt8 = 6
         /// pcapng's `if_tsoffset`: seconds to add to every timestamp.
@@ -135,6 +137,7 @@ struct CaptureReader {
             defer { start += count }
             switch type {
             case 1 where count >= 20: addInterface(count)
+            case 3 where count >= 16: return try simplePacket(count)
             case 6 where count >= 32:
                 let number = Int(integer(8))
                 let kept = Int(integer(20))
@@ -152,8 +155,18 @@ struct CaptureReader {
         return nil
     }
 
+    /// Reads a Simple Packet Block. It belongs to the first interface, whose snap length tells its data from its padding.
+    private func simplePacket(_ count: Int) throws(CaptureError) -> CapturedPacket {
+        guard let interface = interfaces.first else {
+            throw CaptureError(description: "the capture is damaged: a packet precedes the first interface")
+        }
+        let limit = interface.snapLength == 0 ? UInt32.max : interface.snapLength
+        let kept = min(Int(min(integer(8), limit)), count - 16)
+        return CapturedPacket(timeUs: nil, link: interface.link, bytes: buffer[(start + 12)..<(start + 12 + kept)])
+    }
+
     private mutating func addInterface(_ count: Int) {
-        var interface = Interface(link: isBigEndian ? integer(8) >> 16 : integer(8) & 0xFFFF)
+        var interface = Interface(link: isBigEndian ? integer(8) >> 16 : integer(8) & 0xFFFF, snapLength: integer(12))
         // Options: a number and a length of 16 bits each, then the value, padded to 32 bits.
         var offset = 16
         while offset + 4 <= count - 4 {

@@ -33,25 +33,30 @@ struct TCPSegment {
     /// Bytes of the payload that the capture has left out.
     let missing: Int
 
+    /// The length of a link type's header; nil for a type that cannot be read.
+    static func headerBytes(ofLink link: UInt32) -> Int? {
+        switch link {
+        case 1: 14
+        case 0, 108: 4
+        case 113: 16
+        case 276: 20
+        case 12, 14, 101, 228, 229: 0
+        default: nil
+        }
+    }
+
     /// Nil for anything but TCP over IP.
     init?(_ packet: CapturedPacket) {
-        var bytes = packet.bytes
-        switch packet.link {
-        case 1:
-            guard bytes.count >= 14 else { return nil }
-            var type = Self.short(bytes, 12)
-            bytes = bytes.dropFirst(14)
+        guard let linkBytes = Self.headerBytes(ofLink: packet.link), packet.bytes.count >= linkBytes else { return nil }
+        var bytes = packet.bytes.dropFirst(linkBytes)
+        if packet.link == 1 {
+            var type = Self.short(packet.bytes, 12)
             // VLAN tags stand between.
             while type == 0x8100 || type == 0x88A8, bytes.count >= 4 {
                 type = Self.short(bytes, 2)
                 bytes = bytes.dropFirst(4)
             }
             guard type == 0x0800 || type == 0x86DD else { return nil }
-        case 0, 108: bytes = bytes.dropFirst(4)
-        case 113: bytes = bytes.dropFirst(16)
-        case 276: bytes = bytes.dropFirst(20)
-        case 12, 14, 101, 228, 229: break
-        default: return nil
         }
         guard let first = bytes.first else { return nil }
         let (addressCount, total): (Int, Int)
