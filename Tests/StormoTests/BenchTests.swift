@@ -59,6 +59,13 @@ import Wire
         #expect(lines[2].contains("  500  "))
         #expect(lines[2].hasSuffix("2     -      -       4    30.0      -"))
         #expect(lines.last == "1 at once: 2 failed: no quorum: 1 of 3 answered")
+        #expect(report.failures == 2)
+    }
+
+    @Test func `one failed operation ends a benchmark with 1`() throws {
+        try BenchRunner.requireNoFailures(0)
+        let error = try #require(throws: BenchMismatch.self) { try BenchRunner.requireNoFailures(1) }
+        #expect(StormoCommand.exitCode(for: error).rawValue == 1)
     }
 
     @Test func `records have the size that was asked for and are JSON`() throws {

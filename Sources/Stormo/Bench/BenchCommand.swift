@@ -25,7 +25,7 @@ struct BenchCommand: AsyncParsableCommand {
         discussion: """
             A closed loop: each of the given number of callers sends its next operation when the last one was answered. \
             `topic flow` is an open loop: records are due at a fixed rate whatever became of those before. \
-            Compare numbers of one machine and one hour only.
+            Compare numbers of one machine and one hour only. The exit code is 1 if any measured operation failed.
             """,
         subcommands: [Keys.self, Topics.self, HTTPBenchCommand.self] + Applications.benchmarks)
 
@@ -139,6 +139,7 @@ struct BenchRunner: Sendable {
         if results.allSatisfy({ $0.tally.operations == 0 }) {
             throw BenchMismatch(description: "no operation was answered; `stormo status` may say why")
         }
+        try Self.requireNoFailures(report.failures)
     }
 
     /// The first gateway of the `stormo up` that the cluster was found by.
@@ -156,6 +157,7 @@ struct BenchRunner: Sendable {
         if results.allSatisfy({ $0.tally.operations == 0 }) {
             throw BenchMismatch(description: "no call was answered well; the report says why")
         }
+        try Self.requireNoFailures(report.failures)
     }
 
     /// Measures records at fixed rates, and prints the report.
@@ -171,6 +173,14 @@ struct BenchRunner: Sendable {
         if results.allSatisfy({ $0.acknowledged == 0 }) {
             throw BenchMismatch(description: "no record was acknowledged; `stormo status` may say why")
         }
+        try Self.requireNoFailures(report.failures)
+    }
+
+    /// Ends the command with exit code 1 if any operation failed, so that a script does not trust the figures.
+    static func requireNoFailures(_ count: UInt64) throws(BenchMismatch) {
+        guard count > 0 else { return }
+        throw BenchMismatch(
+            description: "\(count) \(count == 1 ? "operation" : "operations") failed; the report says why")
     }
 
     /// Runs what measures; how far it is goes to standard error, and is gone afterwards.

@@ -85,6 +85,9 @@ struct BenchReport: Encodable, Sendable, Hashable {
         }
     }
 
+    /// Failed operations of all runs.
+    var failures: UInt64 { runs.flatMap(\.errors.values).reduce(0, +) }
+
     /// The report for people.
     var lines: [String] {
         let given = parameters.sorted { $0.key < $1.key }.map { "\($0.key) \($0.value)" }.joined(separator: ", ")

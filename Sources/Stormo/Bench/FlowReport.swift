@@ -68,6 +68,9 @@ struct FlowReport: Encodable, Sendable, Hashable {
         }
     }
 
+    /// Records of all runs that failed, or were acknowledged and never delivered.
+    var failures: UInt64 { runs.reduce(0) { $0 + $1.errors.values.reduce($1.missing, +) } }
+
     /// The report for people.
     var lines: [String] {
         let given = parameters.sorted { $0.key < $1.key }.map { "\($0.key) \($0.value)" }.joined(separator: ", ")
