@@ -9,6 +9,8 @@ package struct ResolvedSettings: Sendable {
     }
 
     private let entries: [String: Entry]
+    /// One line for each variable that begins with `STORMO_` and is ignored. It may belong to a client or to a later version.
+    package let warnings: [String]
 
     /// Weighs the sources for `definitions`, the settings of one command. `catalogue` is all settings there are: the
     /// file and the environment may name any of them, since several commands share both.
@@ -21,7 +23,7 @@ package struct ResolvedSettings: Sendable {
         _ definitions: [SettingDefinition], catalogue: [SettingDefinition], flags: [String: String],
         environment: [String: String], internalVariables: [String] = [], file: [String: FileValue] = [:]
     ) throws(ConfigurationError) {
-        try Self.refuseUnknownVariables(environment, known: internalVariables, catalogue: catalogue)
+        warnings = Self.unknownVariables(environment, known: internalVariables, catalogue: catalogue)
         var entries: [String: Entry] = [:]
         for definition in definitions {
             guard let entry = Self.entry(of: definition, flags: flags, environment: environment, file: file) else {
@@ -117,14 +119,15 @@ package struct ResolvedSettings: Sendable {
         return definition.defaultText.map { Entry(text: $0, origin: "default", isDefault: true) }
     }
 
-    private static func refuseUnknownVariables(
+    private static func unknownVariables(
         _ environment: [String: String], known internalVariables: [String], catalogue: [SettingDefinition]
-    ) throws(ConfigurationError) {
+    ) -> [String] {
         let known = catalogue.filter { $0.channels.contains(.environment) }.map(\.variable)
         let aliases = catalogue.flatMap(\.aliases).map(\.name)
-        for name in environment.keys.sorted() where name.hasPrefix("STORMO_") {
-            guard !known.contains(name), !aliases.contains(name), !internalVariables.contains(name) else { continue }
-            throw .unknownVariable(name, nearest: Suggestion.nearest(to: name, among: known, separator: "_"))
+        let used = Set(known + aliases + internalVariables)
+        return environment.keys.filter { $0.hasPrefix("STORMO_") && !used.contains($0) }.sorted().map { name in
+            let hint = ConfigurationError.hint(Suggestion.nearest(to: name, among: known, separator: "_"))
+            return "the variable \(name) is not a setting and is ignored\(hint)"
         }
     }
 }

@@ -36,10 +36,10 @@ extension ProcessTests {
             #expect(process.log.split(separator: "\n").count == 1)
             #expect(!FileManager.default.fileExists(atPath: data))
 
-            let variable = try StormoProcess(
-                "typo", ["node", "--data", data], environment: ["STORMO_NODE_LISEN": "x"], log: directory.newPath("log")
-            )
-            try await expectEnd(of: variable, code: 78, saying: ["STORMO_NODE_LISEN", "STORMO_NODE_LISTEN"])
+            let variable = try await runStormo(
+                ["config", "show"], environment: ["STORMO_NODE_LISEN": "x"], in: directory)
+            #expect(variable.code == 0 && variable.output.hasPrefix("warning: the variable STORMO_NODE_LISEN "))
+            #expect(variable.output.contains("STORMO_NODE_LISTEN"), "\(variable.output)")
             let flag = try StormoProcess("typo", ["node", "--lisen", "x"], log: directory.newPath("log"))
             #expect(try await flag.waitForExit() == .code(64))
             #expect(flag.log.contains("--listen"), "\(flag.logTail())")

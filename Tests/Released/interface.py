@@ -17,6 +17,9 @@ import python_api
 import swift_api
 from programs import Programs, reserved_port
 
+# Refusals of a release that are now accepted. No program that worked with the release can have met them.
+LIFTED_REFUSALS = {("exit codes", "unknown variable: 78")}
+
 
 def schema_entries(schema, document, is_request, path="", visited=()):
     """Yields each field's types and values, and the guarantees that clients rely on.
@@ -145,7 +148,7 @@ def interface(binary, source_tree):
 def missing_entries(released_lines, present):
     for line in released_lines:
         subject, *entries = line.split("\t")
-        offered = present.get(subject, set())
+        offered = present.get(subject, set()) | {entry for owner, entry in LIFTED_REFUSALS if owner == subject}
         for entry in entries:
             if entry not in offered and not any(
                 (subject.startswith("swift ") and swift_api.accepts_calls_of(other, entry))

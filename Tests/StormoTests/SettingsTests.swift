@@ -76,11 +76,15 @@ import WireTransport
         #expect(problem(file: "noed:\n  count: 4\n").contains("no setting is called \"noed\""))
     }
 
-    @Test func `an unknown variable names the nearest variable`() {
-        let answer = problem(environment: ["STORMO_NODE_COUTN": "4"])
-        #expect(answer.contains("STORMO_NODE_COUTN"))
-        #expect(answer.contains("did you mean \"STORMO_NODE_COUNT\"?"))
-        #expect(problem(environment: ["STORMO_COUNT": "4"]).contains("did you mean \"STORMO_NODE_COUNT\"?"))
+    @Test func `an unknown variable is a warning that names the nearest variable`() throws {
+        for name in ["STORMO_NODE_COUTN", "STORMO_COUNT"] {
+            let settings = try resolve(environment: [name: "4", "STORMO_NODE_PAUSE": "5", "STORMOGRAPH": "1"])
+            #expect(try settings.value(Self.count) == 3)
+            #expect(
+                settings.warnings == [
+                    "the variable \(name) is not a setting and is ignored; did you mean \"STORMO_NODE_COUNT\"?"
+                ])
+        }
     }
 
     @Test func `other programs' variables are nobody's business`() throws {

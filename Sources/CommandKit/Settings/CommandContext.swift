@@ -26,7 +26,7 @@ package struct CommandContext: Sendable {
     static let hostFile = "/etc/stormo/stormo.yaml"
 
     /// Every setting of the program, which binds this around the command that it runs. The environment and the
-    /// configuration file are shared by all commands, so they may name any of these, and nothing else.
+    /// configuration file are shared by all commands, so they may name any of these.
     @TaskLocal package static var catalogue: [SettingDefinition] = CommonSettings.all + [CommonSettings.data.definition]
 
     /// Weighs flags, environment, file and defaults for the settings of a command, or for `definitions`.
@@ -43,6 +43,7 @@ package struct CommandContext: Sendable {
                 definitions, catalogue: catalogue, flags: flags, environment: environment, isBesideUp: isBesideUp)
         }
         settings = try read()
+        for warning in settings.warnings { Console.warning(warning) }
         threshold = LogThreshold(try Self.level(settings))
     }
 

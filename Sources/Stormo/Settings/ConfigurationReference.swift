@@ -17,7 +17,7 @@ enum ConfigurationReference {
             "3. the file that `--config` or `STORMO_CONFIG` names (YAML), as in `node: {virtual-nodes: 128}`;",
             "4. its default.",
             "",
-            "Unknown keys in the file and unknown `STORMO_…` variables are errors, and so are values outside of the range. Lists",
+            "Unknown keys in the file and values out of range are errors. An unknown `STORMO_…` variable is ignored with a warning. Lists",
             "are separated by commas (in the file, a YAML list does too). Durations are written with their unit (`250ms`, `30s`,",
             "`5m`, `2h`, `7d`), sizes too (`64MiB`). Secrets have no flag, since every user of a machine can read the arguments",
             "of its processes. [deploy/stormo.yaml](../deploy/stormo.yaml) is an example.",
