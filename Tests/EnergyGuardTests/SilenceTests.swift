@@ -49,6 +49,8 @@ import Wire
         #expect(
             whole
                 == Silence(piano: 2, type: "pattern_outlier_kw", untilMs: now + 3_600_000, comment: "Maintenance"))
+        let english = text.replacing("piano", with: "floor")
+        #expect(try SilenceDocument.parse(EnergyJSON.value(Array(english.utf8)), nowMs: now) == whole)
         let least = #"{"piano":null,"until":"\#(until)","comment":"All"}"#
         #expect(
             try SilenceDocument.parse(EnergyJSON.value(Array(least.utf8)), nowMs: now)
@@ -62,7 +64,10 @@ import Wire
         #expect(
             badFields(#"{"piano":"1","type":"fire","until":"noon","comment":7}"#)
                 == ["piano", "type", "until", "comment"])
-        #expect(badFields(#"{"floor":1,"until":"\#(until)","comment":"x"}"#) == ["floor"])
+        #expect(badFields(#"{"flor":1,"until":"\#(until)","comment":"x"}"#) == ["flor"])
+        for floor in [#""floor":-1"#, #""floor":"1""#, #""floor":1,"piano":2"#] {
+            #expect(badFields(#"{\#(floor),"until":"\#(until)","comment":"x"}"#) == ["floor"])
+        }
         #expect(badFields(#"{"piano":-1,"until":"\#(until)","comment":" "}"#) == ["piano", "comment"])
         #expect(badFields(#"{"until":"2024-05-19T12:00:00Z","comment":"x"}"#) == ["until"])
         #expect(badFields(#"{"until":"2025-05-21T12:00:00Z","comment":"x"}"#) == ["until"])

@@ -147,8 +147,11 @@ extension Operation {
     static func addSilence(_ rules: EnergySettings) -> Operation {
         Operation(
             "addSilence", .alerts, "Silences matching alerts until a given time. They are stored but not notified.",
-            body: .closed(Schema.silence(rules)).example(
-                #"{"piano":3,"until":"2026-12-31T18:00:00Z","comment":"the meter is being replaced"}"#),
+            body: .closed(
+                [.optional("floor", .floor(rules), "Another name of `piano`. Send only one of them.")]
+                    + Schema.silence(rules)
+            ).example(
+                #"{"floor":3,"until":"2026-12-31T18:00:00Z","comment":"the meter is being replaced"}"#),
             idempotencyKey: .keepsAnswer,
             answers: [
                 .json(

@@ -48,7 +48,10 @@ package struct SilenceDocument: Equatable, Sendable, Codable {
     ) throws(EnergyInputError) -> Silence {
         let input = SilenceInput(json)
         var problems = input.problems
-        problems += input.silence?.problems(nowMs: nowMs, reading: rules.reading, limits: rules.silence) ?? []
+        for problem in input.silence?.problems(nowMs: nowMs, reading: rules.reading, limits: rules.silence) ?? [] {
+            problems.append(
+                problem.field == "piano" ? FieldProblem(field: input.floorName, reason: problem.reason) : problem)
+        }
         guard let silence = input.silence, problems.isEmpty else { throw .invalid(problems) }
         return silence
     }
@@ -69,18 +72,25 @@ private struct SilenceInput {
     /// Nil when a member is missing or of the wrong type.
     let silence: Silence?
     let problems: [FieldProblem]
+    /// The name under which the floor was sent.
+    let floorName: String
 
     init(_ json: JSONValue) {
         guard var fields = FieldReader(json) else {
             silence = nil
+            floorName = "piano"
             problems = [FieldProblem(field: "body", reason: "expected an object")]
             return
         }
-        let known = SilenceDocument.CodingKeys.allCases.map(\.rawValue)
+        let known = SilenceDocument.CodingKeys.allCases.map(\.rawValue) + ["floor"]
         for name in fields.names where !known.contains(name) {
-            fields.add(name, "is no member of a silence: expected piano, type, until or comment")
+            fields.add(name, "is no member of a silence: expected floor, piano, type, until or comment")
         }
-        let piano = fields.has("piano") ? fields.integer("piano") : nil
+        if fields.has("floor"), fields.has("piano") {
+            fields.add("floor", "is another name of piano; expected only one of them")
+        }
+        floorName = fields.has("floor") && !fields.has("piano") ? "floor" : "piano"
+        let piano = fields.has(floorName) ? fields.integer(floorName) : nil
         let type = fields.has("type") ? fields.string("type") : nil
         if let type, !AlertDocument.types.contains(type) {
             fields.add("type", "expected one of \(AlertDocument.types.joined(separator: ", "))")
@@ -88,7 +98,7 @@ private struct SilenceInput {
         let untilMs = fields.timestamp("until")
         let comment = fields.string("comment")
         problems = fields.problems
-        let isWhole = (piano != nil || !fields.has("piano")) && (type != nil || !fields.has("type"))
+        let isWhole = (piano != nil || !fields.has(floorName)) && (type != nil || !fields.has("type"))
         if isWhole, let untilMs, let comment {
             silence = Silence(piano: piano, type: type, untilMs: untilMs, comment: comment)
         } else {
