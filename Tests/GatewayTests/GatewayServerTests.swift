@@ -136,6 +136,7 @@ import WireTransport
             #expect(friend.status == "204")
             #expect(friend.headers.contains("access-control-allow-origin: https://friend.example"))
             #expect(friend.headers.contains("access-control-allow-methods: get, head, put, delete"))
+            #expect(friend.headers.contains("traceparent, tracestate, baggage"))
             let stranger = try await HTTPExchange(port, "OPTIONS /kv/a", headers: ["Origin: https://evil.example"])
             #expect(!stranger.headers.contains("access-control-allow-origin"))
         }

@@ -174,7 +174,8 @@ import Testing
 
     @Test(arguments: [
         "GET http://localhost/session": "200", "GET http://localhost/kv?limit=0": "422", "GET http://localhost": "302",
-        "GET http://elsewhere.example/session": "403", "CONNECT localhost:1": "405",
+        "GET http://elsewhere.example/session": "403", "CONNECT localhost:1": "405", "GET *health": "400",
+        "GET *": "400", "OPTIONS *health": "400", "OPTIONS *": "204",
     ])
     func aTargetWithAHostIsRoutedByItsPath(line: String, status: String) async throws {
         try await withGateway { port in

@@ -39,6 +39,22 @@ import Wire
         }
     }
 
+    @Test func aReadHonoursIfMatch() async throws {
+        try await RealGateway.with { gateway in
+            let version = try #require(try await gateway.client.put(Key("a"), Array("1".utf8)).version)
+            let cases: [(headers: [String], status: String)] = [
+                (["If-Match: \"\(version)\""], "200"), (["If-Match: \"old\", \"\(version)\""], "200"),
+                (["If-Match: *"], "200"), (["If-Match: \"old\""], "412"), (["If-Match: W/\"\(version)\""], "412"),
+                (["If-Match: \"old\"", "If-None-Match: *"], "412"), (["If-Match: *", "If-None-Match: *"], "304"),
+                (["If-Match: unquoted"], "422"),
+            ]
+            for (headers, status) in cases {
+                #expect(try await gateway.call("GET /kv/a", headers: headers).status == status, "\(headers)")
+            }
+            #expect(try await gateway.call("GET /kv/absent", headers: ["If-Match: *"]).status == "404")
+        }
+    }
+
     @Test func anIncrementIsExactOrRefused() async throws {
         try await RealGateway.with { gateway in
             func add(_ amount: String, to key: String = "increment") async throws -> HTTPExchange {

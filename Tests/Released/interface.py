@@ -76,6 +76,10 @@ def routes(document):
                 found[route].add(f"status {status}")
                 subject = f"{route} response {status}" if status < "400" else "error response"
                 found[subject].update(f"header {name}" for name in response.get("headers", {}))
+                # OpenAPI expresses the `Accept` header as a choice between media types, not as a parameter.
+                if len(choices := response.get("content", {})) > 1:
+                    found[route].update(["header Accept optional", "header Accept:string"])
+                    found[route].update(f"header Accept={media.split(';')[0]}" for media in choices)
                 for media, content in response.get("content", {}).items():
                     found[subject].add(media.split(";")[0])
                     found[subject].update(schema_entries(content.get("schema"), document, False))

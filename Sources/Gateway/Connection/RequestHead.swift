@@ -11,6 +11,9 @@ struct RequestHead: Sendable {
 extension RequestHead {
     /// Reduces the forms of a target (RFC 9112, section 3.2) to a path. Throws what ``RequestHeaders`` throws.
     init(_ head: HTTPRequestHead, authenticator: Authenticator) throws(Problem) {
+        guard !head.uri.hasPrefix("*") || (head.uri == "*" && head.method == .OPTIONS) else {
+            throw .notHTTP("its target must begin with a slash, found \(head.uri.prefix(100))")
+        }
         var authority: Substring?
         if !head.uri.hasPrefix("/"), let scheme = head.uri.firstRange(of: "://") {
             let named = head.uri[scheme.upperBound...].prefix { $0 != "/" && $0 != "?" }
@@ -43,6 +46,8 @@ final class RequestHeaders: Sendable {
     /// Why the body cannot be JSON; nil if it can.
     let bodyProblem: Problem?
     let idempotencyKey: String?
+    /// The `If-Match` header of a `GET` or `HEAD`.
+    let readCondition: ReadCondition?
     /// The kind of credential; nil if only a lookup can verify it.
     let shown: Authenticator.Shown?
     /// See ``Forwarding/isLocal(_:)``.
@@ -83,6 +88,7 @@ final class RequestHeaders: Sendable {
         bodyBytes = encoding == nil ? fields[.contentLength].map { Int($0) ?? .max } ?? 0 : nil
         bodyProblem = JSONBody.problem(with: fields)
         idempotencyKey = fields[.idempotencyKey]
+        readCondition = ReadCondition(method, fields)
         shown = authenticator.shown(in: fields)
         isLocal = Forwarding.isLocal(fields)
     }

@@ -64,7 +64,7 @@ extension Operation {
                 "`quorum` (the default) sees every acknowledged write. `one` reads a single replica, which may be stale."
             ),
             .query("replica", .text(1...255), "Reads this node's own copy, for debugging."),
-            .ifChanged,
+            .ifChanged, .ifMatch,
         ],
         answers: [
             .json(
@@ -75,7 +75,7 @@ extension Operation {
                         .optional("replica", .text), .optional("deleted", .flag),
                     ]
                 ).named("Key"), headers: ["ETag"]),
-            .empty("the version is unchanged", status: .notModified, headers: ["ETag"]),
+            .empty("the version is unchanged", status: .notModified, headers: ["ETag"]), .otherVersion,
             .problem(.notFound, "key_not_found", "the key does not exist"),
             .problem(.notFound, "node_not_found", "the ring has no such node"), invalidKey,
         ])

@@ -226,6 +226,12 @@ extension Operation.Parameter {
     ]
 }
 
+extension Operation.Answer {
+    /// The response to a read whose `If-Match` names another version.
+    package static let otherVersion = problem(
+        .preconditionFailed, "precondition_failed", "`If-Match` names another version")
+}
+
 extension Schema {
     /// A page of a list.
     package static func page(of item: Schema, _ more: [Member] = []) -> Schema {

@@ -138,7 +138,10 @@ final class Exchange {
     /// Turns an error into a problem document, audits and counts the request, and adds the headers of every response.
     func finish(_ result: consuming Result<Response, any Error>) -> Response {
         var response: Response
-        do { response = try result.get() } catch { response = pipeline.refusal(error, record) }
+        do {
+            response = try result.get()
+            try head.headers.readCondition?.check(response)
+        } catch { response = pipeline.refusal(error, record) }
         allowance?.release()
         if let audited {
             let isReplayed = response.headers.contains(.idempotencyReplayed)

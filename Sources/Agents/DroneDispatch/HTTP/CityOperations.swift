@@ -20,10 +20,11 @@ extension Operation {
             .query(
                 "simplified", .flag,
                 "For maps only: above 50,000 corners, borders are approximated and circles have an empty `polygon`."),
-            .ifChanged,
+            .ifChanged, .ifMatch,
         ],
         answers: [
             .json(.city, headers: ["ETag"]), .empty("the city is unchanged", status: .notModified, headers: ["ETag"]),
+            .otherVersion,
         ])
 
     static let planRoute = Operation(

@@ -62,10 +62,10 @@ extension Schema {
 extension Operation {
     static func readThresholds(_ rules: EnergySettings) -> Operation {
         Operation(
-            "readThresholds", .alerts, "Returns the alert thresholds.", parameters: [.ifChanged],
+            "readThresholds", .alerts, "Returns the alert thresholds.", parameters: [.ifChanged, .ifMatch],
             answers: [
                 .json(.thresholds(rules), headers: ["ETag"]),
-                .empty("the version is unchanged", status: .notModified, headers: ["ETag"]),
+                .empty("the version is unchanged", status: .notModified, headers: ["ETag"]), .otherVersion,
             ])
     }
 

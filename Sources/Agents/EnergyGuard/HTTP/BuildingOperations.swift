@@ -177,10 +177,10 @@ extension Operation {
 
     private static func read(_ id: String, _ summary: String, _ schema: Schema) -> Operation {
         Operation(
-            id, .building, summary, parameters: [.ifChanged],
+            id, .building, summary, parameters: [.ifChanged, .ifMatch],
             answers: [
                 .json(schema, headers: ["ETag"]),
-                .empty("the version is unchanged", status: .notModified, headers: ["ETag"]),
+                .empty("the version is unchanged", status: .notModified, headers: ["ETag"]), .otherVersion,
                 damaged,
             ])
     }

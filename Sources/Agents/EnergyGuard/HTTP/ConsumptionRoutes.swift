@@ -78,7 +78,7 @@ extension Operation {
                 .query(
                     "by", .words(ConsumptionPeriod.self),
                     "The period. Default: `day`. A response has at most 9,000 periods, or 100 years."),
-            ] + Parameter.span + [.header("Accept", .words(["application/json", "text/csv"]))],
+            ] + Parameter.span,
             answers: [
                 .json(
                     .object([
