@@ -19,7 +19,7 @@ local scalars = {
     offset = {type = "u64"},
 }
 local enums = {
-    errorCode = {type = "u16", values = {invalid = 1, noQuorum = 2, outcomeUnknown = 3, staleEpoch = 4, tooOld = 5, clockDrift = 6, overloaded = 7, noRing = 8, unknownTopic = 9, partitionOutOfRange = 10, notPrimary = 11, offsetOutOfRange = 12, notReady = 13, readOnly = 14, draining = 15, corruptBatch = 16, sequenceGap = 17, internalError = 18, ringBusy = 19, ringRefused = 20, recovering = 21, notInSync = 22, wrongCluster = 32, wrongVersion = 33, wrongSecret = 34, duplicateNode = 35, protocolViolation = 36, tooManyConnections = 37, tlsRequired = 38, badCertificate = 39}},
+    errorCode = {type = "u16", values = {invalid = 1, noQuorum = 2, outcomeUnknown = 3, staleEpoch = 4, tooOld = 5, clockDrift = 6, overloaded = 7, noRing = 8, unknownTopic = 9, partitionOutOfRange = 10, notPrimary = 11, offsetOutOfRange = 12, notReady = 13, readOnly = 14, draining = 15, corruptBatch = 16, sequenceGap = 17, internalError = 18, ringBusy = 19, ringRefused = 20, recovering = 21, notInSync = 22, boundPassed = 23, upgradeRequired = 24, wrongCluster = 32, wrongVersion = 33, wrongSecret = 34, duplicateNode = 35, protocolViolation = 36, tooManyConnections = 37, tlsRequired = 38, badCertificate = 39}},
     role = {type = "u8", values = {node = 1, gateway = 2, agent = 3, tool = 4}},
     purpose = {type = "u8", values = {control = 1, bulk = 2, client = 3}},
     memberState = {type = "u8", values = {alive = 1, suspect = 2, dead = 3, left = 4}},
@@ -52,6 +52,7 @@ local structs = {
     producerPosition = {fields = {{name = "producer_id", type = "u64", min = 1, shown = "hex"}, {name = "sequence", type = "u64"}, {name = "count", type = "u32"}, {name = "base_offset", type = "offset"}, {name = "appended_ms", type = "clock"}}},
     member = {fields = {{name = "identity", type = "identity"}, {name = "state", type = "memberState"}}},
     statistic = {fields = {{name = "name", type = "text"}, {name = "value", type = "u64"}}},
+    processFeatures = {fields = {{name = "role", type = "role"}, {name = "id", type = "nodeID"}, {name = "name", type = "text"}, {name = "host", type = "text"}, {name = "features", type = "u64"}}},
     peerFinding = {fields = {{name = "node", type = "nodeID"}, {name = "failure", type = "text", optional = true, max = 1024}, {name = "silent_ms", type = "u64"}, {name = "clock_ms", type = "clock", optional = true}}},
     keyAndCell = {fields = {{name = "key", type = "key"}, {name = "cell", type = "cell"}}},
     keyAndAccepted = {fields = {{name = "key", type = "key"}, {name = "accepted", type = "acceptedCell"}}},
@@ -92,6 +93,8 @@ local messages = {
     [19] = {number = 19, name = "stats", fields = {{name = "items", type = "statistic", list = 65536}}},
     [20] = {number = 20, name = "peersRequest", answers = {"peers"}},
     [21] = {number = 21, name = "peers", fields = {{name = "clock_ms", type = "clock"}, {name = "clock_drift_max_ms", type = "u64"}, {name = "peers", type = "peerFinding", list = 65536}}},
+    [22] = {number = 22, name = "featuresRequest", answers = {"featureReport"}},
+    [23] = {number = 23, name = "featureReport", fields = {{name = "processes", type = "processFeatures", list = 65536}}},
     [32] = {number = 32, name = "readRequest", answers = {"readAnswer"}, fields = {{name = "key", type = "key"}, {name = "consistency", type = "consistency"}}},
     [33] = {number = 33, name = "readAnswer", fields = {{name = "cell", type = "cell", optional = true}}},
     [34] = {number = 34, name = "writeRequest", answers = {"writeAnswer"}, fields = {{name = "key", type = "key"}, {name = "consistency", type = "consistency"}, {name = "change", type = "change"}}},
@@ -142,6 +145,8 @@ local messages = {
     [103] = {number = 103, name = "ringPlan", fields = {{name = "epoch", type = "ringEpoch"}, {name = "replicas", type = "u16"}, {name = "shares", type = "share", list = 128}, {name = "dangers", type = "danger", list = 65536}}},
     [104] = {number = 104, name = "forgetMember", answers = {"done"}, fields = {{name = "node", type = "text"}}},
     [105] = {number = 105, name = "done"},
+    [106] = {number = 106, name = "diskProbe", fields = {{name = "round", type = "u64"}, {name = "withdrawn", type = "bool"}}},
+    [107] = {number = 107, name = "diskProbed", fields = {{name = "round", type = "u64"}, {name = "sync_ms", type = "u32"}}},
     [112] = {number = 112, name = "rangeRequest", answers = {"rangePage"}, fields = {{name = "range", type = "range"}, {name = "after", type = "key", optional = true}, {name = "limit", type = "u32", min = 1, max = 1000}}},
     [113] = {number = 113, name = "rangePage", fields = {{name = "items", type = "register", list = 1000}, {name = "has_more", type = "bool"}}},
     [114] = {number = 114, name = "treeRequest", answers = {"tree"}, fields = {{name = "range", type = "range"}, {name = "leaves", type = "u16", min = 1, max = 1024}}},
@@ -172,7 +177,7 @@ local messages = {
 
 local stormo = Proto("stormo", "Stormo")
 local HEADER, TRACE = 32, 25
-local ANSWER, COMPRESSED, TRACED = 1, 2, 4
+local ANSWER, COMPRESSED, TRACED, BOUNDED = 1, 2, 4, 16
 local NO_KEY = 0xFFFFFFFF
 local integers = {
     u8 = { size = 1, make = ProtoField.uint8 }, u16 = { size = 2, make = ProtoField.uint16 },
@@ -462,8 +467,8 @@ end
 local function is_header(buffer, offset)
     if buffer:len() - offset < HEADER then return false end
     local length, type, flags = buffer(offset, 4):le_uint(), buffer(offset + 8, 2):le_uint(), buffer(offset + 10, 1):uint()
-    local least = HEADER - 4 + (flags >= TRACED and TRACE or 0)
-    if flags > 7 or buffer(offset + 11, 1):uint() ~= 0 or length < least or length > 0x1000100 then return false end
+    local least = HEADER - 4 + (flags % BOUNDED >= TRACED and TRACE or 0)
+    if flags % BOUNDED > 7 or flags >= 2 * BOUNDED or buffer(offset + 11, 1):uint() ~= 0 or length < least or length > 0x1000100 then return false end
     -- A type that is not known here may be a newer one, where the lengths fit together.
     if math.floor(flags / COMPRESSED) % 2 == 1 then return messages[type] ~= nil end
     return buffer(offset + 28, 4):le_uint() == length - least
@@ -521,14 +526,15 @@ local function dissect_frame(buffer, pinfo, root)
     local words = tree:add_le(header.flags, buffer(10, 1))
     if flags % 2 == ANSWER then words:append_text(" answer") end
     if math.floor(flags / COMPRESSED) % 2 == 1 then words:append_text(" compressed") end
-    if flags >= TRACED then words:append_text(" traced") end
+    if flags % BOUNDED >= TRACED then words:append_text(" traced") end
+    if flags >= BOUNDED then words:append_text(" bounded") end
     tree:add_le(header.reserved, buffer(11, 1))
     tree:add_le(header.request_id, buffer(12, 4))
     note(tree:add_le(header.time, buffer(16, 8)), "hybrid", buffer(16, 8))
     tree:add_le(header.epoch, buffer(24, 4))
     tree:add_le(header.raw_length, buffer(28, 4))
     local start = HEADER
-    if flags >= TRACED then
+    if flags % BOUNDED >= TRACED then
         tree:add_le(header.trace_high, buffer(32, 8))
         tree:add_le(header.trace_low, buffer(40, 8))
         tree:add_le(header.trace_span, buffer(48, 8))

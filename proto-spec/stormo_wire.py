@@ -362,7 +362,7 @@ MESSAGES = TABLE.messages
 NUMBERS = {name: number for number, (name, _, _) in MESSAGES.items()}
 VALUE, BATCH = Bytes("I", 1 << 20), TABLE.type("batch")
 
-ANSWER, COMPRESSED, TRACED = 1, 2, 4
+ANSWER, COMPRESSED, TRACED, BOUNDED = 1, 2, 4, 16
 TRACE = struct.Struct("<QQQB")
 
 
@@ -391,7 +391,7 @@ def decode_frame(data):
     length, checksum, number, flags, reserved, request_id, time, epoch, raw_count = struct.unpack_from("<IIHBBIQII", data)
     start = 32 + (TRACE.size if flags & TRACED else 0)
     count = length + 4 - start
-    if count < 0 or reserved or flags & ~7:
+    if count < 0 or reserved or flags & ~(ANSWER | COMPRESSED | TRACED | BOUNDED):
         raise WireError("invalid", "the header is none of this protocol")
     if number not in MESSAGES:
         raise WireError("unknown type", str(number))

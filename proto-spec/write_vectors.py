@@ -129,6 +129,11 @@ FRAMES = [
      {"flags": 1, "request_id": 2, "compress": compress}),
     ("statsRequest", "statsRequest", {}, {"request_id": 3}),
     ("stats", "stats", {"items": [{"name": "reads", "value": 0}, {"name": "writes", "value": MAX64}]}, {"flags": 1, "request_id": 3}),
+    ("featuresRequest", "featuresRequest", {}, {"request_id": 3}),
+    ("featureReport", "featureReport", {"processes": [
+        {"role": 2, "id": 0, "name": "g1", "host": "10.0.0.7", "features": 3}]}, {"flags": 1, "request_id": 3}),
+    ("diskProbe", "diskProbe", {"round": 7, "withdrawn": True}, {}),
+    ("diskProbed", "diskProbed", {"round": 7, "sync_ms": 2}, {}),
     ("peersRequest", "peersRequest", {}, {"request_id": 3}),
     ("peers", "peers", {"clock_ms": 1_767_225_600_123, "clock_drift_max_ms": 500, "peers": [
         {"node": 0x2222222222222222, "failure": None, "silent_ms": 120, "clock_ms": 1_767_225_600_124},

@@ -13,6 +13,8 @@ package struct ClusterAnswers: Sendable {
     package var reachedFromHere: Set<NodeID> = []
     /// What runs on the nodes that answer.
     package var about: [NodeID: About] = [:]
+    /// The features of members and connected processes; nil when they were not asked for.
+    package var features: ClusterFeatures?
     /// All topics, or why they are not known.
     package var topics: Result<[TopicInfo], ClientError> = .success([])
     /// All work queues; nil when they are not known.
@@ -35,6 +37,7 @@ package struct ClusterAnswers: Sendable {
         async let queues = try? client.queues()
         async let restore = try? UnfinishedRestore.backup(in: client)
         async let about = client.fromNodes { client, node throws(ClientError) in try await client.about(node) }
+        async let features = client.features()
         self.statistics = await statistics
         // A moment without an answer makes a member suspect. One that has answered meanwhile lives.
         let heard = Set(self.statistics.filter { (try? $0.statistics.get()) != nil }.map(\.member.id))
@@ -46,6 +49,7 @@ package struct ClusterAnswers: Sendable {
         self.queues = await queues
         unfinishedRestore = await restore
         self.about = await about
+        self.features = await features
         let answering = await client.answeringNodes()
         reachedFromHere = Set(
             cluster.members.filter { $0.state == .dead && answering.contains($0.identity.id) }.map(\.identity.id))

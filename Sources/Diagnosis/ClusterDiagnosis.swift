@@ -238,6 +238,7 @@ package struct ClusterDiagnosis {
     /// What is going on and needs no action.
     package var notes: [String] {
         var notes = Redundancy(answers).notes + Delays(answers).notes + QueueHealth(answers).notes
+        notes += UnfinishedUpgrade(answers).notes
         for member in members {
             func statistic(_ name: String) -> UInt64 { self.statistic(name, of: member.id) }
             let label = labels[member.id]

@@ -11,6 +11,8 @@ package struct Delays {
     private static let ongoingMs: UInt64 = 10_000
     private static let pausesMin: UInt64 = 3
     private static let pausedMsMin: UInt64 = 4_000
+    /// So many pauses within ten seconds count whatever their sum.
+    private static let frequentPausesMin: UInt64 = 6
     /// Seconds of the minute in which in-sync sets changed.
     private static let changeIntervalsMin: UInt64 = 10
     /// A restart of a follower changes a partition twice, and a move three times.
@@ -73,7 +75,8 @@ package struct Delays {
 
     private static func pauses(of node: String, _ statistics: NodeStatistics) -> Problem? {
         guard let count = statistics["recent_pauses"], count >= pausesMin,
-            let pausedMs = statistics["recent_paused_ms"], pausedMs >= pausedMsMin
+            let pausedMs = statistics["recent_paused_ms"],
+            pausedMs >= pausedMsMin || statistics["recent_pauses_in_10s"] ?? 0 >= frequentPausesMin
         else { return nil }
         return Problem(
             .nodePaused,

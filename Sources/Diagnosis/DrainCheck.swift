@@ -49,7 +49,7 @@ package struct DrainCheck {
                 guard answers.cluster.state(of: report.member.id) == .alive,
                     let statistics = try? report.statistics.get()
                 else { return false }
-                return (statistics["recovering"] ?? 0) == 0 && (statistics["storage_read_only"] ?? 0) == 0
+                return ["recovering", "storage_read_only", "withdrawn"].allSatisfy { statistics[$0] ?? 0 == 0 }
             }.map(\.member.id))
     }
 

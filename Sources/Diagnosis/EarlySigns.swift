@@ -8,10 +8,6 @@ struct EarlySigns {
     private static let freePercentMin = 10.0
     /// …unless this much is free all the same, in bytes.
     private static let freeBytesMin: UInt64 = 20 << 30
-    /// A sync of the journal takes longer than this on average, in microseconds: writes wait for it.
-    private static let syncUsMax: UInt64 = 50_000
-    /// Syncs before their average says something.
-    private static let syncsMin: UInt64 = 100
     /// Settings that must be the same on every node.
     private static let sharedSettings = ["node.clock-drift-max", "node.operation-age-max", "node.grace"]
 
@@ -29,7 +25,7 @@ struct EarlySigns {
     var problems: [Problem] {
         answers.statistics.flatMap { report in
             (try? report.statistics.get()).map { host(of: labels[report.member.id], $0) } ?? []
-        } + versions + settings
+        } + versions + settings + zones
     }
 
     private func host(of node: String, _ statistics: NodeStatistics) -> [Problem] {
@@ -48,15 +44,7 @@ struct EarlySigns {
                     ))
             }
         }
-        let syncs = statistics["storage_journal_syncs_total"] ?? 0
-        if syncs >= Self.syncsMin, let time = statistics["storage_journal_sync_us_total"], time / syncs > Self.syncUsMax
-        {
-            problems.append(
-                Problem(
-                    .slowDisk,
-                    "the disk of \(node) takes \(Text.time(ms: Double(time / syncs) / 1_000)) for a sync: every write waits for it",
-                    fix: "on \(node): iostat -x 5; move other work to another disk, or the data to an SSD"))
-        }
+        if let slowDisk = DiskSpeed(statistics).problem(of: node) { problems.append(slowDisk) }
         if statistics["credentials_unusable"] ?? 0 > 0 {
             problems.append(
                 Problem(
@@ -92,6 +80,16 @@ struct EarlySigns {
     private static func isOlder(_ a: String, _ b: String) -> Bool {
         let numbers = [a, b].map { $0.split { !$0.isNumber }.map { Int($0) ?? 0 } }
         return numbers[0].lexicographicallyPrecedes(numbers[1])
+    }
+
+    private var zones: [Problem] {
+        answers.cluster.members.filter { $0.state == .alive }.map(\.identity).compactMap { node in
+            answers.cluster.ring?.ignoredZone(of: node).map {
+                Problem(
+                    .ignoredZone, $0,
+                    fix: "restore its --zone; to move it, start a new node in that zone and run 'stormo ring replace'")
+            }
+        }
     }
 
     private var settings: [Problem] {

@@ -27,6 +27,7 @@ package struct Problem: Encodable, Sendable, Hashable {
         case credentialsUnusable = "credentials_unusable"
         case differentVersions = "different_versions"
         case differentSettings = "different_settings"
+        case ignoredZone = "ignored_zone"
         case unfinishedRestore = "unfinished_restore"
         case dataDirectoryLost = "data_directory_lost"
         case nodePaused = "node_paused"

@@ -12,6 +12,12 @@ package enum NodeMetrics {
     private static let recent: [String: String] = [
         "recent_pauses": "Pauses of the node's event loop of 200 ms or more in the last minute.",
         "recent_paused_ms": "Length of the pauses of the last minute together.",
+        "recent_pauses_in_10s": "Such pauses in the last ten seconds.",
+        "recent_slow_sync_seconds": "Seconds of the last ten in which syncs of the journal took over 50 ms on average.",
+        "recent_slow_sync_ms": "Average time of a sync in those seconds.",
+        "sync_wait_ms": "Time that the current sync of the journal has taken so far.",
+        "withdrawn": "1 while the node leaves its clients and partitions to the others, because its disk is slow.",
+        "withdrawals_total": "Times the node has withdrawn.",
         "recent_pause_age_ms": "Time since the latest pause of the last minute.",
         "recent_in_sync_changes": "Changes of in-sync sets that the node proposed in the last minute.",
         "recent_in_sync_intervals": "One-second intervals of the last minute with changes of in-sync sets.",

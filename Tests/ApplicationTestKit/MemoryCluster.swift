@@ -13,6 +13,7 @@ package final class MemoryCluster: ApplicationCluster {
         var followers: [String: [AsyncStream<PositionedRecord>.Continuation]] = [:]
         var fault: (@Sendable (Operation) -> Fault?)?
         var writes = 0
+        var hasOlderProcess = false
         var renewalDelaysMs: [String: Int] = [:]
         var heldPrefix: String?
         var isHolding = false
@@ -41,6 +42,14 @@ package final class MemoryCluster: ApplicationCluster {
     /// Sets or clears what goes wrong.
     package func setFault(_ fault: (@Sendable (Operation) -> Fault?)?) {
         state.withLock { $0.fault = fault }
+    }
+
+    /// Lets a process of an earlier release join or leave.
+    package func setOlderProcess(isConnected: Bool) { state.withLock { $0.hasOlderProcess = isConnected } }
+
+    /// Refuses every format while an older process is connected.
+    package func require(_ format: StoredFormat) async throws(ClientError) {
+        if state.withLock({ $0.hasOlderProcess }) { throw .refused(.upgradeRequired, format.name) }
     }
 
     /// Lets the holder of a lock wait for the answer to a renewal.

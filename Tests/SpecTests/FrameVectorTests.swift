@@ -76,6 +76,16 @@ struct FrameVector: Decodable {
                 "stats",
                 .stats(NodeStatistics(items: [.init(name: "reads", value: 0), .init(name: "writes", value: .max)]))
             ),
+            ("featuresRequest", .featuresRequest),
+            (
+                "featureReport",
+                .featureReport(
+                    FeatureReport(processes: [
+                        .init(role: .gateway, id: .none, name: "g1", host: "10.0.0.7", features: 3)
+                    ]))
+            ),
+            ("diskProbe", .diskProbe(DiskProbe(round: 7, isWithdrawn: true))),
+            ("diskProbed", .diskProbed(DiskProbed(round: 7, syncMs: 2))),
             ("peersRequest", .peersRequest),
             (
                 "peers",

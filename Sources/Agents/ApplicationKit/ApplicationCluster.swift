@@ -24,6 +24,8 @@ package protocol ApplicationCluster: KeyStore {
     func renew(_ name: String, token: Ballot, ttlMs: UInt64) async throws(ClientError) -> WriteAnswer
     /// Gives a lock back.
     func release(_ name: String, token: Ballot) async throws(ClientError) -> WriteAnswer
+    /// Throws while a process that would read the format is too old for it.
+    func require(_ format: StoredFormat) async throws(ClientError)
     /// Makes a topic when it does not exist.
     func ensureTopic(_ name: String, _ configuration: TopicConfiguration) async throws(ClientError)
     /// Hands over every record that comes to a topic from now on, one partition's at a time and in order, until the

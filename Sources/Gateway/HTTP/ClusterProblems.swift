@@ -40,10 +40,12 @@ extension Problem {
         case .partitionOutOfRange: self = .invalidParameter("partition", detail)
         case .offsetOutOfRange: self.init(.gone, "offset_gone", "The records are no longer there", detail)
         case .notInSync: self = .conflict("not_in_sync", detail)
+        case .upgradeRequired:
+            self.init(.serviceUnavailable, "upgrade_required", "An upgrade is unfinished", detail, retryAfterSeconds: 5)
         case .ringBusy: self = .conflict("ring_busy", detail)
         case .ringRefused:
             self.init(.unprocessableContent, "ring_refused", "The ring cannot be changed like this", detail)
-        case .staleEpoch, .tooOld, .clockDrift, .notPrimary, .notReady, .draining, .recovering:
+        case .staleEpoch, .tooOld, .clockDrift, .notPrimary, .notReady, .draining, .recovering, .boundPassed:
             self.init(.serviceUnavailable, "unavailable", "The cluster is changing", detail, retryAfterSeconds: 1)
         case .wrongCluster, .wrongVersion, .wrongSecret, .duplicateNode, .protocolViolation, .tooManyConnections,
             .tlsRequired, .badCertificate:

@@ -58,6 +58,8 @@ package struct CoreLimits: Sendable {
     package var partitions = Partitions()
     /// Bounds of topics as a whole.
     package var topics = Topics()
+    /// When a disk counts as too slow.
+    package var disk = Disk()
     /// Bounds of the ring.
     package var ring = Ring()
     /// Bounds of bringing replicas what they missed.

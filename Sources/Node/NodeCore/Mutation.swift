@@ -34,6 +34,14 @@ package enum Mutation: String, CaseIterable, Sendable {
     case fastMismatchFromMemory
     /// The one-round-trip path is used for a change that needs the value, although only its version is remembered.
     case fastPathWithoutValue
+    /// A bounded write gets a version after its bound.
+    case versionBoundIgnored
+    /// A bounded write is refused while a minority may still hold its proposal.
+    case boundRefusedWithoutCommit
+    /// A node stays in service although its syncs are overdue.
+    case slowDiskUnnoticed
+    /// A node withdraws although its peers' disks are as slow as its own.
+    case withdrawsWithoutComparing
     /// The ok to a duplicate counts as a promise of the next ballot.
     case duplicatePromises
     /// A compare-and-set compares accepted ballots in place of versions.
@@ -162,6 +170,8 @@ package enum Mutation: String, CaseIterable, Sendable {
     case electsWithoutComparing
     /// A follower truncates records that it knows to be committed.
     case truncatesCommitted
+    /// No replica takes over from a primary that has withdrawn.
+    case withdrawnPrimaryStays
 
     // Consumer groups.
     /// A member that has lost its partition commits all the same.

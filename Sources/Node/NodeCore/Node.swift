@@ -17,6 +17,7 @@ package import Wire
 /// | `RingManager` | agrees on the ring, and changes it | `Ring/` |
 /// | `AntiEntropy` | brings replicas what they missed | `Repair/` |
 /// | `RollbackDetector` | notices an older image of this node's disk | `Rollback/` |
+/// | `DiskMonitor` | withdraws the node while its disk is slow | `Disk/` |
 /// | `WatchHub` | notifies clients of changed keys | `Watch/` |
 package struct Node {
     private var context: NodeContext
@@ -28,6 +29,7 @@ package struct Node {
     private var repair: AntiEntropy
     private var watches: WatchHub
     private var rollback: RollbackDetector
+    private var disk: DiskMonitor
     private let origin: DirectoryOrigin
     /// Whether the operator has reported a rollback on which the node has not acted yet.
     private var isOriginPending: Bool
@@ -47,6 +49,7 @@ package struct Node {
         coordinator = RegisterCoordinator(limits: limits)
         topics = TopicAdmin(limits: limits.topics)
         watches = WatchHub(limits: limits.watches)
+        disk = DiskMonitor(limits: limits.disk)
         rings = RingManager(&context)
         replica = RegisterReplica(&context)
         partitions = PartitionReplicas(context)
@@ -97,6 +100,7 @@ package struct Node {
             watches.forgetWatchers(of: channel)
             repair.forgetTrees(of: channel)
         case .durable(let sequence):
+            if sequence > context.gate.durable { disk.synced(nowMs: context.nowMs) }
             context.gate.advance(to: sequence)
             context.ceiling.durable(upTo: sequence)
             rollback.durable(upTo: sequence, &context)
@@ -111,6 +115,7 @@ package struct Node {
         }
         settle()
         rollback.saveWithPendingEntries(&context)
+        disk.timePendingEntries(&context)
         planTick(after: input)
     }
 
@@ -120,7 +125,7 @@ package struct Node {
         case .tick:
             let isIdle =
                 context.ring != nil && context.ring?.next == nil && coordinator.operations.count == 0
-                && !isReadOnly && replica.isIdle && repair.isIdle && rollback.isIdle(context)
+                && !isReadOnly && disk.isIdle && replica.isIdle && repair.isIdle && rollback.isIdle(context)
                 && partitions.compactor.pass == nil
             let dueMs = min(context.nowMs + context.limits.idleTickMs, partitions.visits.dueMs, watches.nextTickMs)
             nextTickMs = isIdle ? dueMs : 0
@@ -133,6 +138,7 @@ package struct Node {
     /// Time has passed: every part does what is due.
     private mutating func tick() {
         tickDisk()
+        if disk.tick(&context) { partitions.visits.wake(.all) }
         rollback.tick(&context)
         coordinator.resumeHeld(&context)
         coordinator.tickOperations(&context)
@@ -340,13 +346,17 @@ package struct Node {
         if message.needsSameEpoch, let refusal = epochRefusal(header) {
             return context.refuse(channel, request, refusal.code, refusal.detail)
         }
+        if peer == .none, context.isWithdrawn, message.isRefusedWhenWithdrawn {
+            return context.refuse(channel, request, .notReady, context.withdrawalReason)
+        }
         switch message {
         // Keys
         case .readRequest(let read):
             coordinator.start(.read(read.consistency), key: read.key, for: .client(channel, request), &context)
         case .writeRequest(let write):
             coordinator.start(
-                .write(write.change, write.consistency), key: write.key, for: .client(channel, request), &context)
+                .write(write.change, write.consistency), key: write.key, for: .client(channel, request),
+                versionBound: header.versionBound, &context)
         case .scanRequest(let scan):
             coordinator.start(.scan(scan), key: Key(scan.prefix), for: .client(channel, request), &context)
         case .prepare, .accept, .replicaRead, .replicaScan, .rangeRequest, .subscribe, .collect:
@@ -396,6 +406,8 @@ package struct Node {
         case .reconfigured(let reconfigured): partitions.receive(reconfigured, &context)
         case .append(let append): partitions.receive(append, from: node, &context)
         case .appended(let appended): partitions.receive(appended, from: node, &context)
+        case .diskProbe(let probe): disk.receive(probe, from: node, &context)
+        case .diskProbed(let answer): disk.receive(answer, from: node, nowMs: context.nowMs)
         case .logQuery(let query): partitions.receive(query, from: node, &context)
         case .logState(let state): partitions.receive(state, from: node, &context)
         default: return false
@@ -523,6 +535,7 @@ extension Node {
     /// What stands where at the moment, by name.
     package var gauges: [NodeStatistics.Item] {
         coordinator.gauges + partitions.gauges + ringGauges + replica.gauges(context) + watches.gauges
+            + disk.gauges(context)
             + repair.gauges(context)
     }
 

@@ -19,6 +19,9 @@ struct Peers {
     /// The nodes that were connected at some time since this node's start.
     private var met: Set<NodeID> = []
 
+    /// The nodes that have withdrawn because their disks are slow (`DiskMonitor`); this node may be among them.
+    private(set) var withdrawn: [NodeID] = []
+
     init(own: NodeID) {
         self.own = own
         connected = [own]
@@ -43,6 +46,8 @@ struct Peers {
     }
 
     mutating func set(seeds: [NodeID]) { self.seeds = seeds }
+
+    mutating func set(withdrawn: [NodeID]) { self.withdrawn = withdrawn }
 
     mutating func set(_ node: NodeID, isOlder: Bool) {
         if isOlder { older.insert(node) } else { older.remove(node) }
@@ -70,6 +75,11 @@ struct Peers {
     /// What the membership says of a node; nil when it has not met it.
     func state(of node: NodeID) -> MemberState? { members.first { $0.identity.id == node }?.state }
 
-    /// Whether a node is alive and messages can be sent to it: work is only planned for such nodes.
-    func isAvailable(_ node: NodeID) -> Bool { node == own || isConnected(node) && state(of: node) == .alive }
+    /// Whether a node has withdrawn.
+    func isWithdrawn(_ node: NodeID) -> Bool { withdrawn.contains(node) }
+
+    /// Whether a node is alive, connected and not withdrawn: work is only planned for such nodes.
+    func isAvailable(_ node: NodeID) -> Bool {
+        node == own || isConnected(node) && state(of: node) == .alive && !isWithdrawn(node)
+    }
 }

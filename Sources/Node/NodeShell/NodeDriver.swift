@@ -27,6 +27,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     private var traffic = Traffic()
     private var clocks = PeerClocks()
     private var memberNews = MemberNews()
+    private var census = FeatureCensus()
     private var isDraining = false
     private var isStopped = false
 
@@ -89,6 +90,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         // Whoever was killed and is back at once was missed by nobody.
         observer.note(.info, "\(transport.identity.name) has started")
         hasRing = core.ring != nil
+        if let ignored = core.ring?.ignoredZone(of: transport.identity) { observer.note(.warning, ignored) }
         noteSeeds()
         core.handle(.member(MemberInfo(identity: transport.identity, state: .alive)), at: now)
         tick()
@@ -232,7 +234,8 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
             for output in outputs {
                 switch output {
                 case .send(let node, let request, let message):
-                    guard let connection = bulk[node] else { continue }
+                    guard let connection = bulk[node], connection.features.contains(message.type.requiredFeature)
+                    else { continue }
                     let client = request == .oneWay ? nil : core.client(of: request)
                     let trace = observer.sending(message, to: node, request, for: client)
                     connection.send(message, requestID: request, answer: false, trace: trace)
@@ -377,6 +380,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
             .info,
             "\(identity.name) (\(identity.id)) at \(identity.address), \(member.state), is removed from the members")
         clock.forget(identity.id)
+        census.forget(identity.id)
         memberNews.forget(identity.id)
         bulkLinks.removeValue(forKey: identity.id)?.stop()
         clocks.forget(identity.id)
@@ -439,6 +443,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
 
     func connectionOpened(_ connection: Connection) {
         traffic.opened(connection)
+        census.record(connection)
         if connection.purpose != .client { heardHost(connection.peerTime, of: connection.peer.id) }
         tryLinks(to: connection.peer)
         if connection.purpose == .bulk, !connection.features.contains(.rollback) {
@@ -505,6 +510,9 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         let request = frame.header.requestID
         switch frame.message {
         case .peersRequest: connection.send(.peers(peerReport), requestID: request, answer: true)
+        case .featuresRequest:
+            let report = census.report(of: transport.identity, connections: channels.values)
+            connection.send(.featureReport(report), requestID: request, answer: true)
         case .forgetMember(let order):
             connection.send(observer.audited(forget(order)), requestID: request, answer: true)
         case .reachRequest(let order):

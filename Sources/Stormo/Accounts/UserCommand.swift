@@ -150,7 +150,7 @@ extension ClientSession {
     func changeAccounts<Value: Sendable>(
         _ change: @escaping @Sendable (inout Accounts) throws(AccountError) -> Value
     ) async throws -> Value {
-        try await run { try await Accounts.change(in: $0, change) }
+        try await run { try await Accounts.changeInUpgradeOrder(in: $0, change) }
     }
 }
 

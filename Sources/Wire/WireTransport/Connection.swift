@@ -61,7 +61,9 @@ package final class Connection: @unchecked Sendable {
 
     /// Encodes a frame into the connection's buffer; `flush` sends it. Dropped when the connection is closed. The trace is
     /// left out when the other side does not know of traces.
-    package func send(_ message: Message, requestID: RequestID, answer: Bool, trace: TraceContext? = nil) {
+    package func send(
+        _ message: Message, requestID: RequestID, answer: Bool, trace: TraceContext? = nil, isBounded: Bool = false
+    ) {
         eventLoop.assertInEventLoop()
         guard isOpen else { return }
         let stamp = delegate.stamp()
@@ -69,7 +71,7 @@ package final class Connection: @unchecked Sendable {
         let start = encoder.output.count
         encoder.append(
             message, requestID: requestID, answer: answer, time: time, epoch: stamp.epoch,
-            trace: features.contains(.traceContext) ? trace : nil)
+            trace: features.contains(.traceContext) ? trace : nil, isBounded: isBounded)
         framesOut &+= 1
         if let observer = delegate.frameObserver {
             encoder.output.bytes.withUnsafeBytes { bytes in

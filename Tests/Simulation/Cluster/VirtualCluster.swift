@@ -197,6 +197,18 @@ package final class VirtualCluster {
         notice(b, .peerUp(virtualNodes[a].identity.id))
     }
 
+    /// Sets how long a node's syncs take from now on, the one under way included; nil restores the cluster's time.
+    package func setSync(of index: Int, toMs milliseconds: UInt64?) {
+        let virtual = virtualNodes[index]
+        virtual.syncMs = milliseconds.map { $0...$0 }
+        virtual.sync?.untilMs = nowMs + (milliseconds ?? 1)
+    }
+
+    /// Whether a node reports that it has withdrawn.
+    package func isWithdrawn(_ index: Int) -> Bool {
+        virtualNodes[index].node?.gauges.contains { $0.name == "withdrawn" && $0.value == 1 } ?? false
+    }
+
     /// A node's process stands still for a while.
     func pause(_ index: Int, forMs milliseconds: UInt64) {
         virtualNodes[index].pausedUntilMs = max(virtualNodes[index].pausedUntilMs, nowMs + milliseconds)
@@ -207,10 +219,11 @@ package final class VirtualCluster {
     /// Sends a client's request to a node; the answer comes under the client's number. `stampMs` is the time on the
     /// client's clock, `epoch` the ring that it knows.
     package func request(
-        _ client: Int, to index: Int, _ message: Message, stampMs: UInt64? = nil, epoch: Epoch = Epoch(1)
+        _ client: Int, to index: Int, _ message: Message, stampMs: UInt64? = nil, epoch: Epoch = Epoch(1),
+        flags: FrameHeader.Flags = []
     ) {
         let header = FrameHeader(
-            type: message.type, requestID: RequestID(UInt32(client)),
+            type: message.type, flags: flags, requestID: RequestID(UInt32(client)),
             time: HybridTime(milliseconds: stampMs ?? nowMs + Self.wallOffsetMs - 200), epoch: epoch)
         trace("c\(client) → n\(index + 1) \(text(message))")
         guard !chance(weather.clientLoss) else { return }
@@ -513,26 +526,6 @@ package final class VirtualCluster {
 
     /// Forgets the trace so far.
     package func clearTrace() { trace = [] }
-}
-
-/// A set of ordered pairs of nodes, by index.
-private struct NodePairs {
-    private var bits = [UInt64](repeating: 0, count: nodesMax)
-
-    static let nodesMax = 64
-
-    func contains(_ a: Int, _ b: Int) -> Bool { bits[a] & 1 << UInt64(b) != 0 }
-    mutating func insert(_ a: Int, _ b: Int) { bits[a] |= 1 << UInt64(b) }
-    mutating func remove(_ a: Int, _ b: Int) { bits[a] &= ~(1 << UInt64(b)) }
-
-    /// Removes both directions; says whether they were there.
-    mutating func remove(both a: Int, _ b: Int) -> Bool {
-        defer {
-            remove(a, b)
-            remove(b, a)
-        }
-        return contains(a, b)
-    }
 }
 
 /// What a network counted.

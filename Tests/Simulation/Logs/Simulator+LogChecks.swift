@@ -37,7 +37,7 @@ extension Simulator {
             + limits.partitions.inSyncTimeoutMs * 4 + 10_000
     }
 
-    private func insistOnPublishing(_ partition: Int) {
+    func insistOnPublishing(_ partition: Int) {
         let deadlineMs = cluster.nowMs + patienceMs
         while cluster.nowMs < deadlineMs {
             let index = logs.producers.count
@@ -93,10 +93,10 @@ extension Simulator {
     }
 
     /// Asks a node something outside of all histories.
-    func ask(_ node: Int, _ message: Message) -> Message? {
+    func ask(_ node: Int, _ message: Message, stampMs: UInt64? = nil) -> Message? {
         let index = logs.requests.count
         logs.requests.append(LogRequest(sender: .checker, node: node))
-        cluster.request(LogClients.numbers.lowerBound + index, to: node, message)
+        cluster.request(LogClients.numbers.lowerBound + index, to: node, message, stampMs: stampMs)
         cluster.run(forMs: scenario.limits.operationTimeoutMs + 100) { logs.checkerHeard[index] != nil }
         return logs.checkerHeard.removeValue(forKey: index)
     }

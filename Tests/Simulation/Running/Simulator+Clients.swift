@@ -65,10 +65,12 @@ extension Simulator {
                 number: number, client: client, kind: planned.kind, action: request.action, key: planned.key,
                 node: node, run: virtual.run, invoked: stamp(), sentMs: cluster.nowMs, ttlMs: request.ttlMs))
         let skewMs = client >= 0 ? clients[client].skewMs : 0
+        let ageMs = boundedStampAgeMs(of: planned)
+        let stampMs = UInt64(Int64(cluster.nowMs + VirtualCluster.wallOffsetMs) + skewMs) - (ageMs ?? 0)
+        if ageMs != nil { versionBounds[number] = HybridTime(milliseconds: stampMs + FrameHeader.versionBoundMs) }
         cluster.request(
-            Int(number), to: node, request.message,
-            stampMs: UInt64(Int64(cluster.nowMs + VirtualCluster.wallOffsetMs) + skewMs),
-            epoch: virtual.node?.ring?.epoch ?? .none)
+            Int(number), to: node, request.message, stampMs: stampMs, epoch: virtual.node?.ring?.epoch ?? .none,
+            flags: ageMs == nil ? [] : .bounded)
         return Int(number) - 1
     }
 

@@ -41,6 +41,7 @@ package final class Simulator: ClusterObserver {
     var clients: [SimulatedClient] = []
     var operations: [ClientOperation] = []
     var book = ValueBook()
+    var versionBounds: [RegisterModel.CellNumber: HybridTime] = [:]
     var leases = LeaseBook()
     var changes: [RingOrder] = []
     var logs = LogClients()
@@ -157,6 +158,7 @@ package final class Simulator: ClusterObserver {
         if failures.isEmpty { recoverAll() }
         if failures.isEmpty { recoverAllLogs() }
         if failures.isEmpty { lookAgain() }
+        if failures.isEmpty { serveBesideSlowDisks() }
         if failures.isEmpty { deleteOnFullDisks() }
     }
 
@@ -229,6 +231,7 @@ package final class Simulator: ClusterObserver {
         for index in invariants.indices {
             if let problem = invariants[index].check(event, in: cluster) { fail(invariants[index].name, problem) }
         }
+        if case .applied(_, .register(_, let state)) = event { checkVersionBound(of: state) }
         switch event {
         case .started(let index): applyDiskPlan(to: index)
         case .crashed(let index): nodeCrashed(index)

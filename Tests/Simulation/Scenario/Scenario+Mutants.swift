@@ -6,6 +6,9 @@ extension Scenario {
     package func suits(_ mutant: Mutant) -> Bool {
         switch mutant {
         case .node(.fastPathWithoutPromise): aim == .promisedPaths
+        case .node(.versionBoundIgnored), .node(.boundRefusedWithoutCommit): hasBoundedWrites
+        case .node(.slowDiskUnnoticed), .node(.withdrawsWithoutComparing), .node(.withdrawnPrimaryStays):
+            hasSlowDisksAtEnd
         case .node(.rollbackKeepsCollected): aim == .collection && kinds.contains(.rolledBackDisks)
         case .node(.leadsWithAnotherLog): isDense && logs?.faults.contains { $0.kind == .damage } == true
         case .node(.parkedRequestIgnoresEpoch): hasStalledReads && kinds.contains(where: \.changesRing)

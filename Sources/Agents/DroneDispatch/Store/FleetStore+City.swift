@@ -150,6 +150,7 @@ extension FleetStore {
             let city = try change((present?.city ?? defaultCity).with(rules: rules.airspace, atMs: nowMs()))
             let document = StoredCity(city, parts: try await storeAreas(city.publishedAreas, reusing: present))
             guard document != present?.document else { return city }
+            if !document.hasReleasedForm, present?.document.hasReleasedForm ?? true { try await require(.airspace) }
             guard try await replaceCity(present?.version ?? stored?.version, with: document) else { continue }
             if !document.isReadByRelease, present?.document.isReadByRelease == true {
                 logger.warning("processes of release 0.1.0 cannot read this airspace; upgrade any that still run")

@@ -57,6 +57,7 @@ extension FleetStore {
             else { throw .invalid(problems) }
             return try await repeated(first, in: city)
         }
+        if terms != DeliveryTerms() { try await require(.orderTerms) }
         guard let idempotencyKey else {
             return try await insert(makeDelivery(order.id, order.content, in: city), mayExist: false)
         }
@@ -74,6 +75,7 @@ extension FleetStore {
         let entrance = OrderEntrance(city: try await recentZones(), rules: rules, nowMs: nowMs())
         let problems = entrance.problems(of: DeliveryDemand(delivery), terms: delivery.terms)
         guard problems.isEmpty else { throw .invalid(problems) }
+        if delivery.terms != DeliveryTerms() { try await require(.orderTerms) }
         return try await insert(delivery, mayExist: true).delivery
     }
 

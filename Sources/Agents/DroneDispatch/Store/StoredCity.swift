@@ -62,6 +62,9 @@ package struct StoredCity: Codable, Sendable, Hashable {
         self = try StoredJSON.decode(Self.self, from: bytes, key: Self.key)
     }
 
+    /// Whether the document has the form of release 0.1.0, so that its processes lose nothing of it.
+    var hasReleasedForm: Bool { version == nil }
+
     /// Whether processes of release 0.1.0 accept the document.
     var isReadByRelease: Bool { noFly != nil }
 

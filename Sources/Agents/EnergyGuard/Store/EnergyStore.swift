@@ -45,6 +45,7 @@ package struct EnergyStore: Sendable {
     package func publish(_ readings: [Reading], isReplay: Bool = false, importRevision: String? = nil)
         async throws(ClientError)
     {
+        if !readings.allSatisfy(\.isComplete) { try await client.require(.partialReadings) }
         var records: [Record] = []
         records.reserveCapacity(readings.count)
         // When they were received: a meter's own clock may be wrong.
@@ -187,6 +188,7 @@ package struct EnergyStore: Sendable {
         guard let value = bytes(of: ThresholdsDocument(thresholds)) else {
             throw .refused(.invalid, "thresholds with a number that is not finite")
         }
+        if ThresholdsDocument(thresholds).hasAddedLimits { try await client.require(.addedLimits) }
         if case .none = condition { return try await client.put(EnergyKeys.thresholds, value) }
         return try await client.compareAndSet(EnergyKeys.thresholds, value, if: condition)
     }

@@ -20,13 +20,18 @@ package struct ThresholdsDocument: Equatable, Sendable, Encodable {
         case version, added
     }
 
+    /// Whether a limit is set that release 0.1.0 does not know.
+    var hasAddedLimits: Bool {
+        ([thresholds.standard] + thresholds.perFloor.values).contains { $0.added != FloorThresholds() }
+    }
+
     /// Writes the stored form.
     package func encode(to encoder: any Encoder) throws {
         let floors = thresholds.perFloor
         let released = BuildingJSON(thresholds.standard.released, floors.mapValues(\.released))
         try released.encode(to: encoder)
         let added = floors.mapValues(\.added).filter { $0.value != FloorThresholds() }
-        guard thresholds.standard.added != FloorThresholds() || !added.isEmpty else { return }
+        guard hasAddedLimits else { return }
         var container = encoder.container(keyedBy: CodingKeys.self)
         try container.encode(Self.version, forKey: .version)
         try container.encode(BuildingJSON(thresholds.standard.added, added), forKey: .added)

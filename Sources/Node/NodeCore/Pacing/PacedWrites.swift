@@ -15,7 +15,10 @@ extension RegisterCoordinator {
             operation.id, bytes: bytes, refuseAtMs: refuseAtMs, context.store.writePressure, nowMs: context.nowMs)
         {
         case .start: return true
-        case .wait: operation.phase = .pausing(untilMs: .max, .restart)
+        case .wait:
+            operation.phase = .pausing(untilMs: .max, .restart)
+            // It could pass its bound while it waits, and would then have to wait a second time.
+            if operation.versionBound != HybridTime(.max) { refusePastBound(operation, &context) }
         case .refuse(let cause):
             // It has had its turn on the key, which `finish` must pass on.
             operation.phase = .pausing(untilMs: .max, .restart)

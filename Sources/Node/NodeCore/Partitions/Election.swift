@@ -123,11 +123,11 @@ extension PartitionReplicas {
         -> Bool
     {
         guard configuration.inSync.contains(ownMember(partition, configuration, context)) else { return false }
-        guard !isLeaving else { return false }
+        guard !isLeaving, !context.isWithdrawn || successors(of: configuration, context).isEmpty else { return false }
         if configuration.primary == context.identity.id || follower.refusedEpoch == configuration.epoch {
             return context.store.acceptsDeletions
         }
-        guard context.isDead(configuration.primary) else {
+        guard context.cannotLead(configuration.primary) else {
             follower.leaderlessSinceMs = nil
             return false
         }
@@ -163,7 +163,7 @@ extension PartitionReplicas {
     mutating func callForPrimary(
         _ id: PartitionID, _ configuration: PartitionConfiguration, _ context: inout NodeContext
     ) {
-        let isDead = context.isDead(configuration.primary)
+        let isDead = context.cannotLead(configuration.primary)
         guard isDead || configuration.epoch == 0 else { return }
         for node in isDead ? successors(of: configuration, context) : [configuration.primary] {
             context.send(.reconfigured(Reconfigured(partition: id)), to: node)
@@ -175,6 +175,7 @@ extension PartitionReplicas {
         configuration.order.filter { node in
             node != configuration.primary && configuration.inSync.contains { $0.node == node }
                 && (node == context.identity.id || context.peers.state(of: node) == .alive)
+                && !context.peers.isWithdrawn(node)
         }
     }
 
@@ -312,6 +313,7 @@ extension PartitionReplicas {
         _ partition: Partition, _ configuration: PartitionConfiguration, version: Ballot, _ context: inout NodeContext
     ) {
         guard configuration.primary == context.identity.id, context.nowMs >= partition.nextResignMs,
+            !context.isWithdrawn,
             let successor = successor(of: context.identity.id, in: configuration, context)
         else { return }
         partition.nextResignMs = context.nowMs + limits.resignPauseMs

@@ -19,6 +19,14 @@ struct FollowerProgress {
     var announced: (highWatermark: Offset, firstOffset: Offset, sinceMs: UInt64) = (.max, 0, 0)
     /// Whether its heartbeats are suspended (`PartitionReplicas.mayRest`).
     var isResting = false
+    /// An end that was durable on the primary at a time, and that this follower has not acknowledged since.
+    private(set) var owed: (end: Offset, sinceMs: UInt64)?
+
+    /// Renews `owed` once it is acknowledged.
+    mutating func measureLag(behind durableEnd: Offset, nowMs: UInt64) {
+        guard owed.map({ acknowledged >= $0.end }) ?? true else { return }
+        owed = acknowledged < durableEnd ? (durableEnd, nowMs) : nil
+    }
 
     /// Whether it has not answered for `timeoutMs`, although it was asked.
     func isSilent(for timeoutMs: UInt64, nowMs: UInt64) -> Bool { !isResting && nowMs >= lastAnsweredMs + timeoutMs }

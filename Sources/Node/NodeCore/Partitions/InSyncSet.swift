@@ -14,13 +14,16 @@ extension PartitionReplicas {
             guard let follower = primary.followers.first(where: { $0.node == member.node }) else { continue }
             let isSilent = follower.isSilent(for: limits.inSyncTimeoutMs, nowMs: now)
             let isOther = follower.logID != member.logID && follower.logID != 0
-            if isSilent || isOther, configuration.inSync.count > fewest {
+            let isSlow =
+                context.peers.isWithdrawn(follower.node) || holdsUp(follower, primary, fewest: fewest, nowMs: now)
+            if isSilent || isOther || isSlow, configuration.inSync.count > fewest {
                 configuration.inSync.removeAll { $0 == member }
             }
         }
         for follower in primary.followers where follower.logID != 0 && !follower.isProbing {
             let member = LogMember(node: follower.node, logID: follower.logID)
             guard !configuration.inSync.contains(member),
+                !context.peers.isWithdrawn(follower.node) || configuration.inSync.count < fewest,
                 now < follower.lastAnsweredMs + limits.inSyncTimeoutMs,
                 follower.acknowledged >= primary.highWatermark || Mutation.joinsBelowWatermark.isOn,
                 follower.acknowledged >= primary.electionEnd || Mutation.joinsBelowElectionEnd.isOn,
@@ -35,6 +38,12 @@ extension PartitionReplicas {
             return restOnPreferred(partition, primary, &context)
         }
         propose(partition, primary, configuration, &context)
+    }
+
+    /// Whether a follower that answers has lacked records for too long which enough other members have.
+    private func holdsUp(_ follower: FollowerProgress, _ primary: Primary, fewest: Int, nowMs: UInt64) -> Bool {
+        guard let owed = follower.owed, nowMs >= owed.sinceMs + limits.inSyncLagMs else { return false }
+        return 1 + primary.configuration.inSync.count { primary.acknowledged(by: $0) >= owed.end } >= fewest
     }
 
     private mutating func propose(

@@ -182,6 +182,10 @@ extension PartitionReplicas {
 
     mutating func tickPrimary(_ partition: Partition, _ context: inout NodeContext) {
         guard let primary = partition.primary else { return }
+        // Naming a successor would need the disk. The followers elect one, because they know of the withdrawal.
+        if context.isWithdrawn, !readySuccessors(of: primary, context).isEmpty {
+            return stepDown(partition.id, because: "its disk is slow", &context)
+        }
         expireFetches(partition, primary, &context)
         expireProduces(primary, &context)
         for index in primary.followers.indices { tickFollower(partition, primary, index, &context) }
@@ -211,6 +215,7 @@ extension PartitionReplicas {
         _ partition: Partition, _ primary: Primary, _ index: Int, _ context: inout NodeContext
     ) {
         let now = context.nowMs
+        primary.followers[index].measureLag(behind: primary.durableEnd, nowMs: now)
         if primary.followers[index].isResting {
             let dueMs = Self.nextMultiple(of: limits.restHeartbeatMs, afterMs: primary.followers[index].lastSentMs)
             if now < dueMs, mayRest(primary.followers[index], of: partition, primary, context) { return }

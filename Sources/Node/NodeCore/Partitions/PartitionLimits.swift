@@ -3,6 +3,8 @@ extension CoreLimits {
     package struct Partitions: Sendable {
         /// A follower that has not acknowledged for this time, in milliseconds, leaves the in-sync set.
         package var inSyncTimeoutMs: UInt64 = 300
+        /// So does one that acknowledges, and lags behind the primary's disk by this time, in milliseconds.
+        var inSyncLagMs: UInt64 { 2 * inSyncTimeoutMs }
         /// How often a primary sends its high watermark to idle followers, in milliseconds.
         package var appendHeartbeatMs: UInt64 = 100
         /// A follower that has had everything for this time, in milliseconds, rests: the membership watches over it in place of the

@@ -185,7 +185,7 @@ struct PartitionReplicas {
         else { return }
         if let leader = follower.leader, leader != context.identity.id {
             let isSilent = context.nowMs >= follower.leaderHeardMs + context.limits.operationTimeoutMs
-            guard isSilent && !expectsSilence(follower, context) || context.isDead(leader) else { return }
+            guard isSilent && !expectsSilence(follower, context) || context.cannotLead(leader) else { return }
         }
         load(partition.id, &context)
     }

@@ -33,7 +33,7 @@ extension PartitionReplicas {
         }
         switch partition.role {
         case .primary(let primary):
-            guard primary.isResting, !partition.isDamaged, !isLeaving else { return nil }
+            guard primary.isResting, !partition.isDamaged, !isLeaving, !context.isWithdrawn else { return nil }
             return primary.fetches.reduce(min(nextMs, primary.nextReviewMs)) { min($0, $1.untilMs) }
         case .follower(let follower):
             let isReplica = follower.isReplica ?? (partition.log != nil)
@@ -84,7 +84,7 @@ extension Message {
     fileprivate var disturbed: Disturbed {
         switch self {
         case .readRequest, .writeRequest, .scanRequest, .watchRequest, .changedKeys, .ringRequest, .clusterRequest,
-            .describeTopics:
+            .describeTopics, .diskProbed:
             .none
         case .produce(let produce): .one(produce.partition)
         case .fetch(let fetch): .one(fetch.partition)

@@ -14,6 +14,7 @@ extension RegisterCoordinator {
             case .pausing(let until, let purpose) where context.nowMs >= until: resume(operation, purpose, &context)
             case .pausing(.max, _) where operation.versions.isEmpty:
                 // It waits for a ballot, which needs the disk; another node can do it now.
+                if sendElsewhereIfWithdrawn(operation, &context) { continue }
                 guard !context.store.acceptsDeletions, let reason = context.store.readOnlyReason else { continue }
                 finish(operation, .failed(.readOnly, "\(context.identity.name) takes no writes: \(reason)"), &context)
             case .reading where context.nowMs >= operation.roundStartedMs + limits.readHedgeMs:

@@ -10,9 +10,10 @@ extension RegisterCoordinator {
         operation.holders = 0
         let set = operation.replicaSet
         var targets: UInt64 = 0
+        let withdrawn = context.withdrawnReplicas(of: operation)
         if let own = set.nodes.firstIndex(of: context.identity.id) { targets = 1 << own }
         for (index, node) in set.nodes.enumerated()
-        where set.gains(by: index, over: targets) && context.peers.isConnected(node) {
+        where set.gains(by: index, over: targets) && context.peers.isConnected(node) && withdrawn & 1 << index == 0 {
             targets |= 1 << index
         }
         guard set.isQuorum(targets) else { return refuseUnreachable(operation, &context) }
@@ -28,7 +29,8 @@ extension RegisterCoordinator {
         let replicas = operation.replicas
         let chosen =
             isLocal || replicas.contains(context.identity.id)
-            ? context.identity.id : replicas.first { context.peers.isConnected($0) }
+            ? context.identity.id
+            : replicas.first(where: context.peers.isAvailable) ?? replicas.first(where: context.peers.isConnected)
         guard let chosen else { return refuseUnreachable(operation, &context) }
         operation.replicaSet = ReplicaSet([chosen], quorum: 1)
         ask(operation, readMessage(operation), targets: 1, &context)

@@ -23,7 +23,10 @@ struct RegisterCoordinator {
     }
 
     /// Begins an operation, or refuses it at once.
-    mutating func start(_ goal: Operation.Goal, key: Key, for requester: Requester, _ context: inout NodeContext) {
+    mutating func start(
+        _ goal: Operation.Goal, key: Key, for requester: Requester, versionBound: HybridTime? = nil,
+        _ context: inout NodeContext
+    ) {
         guard let ring = context.ring, !ring.members.isEmpty else {
             return give(
                 .failed(
@@ -55,6 +58,7 @@ struct RegisterCoordinator {
             id: operations.nextID(), key: key, goal: goal, requester: requester, set: set, startedMs: context.nowMs,
             deadlineMs: context.nowMs + (isTree ? context.limits.treeTimeoutMs : context.limits.operationTimeoutMs))
         operation.stampMs = context.stamp().milliseconds
+        if let versionBound { operation.versionBound = versionBound }
         operations.insert(operation)
         context.operationsInFlight = operations.count
         switch goal {
@@ -113,12 +117,13 @@ struct RegisterCoordinator {
     /// Sends the present round's message to more replicas.
     mutating func askMore(_ operation: Operation, _ message: Message, targets: UInt64, _ context: inout NodeContext) {
         let request = operations.requestID(of: operation)
+        let withdrawn = context.withdrawnReplicas(of: operation)
         for index in operation.replicas.indices where targets & 1 << index != 0 {
             let node = operation.replicas[index]
             operation.asked |= 1 << index
             if node == context.identity.id {
                 context.post(.ask(request, message))
-            } else if context.peers.isConnected(node) {
+            } else if context.peers.isConnected(node), withdrawn & 1 << index == 0 {
                 context.outputs.append(.send(node, request, message))
             } else {
                 // It was never sent, so no copy of it can be on its way.
@@ -266,6 +271,7 @@ struct RegisterCoordinator {
             return operation.takesHints ? keepAsHints(operation, &context) : refuseUnreachable(operation, &context)
         }
         guard let ballot = context.freshBallot() else { return ballotsHeld(operation, &context) }
+        guard !exceedsBound(ballot.time, of: operation) else { return refusePastBound(operation, &context) }
         guard case .write(let cell) = change.evaluate(current: nil, ballot: ballot, stampMs: operation.stampMs)
         else {
             return finish(operation, .failed(.internalError, "an overwrite has no condition to refuse"), &context)
@@ -274,7 +280,7 @@ struct RegisterCoordinator {
         propose(operation, cell, ballot: ballot, .ownWrite, &context)
     }
 
-    private mutating func propose(
+    mutating func propose(
         _ operation: Operation, _ cell: Cell, ballot: Ballot, _ commit: Operation.Commit, _ context: inout NodeContext
     ) {
         operation.phase = .accepting(commit)
@@ -363,6 +369,8 @@ struct RegisterCoordinator {
         }
         if Mutation.setComparesEpoch.isOn { compared = PartitionConfiguration.passed(compared, for: change) }
         switch change.evaluate(current: compared, ballot: operation.ballot, stampMs: operation.stampMs) {
+        case .write where exceedsBound(operation.ballot.time, of: operation):
+            refusePastBound(operation, over: newest, &context)
         case .write(let cell): propose(operation, cell, ballot: operation.ballot, .ownWrite, &context)
         case .refuse:
             counters.conditionsRefused += 1

@@ -50,6 +50,11 @@ struct ReplicaSet {
     /// The bits of all nodes; there may be as many as the word has.
     var all: UInt64 { Self.bits(nodes.count) }
 
+    /// The bits of the nodes that meet a condition.
+    func bits(_ isIncluded: (NodeID) -> Bool) -> UInt64 {
+        nodes.indices.reduce(0) { isIncluded(nodes[$1]) ? $0 | 1 << UInt64($1) : $0 }
+    }
+
     /// Whether these are enough.
     func isQuorum(_ bits: UInt64) -> Bool {
         if let zoneQuorums { return zoneQuorums.allSatisfy { $0.isMet(by: bits) } }

@@ -214,8 +214,8 @@ final class NodeObserver {
         pings.answered(by: node, Node.number(ofForeign: request), nowNs: SystemClock.monotonicNs)
     }
 
-    /// Whether a client waits for something that a tick delivers.
-    var needsTicks: Bool { taps.hasViewers || pings.isWaiting }
+    /// Whether a client waits for something that a tick delivers, or pauses are being measured.
+    var needsTicks: Bool { taps.hasViewers || pings.isWaiting || delays.isAlert }
 
     /// The event loop sleeps on purpose until its next tick.
     func expectTick(atMs: UInt64) { delays.expectTick(atMs: atMs) }

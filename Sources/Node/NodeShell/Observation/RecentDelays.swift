@@ -19,6 +19,10 @@ struct RecentDelays {
     private static let intervalMs: UInt64 = 1_000
     /// The shortest gap between two ticks that counts as a pause. The planned sleep of an idle node is no part of the gap.
     private static let pauseMsMin: UInt64 = 200
+    /// The part of the window in which a few pauses already count, in milliseconds.
+    private static let latestMs: UInt64 = 10_000
+    /// A tick that is this late may be the end of a pause that began while the node slept, in milliseconds.
+    private static let lateMsMin: UInt64 = 50
     /// A request above this bound of ``LatencyHistogram`` is slow, in microseconds.
     private static let slowUs: UInt64 = 1_000_000
 
@@ -31,6 +35,10 @@ struct RecentDelays {
     private var lastNoQuorum: UInt64 = 0
     private var lastLatencies = [LatencyHistogram](repeating: LatencyHistogram(), count: RequestKind.allCases.count)
 
+    /// Whether the node must tick at its full rate, because sleeping would hide further pauses.
+    private(set) var isAlert = false
+    private var alertUntilMs: UInt64 = 0
+
     /// Records when the next tick is planned.
     mutating func expectTick(atMs: UInt64) { lastTickMs = atMs - min(atMs, Ticker.intervalMs) }
 
@@ -40,6 +48,8 @@ struct RecentDelays {
             pauses += 1
             pausedMs += nowMs - lastTickMs
         }
+        if let lastTickMs, nowMs >= lastTickMs + Self.lateMsMin { alertUntilMs = nowMs + Self.latestMs / 2 }
+        isAlert = nowMs < alertUntilMs
         lastTickMs = nowMs
         return nowMs >= nextSampleMs
     }
@@ -74,6 +84,7 @@ struct RecentDelays {
         let values: [(name: String, value: UInt64?)] = [
             ("recent_pauses", paused.reduce(0) { $0 + $1.pauses }),
             ("recent_paused_ms", paused.reduce(0) { $0 + $1.pausedMs }),
+            ("recent_pauses_in_10s", paused.reduce(0) { nowMs < $1.endMs + Self.latestMs ? $0 + $1.pauses : $0 }),
             ("recent_pause_age_ms", age(paused)),
             ("recent_in_sync_changes", changed.reduce(0) { $0 + $1.inSyncChanges }),
             ("recent_in_sync_intervals", UInt64(changed.count)),

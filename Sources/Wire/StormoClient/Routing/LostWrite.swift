@@ -27,18 +27,21 @@ struct LostWrite {
     ///   - sentAt: the client's time right before it was sent.
     ///   - driftMaxMs: how far any two clocks may be apart, in milliseconds.
     init?(_ message: Message, sentAt: HybridTime, driftMaxMs: UInt64) {
-        guard case .writeRequest(let request) = message, request.consistency == .quorum else { return nil }
-        switch request.change {
-        case .put(_, _, .none), .delete(.none): break
-        default: return nil
-        }
+        guard let request = Self.overwrite(in: message) else { return nil }
         key = request.key
         change = request.change
         self.sentAt = sentAt
         self.driftMaxMs = driftMaxMs
     }
 
-    /// What a serial read that began when the node could do no more says.
+    /// The request in a message, if it is a plain overwrite by a majority.
+    static func overwrite(in message: Message) -> WriteRequest? {
+        guard case .writeRequest(let request) = message, request.consistency == .quorum, !request.change.isConditional
+        else { return nil }
+        return request
+    }
+
+    /// What a serial read says that began when the node could give the write no further version.
     func verdict(_ cell: Cell?) -> Verdict {
         guard let cell else { return again(.absent) }
         guard cell.version.time > sentAt else { return again(over: cell) }

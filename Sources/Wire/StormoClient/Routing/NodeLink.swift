@@ -20,6 +20,10 @@ final class NodeLink: ConnectionDelegate, @unchecked Sendable {
     var isSilent = false
     /// Whether the membership takes it for dead, suspect or gone.
     var isDoubted = false
+    /// Whether it has lately sent a request about a key elsewhere, as a withdrawn node does: others are preferred.
+    var isAvoided = false
+    /// Whether it has lately delayed a write beyond its bound. The next ones go without, so that they need not be sent twice.
+    var isPastBounds = false
     /// Whether its clock and this host's are known to agree: false until its first answer on a connection, and again once
     /// either side has refused the other's time.
     private(set) var isClockRight = false
@@ -120,11 +124,17 @@ final class NodeLink: ConnectionDelegate, @unchecked Sendable {
     var takesLargeWrite: Bool { !hasHeldWrites && requests.largeBytes < ClientLimits.largeBytesInFlightMax }
 
     /// Whether there is no reason to prefer another node.
-    var isGood: Bool { !isSilent && !isDoubted && isClockRight }
+    var isGood: Bool { !isSilent && !isDoubted && !isAvoided && isClockRight }
+
+    /// Whether overwrites are sent to it with a bound on their versions.
+    var takesBoundedWrites: Bool { !isPastBounds && connection?.features.contains(.boundedWrites) == true }
+
+    /// Lets the next request find out whether the node still refuses.
+    func forgetRefusals() { (isAvoided, isPastBounds) = (false, false) }
 
     /// Why the node is not asked something: it would end the connection over what it does not know.
     func refusal(of message: Message) -> ClientError? {
-        guard message.type.isObservation, connection?.features.contains(.observation) == false else { return nil }
+        guard connection?.features.contains(message.type.requiredFeature) == false else { return nil }
         return .refused(.invalid, "'\(name)' runs an older version, which does not know this")
     }
 

@@ -49,6 +49,10 @@ final class Operation: @unchecked Sendable {
     var inFlight = 0
     /// The client's time right before a write was sent last, where lost ones are looked for.
     var sentAt = HybridTime.zero
+    /// Whether it is a plain overwrite that no node has delayed beyond a bound yet.
+    var mayBeBounded: Bool
+    /// Whether the last attempt bounded the write's version.
+    var isBounded = false
     /// When it is tried again while it waits for a node.
     var retryAt = NIODeadline.uptimeNanoseconds(0)
     /// Rounds over all nodes that failed.
@@ -78,6 +82,7 @@ final class Operation: @unchecked Sendable {
         } else {
             largeBytes = 0
         }
+        mayBeBounded = safety == .once && LostWrite.overwrite(in: message) != nil
         deadline = .now() + .milliseconds(Int64(timeoutMs))
         self.timeoutMs = Int64(timeoutMs)
         self.attemptMs = Int64(attemptMs)

@@ -11,7 +11,8 @@ enum Refusal: Equatable {
     init(_ error: ErrorMessage, of safety: Safety, from name: String) {
         let detail = error.detail.isEmpty ? "node '\(name)' gave no detail" : error.detail
         switch error.code {
-        case .staleEpoch, .noRing, .notPrimary, .notReady, .readOnly, .draining, .recovering, .clockDrift, .tooOld:
+        case .staleEpoch, .noRing, .notPrimary, .notReady, .readOnly, .draining, .recovering, .clockDrift, .tooOld,
+            .boundPassed:
             // Certainly not taken. Where two clocks differ it is unknown whose is wrong: others are asked for their word.
             self = .again(.refused(error.code, detail))
         case .overloaded:

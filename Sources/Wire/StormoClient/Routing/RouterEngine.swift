@@ -82,6 +82,7 @@ final class RouterEngine: @unchecked Sendable {
         refreshTimer = eventLoop.scheduleRepeatedTask(initialDelay: interval, delay: interval) { [weak self] _ in
             guard let self else { return }
             if !isRefreshing { refresh() }
+            for link in links { link.forgetRefusals() }
             probeDoubtful()
             giveSpans()
         }
@@ -184,10 +185,14 @@ final class RouterEngine: @unchecked Sendable {
         operation.traced?.addAsked(link.name)
         operation.noteTried(node)
         operation.attemptDeadline = now + .milliseconds(operation.attemptMs)
-        if operation.isOnce, configuration.findsLostWrites { operation.sentAt = clock.now() }
+        if operation.isOnce, configuration.findsLostWrites {
+            operation.sentAt = clock.now()
+            operation.isBounded = operation.mayBeBounded && link.takesBoundedWrites
+        }
         operation.forwardedTo = target
         let message = target.map { .forward(Forward(operation.message, to: $0.id)) } ?? operation.message
-        connection.send(message, requestID: id, answer: false, trace: operation.traced?.context)
+        connection.send(
+            message, requestID: id, answer: false, trace: operation.traced?.context, isBounded: operation.isBounded)
         guard !link.isDirty else { return }
         link.isDirty = true
         dirty.append(link)
@@ -287,6 +292,11 @@ final class RouterEngine: @unchecked Sendable {
     private func refused(_ operation: Operation, _ error: ErrorMessage, by link: NodeLink) {
         if error.code == .staleEpoch || error.code == .notPrimary { refresh(from: link.nodeID) }
         if error.code == .draining { leave(link) }
+        if error.code == .notReady, case .key = operation.route { link.isAvoided = true }
+        if error.code == .boundPassed {
+            (operation.mayBeBounded, link.isPastBounds) = (false, true)
+            operation.forgetTried()
+        }
         if error.code == .clockDrift || error.code == .tooOld { counters.clockDrifts.count() }
         let refusal = Refusal(error, of: operation.safety, from: link.name)
         if case .outcomeUnknown = refusal.error { counters.outcomesUnknown.count() }

@@ -27,8 +27,10 @@ public struct FrameHeader: Hashable, Sendable {
         public static let compressed = Flags(rawValue: 2)
         /// A trace context stands before the body.
         public static let traced = Flags(rawValue: 4)
+        /// The write's version must not be later than ``FrameHeader/versionBound``.
+        public static let bounded = Flags(rawValue: 16)
         /// All bits that this version knows.
-        public static let known: Flags = [.answer, .compressed, .traced]
+        public static let known: Flags = [.answer, .compressed, .traced, .bounded]
     }
 
     /// What the body is.
@@ -54,6 +56,14 @@ public struct FrameHeader: Hashable, Sendable {
         self.time = time
         self.epoch = epoch
         self.trace = trace
+    }
+
+    /// How much later than its request the version of a bounded write may be, in milliseconds.
+    package static let versionBoundMs: UInt64 = 200
+
+    /// The latest time that the version of this write may have; nil without the flag `bounded`.
+    public var versionBound: HybridTime? {
+        flags.contains(.bounded) ? HybridTime(milliseconds: time.milliseconds + Self.versionBoundMs) : nil
     }
 }
 
@@ -85,10 +95,11 @@ public struct FrameEncoder: Sendable {
     /// that know it.
     public mutating func append(
         _ message: Message, requestID: RequestID, answer: Bool = false, time: HybridTime, epoch: Epoch,
-        trace: TraceContext? = nil
+        trace: TraceContext? = nil, isBounded: Bool = false
     ) {
         let start = output.count
         var flags: FrameHeader.Flags = answer ? .answer : []
+        if isBounded { flags.insert(.bounded) }
         output.zeros(FrameHeader.size + (trace == nil ? 0 : TraceContext.size))
         if trace != nil { flags.insert(.traced) }
         let bodyStart = output.count

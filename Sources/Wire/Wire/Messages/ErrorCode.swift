@@ -48,6 +48,11 @@ public enum ErrorCode: UInt16, Sendable, Hashable, CaseIterable {
     case recovering = 21
     /// The replica may lack records that were acknowledged: it becomes primary only when their loss is accepted.
     case notInSync = 22
+    /// A bounded write could not get a version within its bound; it was not done and never will be: send it again
+    /// without the bound.
+    case boundPassed = 23
+    /// A process of the cluster cannot read the format that would be written; nothing was done.
+    case upgradeRequired = 24
     /// The cluster has another name or id (handshake).
     case wrongCluster = 32
     /// No common protocol version (handshake).

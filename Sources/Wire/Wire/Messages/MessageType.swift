@@ -17,6 +17,8 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
     case stats = 19
     case peersRequest = 20
     case peers = 21
+    case featuresRequest = 22
+    case featureReport = 23
 
     // Keys, between client and coordinator.
     case readRequest = 32
@@ -77,6 +79,8 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
     case ringPlan = 103
     case forgetMember = 104
     case done = 105
+    case diskProbe = 106
+    case diskProbed = 107
 
     // Copies and comparisons between replicas.
     case rangeRequest = 112
@@ -113,10 +117,10 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
     public var bodyBytesMax: Int {
         switch self {
         // generated: bodies
-        case .clusterRequest, .statsRequest, .peersRequest, .offsetRequest, .offsetAnswer, .elected, .subscribed,
-            .reconfigured, .logQuery, .logState, .ringRequest, .rangesTransferred, .done, .repairRequest,
-            .repairStatus, .ping, .pong, .reachRequest, .aboutRequest, .eventsRequest, .historyRequest,
-            .countRequest, .traceRequest:
+        case .clusterRequest, .statsRequest, .peersRequest, .featuresRequest, .offsetRequest, .offsetAnswer,
+            .elected, .subscribed, .reconfigured, .logQuery, .logState, .ringRequest, .rangesTransferred, .done,
+            .diskProbe, .diskProbed, .repairRequest, .repairStatus, .ping, .pong, .reachRequest, .aboutRequest,
+            .eventsRequest, .historyRequest, .countRequest, .traceRequest:
             64
         case .hello, .challenge, .proof, .welcome, .error, .watchRequest, .electPrimary, .subscribe, .changeRing,
             .forgetMember, .rangeRequest, .treeRequest, .marks, .tapRequest:
@@ -127,10 +131,10 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
             .fetch, .alterTopic, .prepare, .promise, .refused, .replicaRead, .replicaScan, .appended,
             .bootstrapVote:
             1_052_672
-        case .clusterState, .stats, .peers, .readAnswer, .writeRequest, .writeAnswer, .scanAnswer, .watchAnswer,
-            .topics, .produce, .fetched, .forward, .accept, .accepted, .replicaState, .replicaPage,
-            .changedKeys, .append, .bootstrapRequest, .ringState, .ringPlan, .rangePage, .tree, .collect,
-            .collected, .reach, .about, .events, .history, .tapped, .counts, .spans:
+        case .clusterState, .stats, .peers, .featureReport, .readAnswer, .writeRequest, .writeAnswer,
+            .scanAnswer, .watchAnswer, .topics, .produce, .fetched, .forward, .accept, .accepted, .replicaState,
+            .replicaPage, .changedKeys, .append, .bootstrapRequest, .ringState, .ringPlan, .rangePage, .tree,
+            .collect, .collected, .reach, .about, .events, .history, .tapped, .counts, .spans:
             16_777_216
         // end of generated
         }
@@ -142,7 +146,7 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
         // generated: partners
         case .prepare, .accept, .replicaRead, .replicaScan, .subscribe, .changedKeys, .append, .appended,
             .reconfigured, .logQuery, .logState, .bootstrapRequest, .bootstrapVote, .ringRequest, .ringState,
-            .rangesTransferred, .rangeRequest, .treeRequest, .collect, .marks:
+            .rangesTransferred, .diskProbe, .diskProbed, .rangeRequest, .treeRequest, .collect, .marks:
             true
         default: false
         // end of generated

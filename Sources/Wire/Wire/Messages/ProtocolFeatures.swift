@@ -16,8 +16,17 @@ public struct ProtocolFeatures: OptionSet, Hashable, Sendable {
     public static let hosts = ProtocolFeatures(rawValue: 1 << 4)
     /// A node takes `forward`.
     public static let forwarding = ProtocolFeatures(rawValue: 1 << 7)
+    /// A `writeRequest` may carry the flag that bounds its version (frame.md).
+    public static let boundedWrites = ProtocolFeatures(rawValue: 1 << 10)
+    /// The messages `diskProbe` and `diskProbed` are known.
+    public static let diskProbes = ProtocolFeatures(rawValue: 1 << 11)
+    /// The messages `featuresRequest` and `featureReport` are known.
+    public static let featureReports = ProtocolFeatures(rawValue: 1 << 12)
     // end of generated
 
     /// What this program knows.
-    public static let known: ProtocolFeatures = [.traceContext, .observation, .rollback, .hosts, .forwarding]
+    public static let known: ProtocolFeatures = [
+        .traceContext, .observation, .rollback, .hosts, .forwarding,
+        .boundedWrites, .diskProbes, .featureReports,
+    ]
 }

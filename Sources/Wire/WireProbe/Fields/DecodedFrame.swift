@@ -188,7 +188,8 @@ extension FrameHeader.Flags {
     fileprivate var words: String {
         [
             contains(.answer) ? "answer" : nil, contains(.compressed) ? "compressed" : nil,
-            contains(.traced) ? "traced" : nil, Self.known.isSuperset(of: self) ? nil : "of another version",
+            contains(.traced) ? "traced" : nil, contains(.bounded) ? "bounded" : nil,
+            Self.known.isSuperset(of: self) ? nil : "of another version",
         ].compactMap(\.self).joined(separator: ", ")
     }
 }

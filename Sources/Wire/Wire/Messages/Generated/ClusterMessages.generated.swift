@@ -169,3 +169,62 @@ extension PeerReport {
         }
     }
 }
+
+/// The features of the answering node, of the members that it has met since its start, and of its connected
+/// clients.
+public struct FeatureReport: Hashable, Sendable {
+    /// Each once.
+    public var processes: [Process]
+
+    public init(processes: [Process]) {
+        self.processes = processes
+    }
+
+    func encode(into writer: inout ByteWriter) {
+        writer.list(processes) { $1.encode(into: &$0) }
+    }
+
+    init(from reader: inout ByteReader) throws(WireError) {
+        processes = try reader.list("processes", max: 65_536, minBytes: 21) { reader throws(WireError) in
+            try FeatureReport.Process(from: &reader)
+        }
+    }
+}
+
+extension FeatureReport {
+    /// A process, with the features that it shares with the answering node.
+    public struct Process: Hashable, Sendable {
+        public var role: Role
+        /// Its id; 0 for a process that holds no data.
+        public var id: NodeID
+        public var name: String
+        /// The address that it connects from, without the port; empty for a node.
+        public var host: String
+        /// The bits of the handshake.
+        public var features: UInt64
+
+        public init(role: Role, id: NodeID, name: String, host: String, features: UInt64) {
+            self.role = role
+            self.id = id
+            self.name = name
+            self.host = host
+            self.features = features
+        }
+
+        func encode(into writer: inout ByteWriter) {
+            writer.integer(role.rawValue)
+            writer.integer(id.rawValue)
+            writer.text(name)
+            writer.text(host)
+            writer.integer(features)
+        }
+
+        init(from reader: inout ByteReader) throws(WireError) {
+            role = try reader.raw("role", Role.self)
+            id = NodeID(try reader.integer("id"))
+            name = try reader.text("name", max: 255)
+            host = try reader.text("host", max: 255)
+            features = try reader.integer("features")
+        }
+    }
+}

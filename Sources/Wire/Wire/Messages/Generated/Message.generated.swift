@@ -24,6 +24,11 @@ public indirect enum Message: Hashable, Sendable {
     case peersRequest
     /// The other nodes as a node finds them: whether its requests reach them, and what time it is there.
     case peers(PeerReport)
+    /// Asks which features the node and its peers know.
+    case featuresRequest
+    /// The features of the answering node, of the members that it has met since its start, and of its connected
+    /// clients.
+    case featureReport(FeatureReport)
     /// Reads a key.
     case readRequest(ReadRequest)
     /// What a read found.
@@ -126,6 +131,10 @@ public indirect enum Message: Hashable, Sendable {
     case forgetMember(ForgetMember)
     /// The request was carried out.
     case done
+    /// One-way, from a node whose disk is slow: asks a peer to sync its journal and then send `diskProbed`.
+    case diskProbe(DiskProbe)
+    /// One-way: answers a `diskProbe` once the sender's journal is synced.
+    case diskProbed(DiskProbed)
     /// Asks for the registers of a range.
     case rangeRequest(RangeRequest)
     /// A page of a replica's registers with their promises.
@@ -192,6 +201,8 @@ public indirect enum Message: Hashable, Sendable {
         case .stats: .stats
         case .peersRequest: .peersRequest
         case .peers: .peers
+        case .featuresRequest: .featuresRequest
+        case .featureReport: .featureReport
         case .readRequest: .readRequest
         case .readAnswer: .readAnswer
         case .writeRequest: .writeRequest
@@ -242,6 +253,8 @@ public indirect enum Message: Hashable, Sendable {
         case .ringPlan: .ringPlan
         case .forgetMember: .forgetMember
         case .done: .done
+        case .diskProbe: .diskProbe
+        case .diskProbed: .diskProbed
         case .rangeRequest: .rangeRequest
         case .rangePage: .rangePage
         case .treeRequest: .treeRequest
@@ -283,6 +296,8 @@ public indirect enum Message: Hashable, Sendable {
         case .stats(let body): body.encode(into: &writer)
         case .peersRequest: break
         case .peers(let body): body.encode(into: &writer)
+        case .featuresRequest: break
+        case .featureReport(let body): body.encode(into: &writer)
         case .readRequest(let body): body.encode(into: &writer)
         case .readAnswer(let body): body.encode(into: &writer)
         case .writeRequest(let body): body.encode(into: &writer)
@@ -333,6 +348,8 @@ public indirect enum Message: Hashable, Sendable {
         case .ringPlan(let body): body.encode(into: &writer)
         case .forgetMember(let body): body.encode(into: &writer)
         case .done: break
+        case .diskProbe(let body): body.encode(into: &writer)
+        case .diskProbed(let body): body.encode(into: &writer)
         case .rangeRequest(let body): body.encode(into: &writer)
         case .rangePage(let body): body.encode(into: &writer)
         case .treeRequest(let body): body.encode(into: &writer)
@@ -374,6 +391,8 @@ public indirect enum Message: Hashable, Sendable {
         case .stats: self = .stats(try NodeStatistics(from: &reader))
         case .peersRequest: self = .peersRequest
         case .peers: self = .peers(try PeerReport(from: &reader))
+        case .featuresRequest: self = .featuresRequest
+        case .featureReport: self = .featureReport(try FeatureReport(from: &reader))
         case .readRequest: self = .readRequest(try ReadRequest(from: &reader))
         case .readAnswer: self = .readAnswer(try ReadAnswer(from: &reader))
         case .writeRequest: self = .writeRequest(try WriteRequest(from: &reader))
@@ -424,6 +443,8 @@ public indirect enum Message: Hashable, Sendable {
         case .ringPlan: self = .ringPlan(try RingPlan(from: &reader))
         case .forgetMember: self = .forgetMember(try ForgetMember(from: &reader))
         case .done: self = .done
+        case .diskProbe: self = .diskProbe(try DiskProbe(from: &reader))
+        case .diskProbed: self = .diskProbed(try DiskProbed(from: &reader))
         case .rangeRequest: self = .rangeRequest(try RangeRequest(from: &reader))
         case .rangePage: self = .rangePage(try RangePage(from: &reader))
         case .treeRequest: self = .treeRequest(try TreeRequest(from: &reader))

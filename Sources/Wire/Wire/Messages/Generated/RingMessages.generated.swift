@@ -238,3 +238,51 @@ public struct ForgetMember: Hashable, Sendable {
         node = try reader.text("node", max: 255)
     }
 }
+
+/// One-way, from a node whose disk is slow: asks a peer to sync its journal and then send `diskProbed`. Needs
+/// the feature `diskProbes`.
+public struct DiskProbe: Hashable, Sendable {
+    /// The sender's number for this probe; 0 asks for no sync.
+    public var round: UInt64
+    /// Whether the sender has withdrawn: its peers then lead its partitions and form quorums without it, for as
+    /// long as it repeats this.
+    public var isWithdrawn: Bool
+
+    public init(round: UInt64, isWithdrawn: Bool) {
+        self.round = round
+        self.isWithdrawn = isWithdrawn
+    }
+
+    func encode(into writer: inout ByteWriter) {
+        writer.integer(round)
+        writer.bool(isWithdrawn)
+    }
+
+    init(from reader: inout ByteReader) throws(WireError) {
+        round = try reader.integer("round")
+        isWithdrawn = try reader.bool("withdrawn")
+    }
+}
+
+/// One-way: answers a `diskProbe` once the sender's journal is synced.
+public struct DiskProbed: Hashable, Sendable {
+    /// That of the probe.
+    public var round: UInt64
+    /// How long the sender's last or current sync had taken when the probe arrived, in milliseconds.
+    public var syncMs: UInt32
+
+    public init(round: UInt64, syncMs: UInt32) {
+        self.round = round
+        self.syncMs = syncMs
+    }
+
+    func encode(into writer: inout ByteWriter) {
+        writer.integer(round)
+        writer.integer(syncMs)
+    }
+
+    init(from reader: inout ByteReader) throws(WireError) {
+        round = try reader.integer("round")
+        syncMs = try reader.integer("sync ms")
+    }
+}

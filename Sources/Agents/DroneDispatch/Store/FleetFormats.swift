@@ -1,0 +1,21 @@
+import ApplicationKit
+import StormoClient
+import Wire
+
+/// The fleet's data that release 0.1.0 misreads or drops.
+extension StoredFormat {
+    static let airspace = fleet("closures and published airspace")
+    static let orderTerms = fleet("orders with a reference, a priority or a time window")
+
+    private static func fleet(_ name: String) -> StoredFormat {
+        StoredFormat(
+            name, feature: .secondRelease, roles: [.gateway], agents: ["dispatcher", "drone-sim", "order-gen"])
+    }
+}
+
+extension FleetStore {
+    /// Throws while a process of the fleet is too old for the format.
+    func require(_ format: StoredFormat) async throws(FleetStoreError) {
+        do { try await cluster.require(format) } catch { throw .cluster(error) }
+    }
+}

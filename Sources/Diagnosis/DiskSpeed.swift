@@ -1,0 +1,49 @@
+import Settings
+import Wire
+
+/// Judges the speed of a node's disk by its latest syncs.
+struct DiskSpeed {
+    /// So many of the last ten seconds must have had slow syncs: a single stall is no finding.
+    private static let slowSecondsMin: UInt64 = 5
+    /// A sync that has lasted this long hangs, in milliseconds.
+    private static let hungMsMin: UInt64 = 2_000
+    /// Nodes of earlier releases only report totals since their start. Their average counts from this many syncs on.
+    private static let syncsMin: UInt64 = 100
+    /// The highest average that is not slow, in microseconds.
+    private static let averageUsMax: UInt64 = 50_000
+
+    private let statistics: NodeStatistics
+
+    init(_ statistics: NodeStatistics) { self.statistics = statistics }
+
+    /// The finding about the node of this name; nil if its disk is quick enough.
+    func problem(of node: String) -> Problem? {
+        let isWithdrawn = statistics["withdrawn"] == 1
+        guard let symptom = symptom ?? (isWithdrawn ? "is much slower than those of the other nodes" : nil) else {
+            return nil
+        }
+        let effect =
+            isWithdrawn ? "\(node) has withdrawn, and the other nodes serve in its place" : "every write waits for it"
+        return Problem(
+            .slowDisk, "the disk of \(node) \(symptom): \(effect)",
+            fix: "on \(node): iostat -x 5 and dmesg; move other work to another disk, or the data to an SSD")
+    }
+
+    private var symptom: String? {
+        // A disk that takes no writes is reported as such.
+        if let waitMs = statistics["sync_wait_ms"], waitMs >= Self.hungMsMin, statistics["storage_read_only"] != 1 {
+            return "has not finished a sync for \(Text.duration(ms: waitMs))"
+        }
+        return slowSyncMs.map { "takes \(Text.time(ms: $0)) for a sync" }
+    }
+
+    private var slowSyncMs: Double? {
+        if let seconds = statistics["recent_slow_sync_seconds"] {
+            return seconds >= Self.slowSecondsMin ? statistics["recent_slow_sync_ms"].map { Double($0) } : nil
+        }
+        guard let syncs = statistics["storage_journal_syncs_total"], syncs >= Self.syncsMin,
+            let totalUs = statistics["storage_journal_sync_us_total"], totalUs / syncs > Self.averageUsMax
+        else { return nil }
+        return Double(totalUs / syncs) / 1_000
+    }
+}

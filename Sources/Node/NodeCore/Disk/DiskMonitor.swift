@@ -1,0 +1,158 @@
+import Wire
+
+/// Withdraws a node whose disk hangs or is much slower than its peers', and brings it back.
+///
+/// A withdrawn node refuses clients and leads nothing. Its peers elect other primaries, and form quorums and in-sync sets without it.
+/// Nothing here needs the slow disk, and no safety rule depends on it: a wrong decision costs one failover.
+struct DiskMonitor {
+    /// A peer's last two answers to probes.
+    private struct Probed {
+        let node: NodeID
+        var atMs: UInt64
+        var tookMs: UInt64
+        var previousTookMs = UInt64.max
+    }
+
+    private let limits: CoreLimits.Disk
+    private var syncs = SyncTimes()
+    private var probed: [Probed] = []
+    private var nextProbeMs: UInt64 = 0
+    /// When each withdrawal ends unless it is renewed, this node's own included.
+    private var withdrawals: [(node: NodeID, untilMs: UInt64)] = []
+    private var withdrawalsTotal: UInt64 = 0
+
+    init(limits: CoreLimits.Disk) { self.limits = limits }
+
+    /// Whether `tick` has nothing to do.
+    var isIdle: Bool { syncs.waitMs == nil && withdrawals.isEmpty }
+
+    // MARK: The own disk
+
+    /// Starts timing a sync if an entry waits for one. Called after every input.
+    mutating func timePendingEntries(_ context: inout NodeContext) {
+        guard syncs.waitMs == nil, context.store.latest > context.gate.durable else { return }
+        syncs.begin(nowMs: context.nowMs)
+    }
+
+    /// Records that the disk has made progress.
+    mutating func synced(nowMs: UInt64) { syncs.end(nowMs: nowMs, slowMs: limits.slowMs) }
+
+    /// Compares the disk with the peers' while it is slow. Returns whether a node has withdrawn or returned.
+    mutating func tick(_ context: inout NodeContext) -> Bool {
+        syncs.advance(to: context.nowMs)
+        let (own, before) = (context.identity.id, context.peers.withdrawn)
+        let slowMs = slowSyncMs(context)
+        guard slowMs != nil || !withdrawals.isEmpty else { return false }
+        if let slowMs, areQuicker(than: slowMs, context) || Mutation.withdrawsWithoutComparing.isOn {
+            renewWithdrawal(of: own, untilMs: context.nowMs + limits.returnMs)
+        }
+        // A slow replica is better than none.
+        let isNeeded = before.contains(own) && !formQuorum(context) { context.peers.isAvailable($0) }
+        withdrawals.removeAll { $0.untilMs <= context.nowMs || $0.node == own && isNeeded }
+        context.peers.set(withdrawn: withdrawals.map(\.node))
+        let hasChanged = context.isWithdrawn != before.contains(own)
+        if hasChanged { reportChange(slowMs: slowMs ?? 0, &context) }
+        if hasChanged || context.nowMs >= nextProbeMs && (slowMs != nil || context.isWithdrawn) { probe(&context) }
+        return context.peers.withdrawn != before
+    }
+
+    /// How long syncs take, if that is too long. A disk that takes no writes has its own rules.
+    private func slowSyncMs(_ context: NodeContext) -> UInt64? {
+        let waitMs = syncs.waitMs ?? 0
+        var slowMs = waitMs >= limits.overdueMs ? waitMs : nil
+        if let last = syncs.last, syncs.slowStreak >= limits.slowSyncs, context.nowMs < last.atMs + limits.overdueMs {
+            slowMs = max(waitMs, last.tookMs)
+        }
+        return slowMs == nil || context.store.readOnlyReason != nil || Mutation.slowDiskUnnoticed.isOn ? nil : slowMs
+    }
+
+    /// Whether peers that have answered two probes quickly form a quorum for every key. One answer could follow a stall that all shared.
+    private func areQuicker(than slowMs: UInt64, _ context: NodeContext) -> Bool {
+        formQuorum(context) { node in
+            context.peers.isAvailable(node)
+                && probed.contains {
+                    $0.node == node && context.nowMs < $0.atMs + limits.overdueMs
+                        && max($0.tookMs, $0.previousTookMs) <= slowMs / limits.ratio
+                }
+        }
+    }
+
+    private func formQuorum(_ context: NodeContext, peers isCounted: (NodeID) -> Bool) -> Bool {
+        guard let ring = context.ring else { return false }
+        let members = ReplicaSet(allOf: ring)
+        return members.isQuorum(members.bits { $0 != context.identity.id && isCounted($0) })
+    }
+
+    private mutating func probe(_ context: inout NodeContext) {
+        nextProbeMs = context.nowMs + limits.probeIntervalMs
+        // A withdrawn node gets no writes, and still has to find out when its disk is back.
+        if context.isWithdrawn, syncs.waitMs == nil { writeProbeEntry(context) }
+        // The round is the time, from which the answer's delay follows.
+        let probe = DiskProbe(round: context.nowMs, isWithdrawn: context.isWithdrawn)
+        for node in context.peers.connected where node != context.identity.id {
+            context.send(.diskProbe(probe), to: node)
+        }
+    }
+
+    private mutating func reportChange(slowMs: UInt64, _ context: inout NodeContext) {
+        let name = context.identity.name
+        guard context.isWithdrawn else { return context.note(.info, "\(name) serves clients again") }
+        withdrawalsTotal += 1
+        context.note(
+            .error,
+            "\(name) withdraws: a sync of its journal takes \(slowMs) ms or more, far longer than on the other nodes. They serve its clients and partitions until its disk recovers"
+        )
+    }
+
+    // MARK: The peers' disks
+
+    /// Records whether a peer has withdrawn, and answers once this node's disk has shown its speed.
+    mutating func receive(_ probe: DiskProbe, from node: NodeID, _ context: inout NodeContext) {
+        if probe.isWithdrawn {
+            renewWithdrawal(of: node, untilMs: context.nowMs + limits.announcementMs)
+        } else {
+            withdrawals.removeAll { $0.node == node }
+        }
+        context.peers.set(withdrawn: withdrawals.map(\.node))
+        let waitMs = syncs.waitMs ?? 0
+        // Answers would pile up behind an overdue sync.
+        guard probe.round != 0, waitMs < limits.overdueMs, context.store.readOnlyReason == nil else { return }
+        let lastMs = syncs.last.flatMap { context.nowMs < $0.atMs + SyncTimes.windowMs ? $0.tookMs : nil } ?? 0
+        // A disk that is known to be slow is not tried again: slow nodes would keep each other writing.
+        if syncs.waitMs == nil, lastMs < limits.slowMs { writeProbeEntry(context) }
+        let answer = DiskProbed(round: probe.round, syncMs: UInt32(clamping: max(waitMs, lastMs)))
+        context.send(.diskProbed(answer), to: node, after: context.store.latest)
+    }
+
+    /// Records a peer's answer to a probe.
+    mutating func receive(_ answer: DiskProbed, from node: NodeID, nowMs: UInt64) {
+        guard answer.round <= nowMs else { return }
+        var latest = Probed(node: node, atMs: nowMs, tookMs: max(nowMs - answer.round, UInt64(answer.syncMs)))
+        probed.removeAll { nowMs >= $0.atMs + limits.overdueMs }
+        if let index = probed.firstIndex(where: { $0.node == node }) {
+            latest.previousTookMs = probed.remove(at: index).tookMs
+        }
+        probed.append(latest)
+    }
+
+    private mutating func renewWithdrawal(of node: NodeID, untilMs: UInt64) {
+        if let index = withdrawals.firstIndex(where: { $0.node == node }) {
+            withdrawals[index].untilMs = untilMs
+        } else {
+            withdrawals.append((node, untilMs))
+        }
+    }
+
+    /// Makes the journal sync without changing anything.
+    private func writeProbeEntry(_ context: NodeContext) {
+        _ = context.store.apply(.fact(.peers, context.store.fact(.peers) ?? []))
+    }
+
+    /// The state of the disk, as statistics.
+    func gauges(_ context: NodeContext) -> [NodeStatistics.Item] {
+        syncs.gauges(nowMs: context.nowMs) + [
+            .init(name: "withdrawn", value: context.isWithdrawn ? 1 : 0),
+            .init(name: "withdrawals_total", value: withdrawalsTotal),
+        ]
+    }
+}

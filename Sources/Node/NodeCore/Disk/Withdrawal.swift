@@ -1,0 +1,43 @@
+import Wire
+
+/// What the other parts of a node do about the withdrawals that `DiskMonitor` records.
+extension NodeContext {
+    /// Whether this node has withdrawn.
+    var isWithdrawn: Bool { peers.isWithdrawn(identity.id) }
+
+    /// Why a withdrawn node sends a client elsewhere.
+    var withdrawalReason: String { "\(identity.name) has withdrawn because its disk is slow: ask another node" }
+
+    /// Whether other replicas should take over a node's partitions.
+    func cannotLead(_ node: NodeID) -> Bool {
+        peers.isWithdrawn(node) && !Mutation.withdrawnPrimaryStays.isOn || isDead(node)
+    }
+
+    /// The replicas that a round of an operation leaves out: the withdrawn ones, if the others that are connected suffice.
+    func withdrawnReplicas(of operation: Operation) -> UInt64 {
+        guard !peers.withdrawn.isEmpty else { return 0 }
+        if case .fanningOut = operation.phase { return 0 }
+        let withdrawn = operation.replicaSet.bits(peers.isWithdrawn)
+        return operation.isEnough(operation.replicaSet.bits(peers.isConnected) & ~withdrawn) ? withdrawn : 0
+    }
+}
+
+extension Message {
+    /// Whether a client's request would wait for the disk of the node that it is sent to, and any other node can serve it.
+    var isRefusedWhenWithdrawn: Bool {
+        switch self {
+        case .readRequest(let read): read.consistency != .local
+        case .writeRequest, .scanRequest, .watchRequest, .createTopic, .alterTopic, .deleteTopic, .changeRing: true
+        default: false
+        }
+    }
+}
+
+extension RegisterCoordinator {
+    /// Ends a client's operation that waits for this node's slow disk and has proposed nothing. Returns whether it did.
+    mutating func sendElsewhereIfWithdrawn(_ operation: Operation, _ context: inout NodeContext) -> Bool {
+        guard context.isWithdrawn, case .client = operation.requester, operation.versions.isEmpty else { return false }
+        finish(operation, .failed(.notReady, context.withdrawalReason), &context)
+        return true
+    }
+}

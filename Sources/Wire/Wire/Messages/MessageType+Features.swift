@@ -1,0 +1,10 @@
+extension MessageType {
+    /// The feature without which a peer would close the connection over this message; empty for most.
+    package var requiredFeature: ProtocolFeatures {
+        switch self {
+        case .diskProbe, .diskProbed: .diskProbes
+        case .featuresRequest, .featureReport: .featureReports
+        default: isObservation ? .observation : []
+        }
+    }
+}
