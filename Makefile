@@ -16,7 +16,7 @@ METER ?=
 THRESHOLDS ?= deploy/sample-data/thresholds.json
 # Random histories that `make sim` looks at.
 SEEDS ?= 1000
-# How long `make fuzz` runs each target, and which: frames messages batches captures json csv zones.
+# How long `make fuzz` runs each target, and which: frames messages batches captures json csv zones dates workbooks calendars nem12 dsmr.
 FUZZ_SECONDS ?= 600
 FUZZ_TARGETS ?=
 # How often `make measure` kills each thing that it kills.

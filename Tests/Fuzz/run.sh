@@ -11,10 +11,11 @@ cd "$(dirname "$0")/../.."
 seconds=${1:?usage: Tests/Fuzz/run.sh SECONDS [TARGET...]}
 shift
 targets=("$@")
-[ $# -gt 0 ] || targets=(frames messages batches captures json csv zones)
+[ $# -gt 0 ] || targets=(frames messages batches captures json csv zones dates workbooks calendars nem12 dsmr)
 out=${STORMO_FUZZ_DIR:-.build/fuzz}
 flags=(-O -wmo -gline-tables-only -swift-version 6 -package-name stormo -parse-as-library -enable-testing
-  -enable-upcoming-feature InternalImportsByDefault "-sanitize=fuzzer,address" -I "$out" -I Sources/Wire/CLZ4)
+  -enable-upcoming-feature InternalImportsByDefault "-sanitize=fuzzer,address" -I "$out" -I Sources/Wire/CLZ4
+  -I Sources/CExpat -I Sources/CMinizip)
 objects=()
 
 # compile MODULE "IMPORTED MODULES" SOURCES...: compiles a module if a source or an imported module is newer than it.
@@ -37,8 +38,17 @@ compile JSON "" Sources/JSON
 compile CSV "" Sources/CSV
 compile WireProbe "Wire JSON" Sources/Wire/WireProbe/{Capture,Fields}
 compile TimeZones Wire Sources/TimeZones
-compile Fuzz "Wire Membership JSON CSV WireProbe TimeZones" Tests/Fuzz
-swiftc -use-ld=lld -sanitize=fuzzer,address -o "$out/stormo-fuzz" "${objects[@]}" -llz4 -lFoundationEssentials
+compile Tables "Wire JSON CSV" Sources/Tables
+compile Settings Wire Sources/Settings
+energy=Sources/Agents/EnergyGuard
+compile EnergyGuardRules "Wire JSON TimeZones" $energy/Rules
+# Of these two modules only the parsers are compiled, because the rest needs SwiftNIO.
+compile ApplicationKit TimeZones Sources/Agents/ApplicationKit/ZoneFile.swift
+compile EnergyGuard "Tables Settings EnergyGuardRules ApplicationKit" $energy/Import $energy/Store/EnergyTime.swift \
+  $energy/Calendar/{CalendarEvent,CalendarFile,DateList,ICalendar,Recurrence}.swift \
+  $energy/Devices/{Payloads,DeviceState.swift,DeviceValues.swift,MeterCapture.swift,MeterMessage.swift}
+compile Fuzz "Wire Membership JSON CSV WireProbe TimeZones Tables EnergyGuard" Tests/Fuzz
+swiftc -use-ld=lld -sanitize=fuzzer,address -o "$out/stormo-fuzz" "${objects[@]}" -llz4 -lexpat -lminizip -lz -lFoundationEssentials
 python3 Tests/Fuzz/seeds.py "$out/corpus"
 [ "$seconds" -gt 0 ] || exit 0
 

@@ -3,15 +3,18 @@
 They come from the protocol's vectors and the sample data, or are generated here.
 """
 
+import io
 import json
 import struct
 import sys
+import zipfile
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 VECTORS = ROOT / "proto-spec/vectors"
 SAMPLES = ROOT / "deploy/sample-data"
+LAYOUTS = ROOT / "Tests/MeterFiles/layouts"
 
 
 def vectors(*names: str) -> list[bytes]:
@@ -98,6 +101,66 @@ def zones() -> Iterator[bytes]:
         yield version1 + version2 + f"\n{rule}\n".encode()
 
 
+def dates() -> Iterator[bytes]:
+    yield b"2026-11-16T08:15:00.250+01:00\n2026-11-16 00:00-01:00\n202611160815\n2026-11"
+    yield b"Mo, 16.11.26 08.15\n03/04/2026\n04/04/2026\n11/16/2026 8:15 PM\n16 nov 2026"
+    yield b"24:00\n08:15-08:30\n2:00 - 4:00 PM\n08:15 CET"
+    yield struct.pack(">d", 46342.34375)
+
+
+def workbooks() -> Iterator[bytes]:
+    kinds = "http://schemas.openxmlformats.org/officeDocument/2006/relationships"
+    header = '<row r="1"><c r="A1" t="s"><v>0</v></c><c r="B1" t="inlineStr"><is><t>Energy kWh</t></is></c></row>'
+    rows = "".join(f'<row><c s="1"><v>{46342 + n / 4}</v></c><c s="2"><v>{100 + n}</v></c></row>' for n in range(4))
+    links = "".join(f'<Relationship Id="{n}" Type="/{n}" Target="{n}.xml"/>' for n in ("sheet", "sharedStrings", "styles"))
+    formats = '<numFmts><numFmt numFmtId="164" formatCode="0.0 &quot;kWh&quot;"/></numFmts>'
+    parts = {
+        "xl/workbook.xml": f'<workbook xmlns:r="{kinds}"><workbookPr date1904="0"/><sheet name="a" r:id="sheet"/></workbook>',
+        "xl/_rels/workbook.xml.rels": f"<Relationships>{links}</Relationships>",
+        "xl/sheet.xml": f'<worksheet><sheetData>{header}{rows}</sheetData><mergeCell ref="C2:C3"/></worksheet>',
+        "xl/sharedStrings.xml": "<sst><si><t>Time</t></si></sst>",
+        "xl/styles.xml": f'<styleSheet>{formats}<cellXfs><xf/><xf numFmtId="22"/><xf numFmtId="164"/></cellXfs></styleSheet>',
+    }
+    yield "".join(f"{path}\0{content}\0" for path, content in parts.items()).encode()
+    file = io.BytesIO()
+    with zipfile.ZipFile(file, "w") as archive:
+        for path, content in parts.items():
+            archive.writestr(zipfile.ZipInfo(path), content, zipfile.ZIP_DEFLATED)
+    yield file.getvalue()
+    yield (LAYOUTS / "date-and-time-cells.xlsx").read_bytes()
+
+
+def calendars() -> Iterator[bytes]:
+    for lines in (
+        ["DTSTART;VALUE=DATE:20261225", "DTEND;VALUE=DATE:20261227", "RRULE:FREQ=YEARLY;COUNT=3", "EXDATE;VALUE=DATE:20271225"],
+        ["DTSTART:20260101T000000Z", "DURATION:P1DT0H", "RRULE:FREQ=MONTHLY;BYDAY=-1MO,2TU;BYSETPOS=1;UNTIL=20270101"],
+        ["DTSTART;TZID=Europe/Rome:20260105T000000", "DURATION:P1W", "RRULE:FREQ=WEEKLY;INTERVAL=9;WKST=SU;COUNT=4"],
+        ["DTSTART:20260301", "RRULE:FREQ=DAILY;BYMONTH=3;BYMONTHDAY=-1;BYYEARDAY=90;COUNT=1", "RDATE:20260501,20260602"],
+        ["DTSTART:20260815", "RECURRENCE-ID:20260814", "STATUS:CONFIRMED"],
+    ):
+        event = ["BEGIN:VEVENT", "UID:a", "SUMMARY:Closed\\, all", " day", *lines, "END:VEVENT"]
+        yield "\r\n".join(["BEGIN:VCALENDAR", "VERSION:2.0", *event, "END:VCALENDAR", ""]).encode()
+    yield b"2026-12-24 - 2026-12-26 Christmas\n31.12.2026\n"
+    yield b'["2026-12-25", {"date": "2026-12-26", "name": "a"}]'
+
+
+def nem12() -> Iterator[bytes]:
+    yield (LAYOUTS / "au-nem12-four-channels.csv").read_bytes()
+    days = "".join(f"300,2026011{day},{'1.5,' * 24}{quality},,,,\n" for day, quality in enumerate("AVN"))
+    yield f"100,NEM12,202601150900,A,B\n200,6000000001,E1,1,E1,N1,01,KWH,60,\n{days}400,1,24,S14,,\n900\n".encode()
+
+
+def dsmr() -> Iterator[bytes]:
+    lines = ["/XMX5", "", "0-0:1.0.0(261116081500W)", "1-0:1.8.1(000123.456*kWh)", "1-0:1.8.2(000012.000*kWh)"]
+    lines += ["1-0:2.8.1(000001.000*kWh)", "1-0:2.8.2(000000.000*kWh)", "1-0:1.7.0(01.193*kW)", "1-0:2.7.0(00.000*kW)"]
+    lines += ["1-0:32.7.0(230.1*V)", "1-0:31.7.0(005*A)", "!"]
+    yield b"dsmr/raw\n" + "\r\n".join(lines).encode()
+    fields = {"electricity_delivered_1": "123.4", "electricity_delivered_2": "12", "electricity_currently_delivered": "1.1"}
+    yield b"dsmr/json\n" + json.dumps({"timestamp": "2026-11-16T08:15:00Z", **fields}).encode()
+    yield b"p1/all\n" + json.dumps({"power_delivered": [{"value": 1193, "unit": "W"}], "voltage_l1": 230}).encode()
+    yield "".join(f"2026-11-16T08:1{n}:00Z dsmr/reading/{name} {value}\n" for n in (0, 5) for name, value in fields.items()).encode()
+
+
 TARGETS: dict[str, Callable[[], Iterator[bytes]]] = {
     "frames": frames,
     "messages": messages,
@@ -106,6 +169,11 @@ TARGETS: dict[str, Callable[[], Iterator[bytes]]] = {
     "json": json_texts,
     "csv": tables,
     "zones": zones,
+    "dates": dates,
+    "workbooks": workbooks,
+    "calendars": calendars,
+    "nem12": nem12,
+    "dsmr": dsmr,
 }
 
 
