@@ -68,6 +68,7 @@ package enum NodeMetrics {
         "watches": "Key prefixes that the node watches for clients.",
         "watch_subscriptions": "Key prefixes of which the node reports changes to others.",
         "watch_events_total": "Changes of keys reported to clients.",
+        "expired_values_swept_total": "Expired values that were freed early because the disk was full.",
         "tombstones_dropped_total": "Deleted keys that were forgotten, since all replicas know.",
         "ring_epoch": "Number of the ring in force.",
         "ring_joint": "1 while the ring changes.",

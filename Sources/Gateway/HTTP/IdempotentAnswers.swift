@@ -43,7 +43,14 @@ struct IdempotentAnswers: Sendable {
                 request: Hex.fixed(XXH64.hash(request)), claim: Hex.fixed(UInt64.random(in: 0 ... .max)),
                 untilMs: SystemClock.wallMs + Self.claimMs, number: earlier?.number ?? .random(in: 1 ... .max),
                 since: earlier?.since)
-            switch try await self.claim(register, claim, if: condition) {
+            let claimed: IdempotencyClaim
+            do { claimed = try await self.claim(register, claim, if: condition) } catch {
+                guard try await goesOnUnrecorded(call, register, after: error) else { throw error }
+                var call = call
+                (call.idempotencyNumber, call.unfinishedSince) = (XXH64.hash(register.bytes + request) | 1, .zero)
+                return try await carryOut(call)
+            }
+            switch claimed {
             case .first(let version):
                 var call = call
                 (call.idempotencyNumber, call.unfinishedSince) = (claim.number, claim.since)
@@ -57,6 +64,14 @@ struct IdempotentAnswers: Sendable {
             }
         }
         throw Problem.overloaded("requests with this Idempotency-Key are being refused one after the other")
+    }
+
+    /// Whether a request is carried out although full disks refuse its claim. That holds for acquiring a lock, because the lock
+    /// itself names its request, so a repetition with the same number takes it over.
+    private func goesOnUnrecorded(_ call: Call, _ register: Key, after error: any Error) async throws -> Bool {
+        guard case .refused(.readOnly, _)? = error as? ClientError, call.record.route?.path == LockRoutes.acquirePath
+        else { return false }
+        return try await client.get(register) == nil
     }
 
     /// Notes for which call a key is used whose handler knows itself what it has made for it: no other call may use the key.

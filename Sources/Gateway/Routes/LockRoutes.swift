@@ -5,6 +5,8 @@ import Wire
 
 /// Locks: leases with fencing tokens. The token releases a lock, so only the request that acquires it is told the token.
 struct LockRoutes {
+    static let acquirePath = "/lock/acquire"
+
     let services: GatewayServices
 
     /// The longest wait of one request, in ms. Proxies commonly end a request that is silent for longer.
@@ -13,7 +15,7 @@ struct LockRoutes {
     var routes: [Route] {
         let (named, changed) = (Resources.query(.read, .lock, "name"), Resources.body(.write, .lock, "name"))
         return [
-            Route(.post, "/lock/acquire", .operator, Operation.acquireLock.quick, touches: changed, acquire),
+            Route(.post, Self.acquirePath, .operator, Operation.acquireLock.quick, touches: changed, acquire),
             Route(.post, "/lock/renew", .operator, Operation.renewLock.quick, touches: changed, renew),
             Route(.post, "/lock/release", .operator, Operation.releaseLock.quick, touches: changed, release),
             Route(.get, "/lock", .client, Operation.readLock.quick, touches: named, read),

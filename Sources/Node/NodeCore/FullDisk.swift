@@ -1,10 +1,13 @@
 import Wire
 
-/// What a node with a full disk still writes: deletions, and the little that they depend on. Without these a cluster whose
-/// disks are all full could never free them.
+/// What a node with a full disk still writes: deletions and the little that they depend on, without which a cluster whose disks
+/// are all full could never free them, and the registers of `CoordinationAllowance`.
 extension NodeStore {
     /// Whether the disk is full and the store takes only deletions.
     var acceptsOnlyDeletions: Bool { readOnlyReason != nil && acceptsDeletions }
+
+    /// Whether tombstones may be collected.
+    var acceptsCollection: Bool { readOnlyReason == nil || acceptsDeletions && !Mutation.fullDiskKeepsTombstones.isOn }
 
     /// Whether a register may go from one state to another while the store is read-only.
     func acceptsWhenFull(_ key: Key, from old: RegisterState, to new: RegisterState) -> Bool {
@@ -36,10 +39,11 @@ extension NodeStore {
 extension RegisterCoordinator {
     /// Why a client's write is refused at once; nil when it may run. Full replicas promise, for the sake of deletions, and then
     /// refuse the value, which would leave the client with an unknown outcome.
-    func fullDiskRefusal(of goal: Operation.Goal, for requester: Requester, _ context: NodeContext) -> OperationResult?
+    func fullDiskRefusal(of goal: Operation.Goal, key: Key, for requester: Requester, _ context: NodeContext)
+        -> OperationResult?
     {
         guard case .write(let change, _) = goal, case .client = requester, let reason = context.store.readOnlyReason,
-            context.store.acceptsDeletions
+            context.store.acceptsDeletions, !CoordinationAllowance.covers(key, in: context.store)
         else { return nil }
         switch change {
         case .delete, .release: return nil

@@ -78,6 +78,14 @@ package enum Mutation: String, CaseIterable, Sendable {
     case failedReadIsEmpty
     /// A replica with a full disk refuses deletions too.
     case fullDiskRefusesDeletions
+    /// A node with a full disk refuses changes of locks, queues and consumer groups.
+    case fullDiskRefusesCoordination
+    /// A node with a full disk does not free expired values.
+    case fullDiskKeepsExpired
+    /// A node with a full disk does not collect tombstones.
+    case fullDiskKeepsTombstones
+    /// The sweep frees the newest value of a key because one replica's older value has expired.
+    case sweepFreesLiveValues
     /// A request that waited for the disk is served although the ring epoch has changed meanwhile.
     case parkedRequestIgnoresEpoch
     /// A request that waited for the disk is served although it has become too old meanwhile.

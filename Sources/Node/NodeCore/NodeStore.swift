@@ -76,6 +76,9 @@ package protocol NodeStore: AnyObject {
     /// Whether the writes that free space are taken, and the small ones that they depend on. A store that lacks only space takes
     /// them from its reserve while it is read-only.
     var acceptsDeletions: Bool { get }
+
+    /// Whether changes of locks, queues and consumer groups are taken. On a full disk they stop before deletions do.
+    var acceptsCoordination: Bool { get }
 }
 
 /// Which batch of a log is looked for.

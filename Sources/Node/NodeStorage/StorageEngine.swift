@@ -45,6 +45,8 @@ package final class StorageEngine: NodeStore {
     private var journalledBytes = 0
     // The same of all memtables since the start.
     private var appliedBytes: UInt64 = 0
+    // `appliedBytes` when the disk last had room or a memtable was handed on.
+    private var relievedBytes: UInt64 = 0
     private var pace = FlushPace()
     // How full the active memtable and its journal segment may become.
     private var share = 1.0
@@ -222,10 +224,14 @@ package final class StorageEngine: NodeStore {
 
     private var mayFreeze: Bool { frozen.count < configuration.memtablesWaitingMax }
 
+    // Overwrites fill the journal without growing the memtable, and a full disk has no room for more segments.
+    private var hasFilledJournalShare: Bool { appliedBytes - relievedBytes > UInt64(reserve.bytes / 8) }
+
     private func measureSpace() {
         nextMeasuredBytes = journalledBytes + max(space.floorBytes / 16, 16 << 10)
         guard let freeBytes = reserve.freeBytes else { return }
-        if space.isTooLarge(flushBytes: active.flushBytes, freeBytes: freeBytes) {
+        if !health.isFull { relievedBytes = appliedBytes }
+        if space.isTooLarge(flushBytes: active.flushBytes, freeBytes: freeBytes) || hasFilledJournalShare {
             if mayFreeze { freeze() } else { background.hurry(nextFullness: 1) }
         }
         let wasLow = space.isLow
@@ -233,7 +239,7 @@ package final class StorageEngine: NodeStore {
             freeBytes: freeBytes, reusableBytes: Int(counters.sqliteFreeBytes.value),
             flushBytes: frozen.reduce(active.flushBytes) { $0 + $1.flushBytes })
         guard space.isLow != wasLow else { return }
-        let reason = "the disk is full: too little is free in \(configuration.directory) for anything but deletions"
+        let reason = "the disk is full: too little is free in \(configuration.directory) for new data"
         health.report(.space, space.isLow ? StorageHealth.Fault(reason: reason, isFull: true) : nil)
     }
 
@@ -289,6 +295,11 @@ package final class StorageEngine: NodeStore {
         guard readOnlyReason != nil else { return true }
         return health.allowsDeletions(awaitsSegment: journal.awaitsSegment)
             && preview.waitingBytes(journalledBytes: journalledBytes) <= reserve.bytes / 8
+    }
+
+    /// See `NodeStore`. While a flush is held up, the rest of the journal is left to deletions.
+    package var acceptsCoordination: Bool {
+        readOnlyReason == nil || acceptsDeletions && (mayFreeze || !hasFilledJournalShare)
     }
 
     /// What of the database was found damaged while it was read or written, and where: not the state of one key that is
@@ -360,6 +371,7 @@ package final class StorageEngine: NodeStore {
         nextMeasuredBytes = 0
         active = Memtable(generation: active.generation + 1)
         journalledBytes = 0
+        relievedBytes = appliedBytes
         share = .random(in: configuration.memtableShares)
     }
 

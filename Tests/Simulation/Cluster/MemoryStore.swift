@@ -76,6 +76,8 @@ package final class MemoryStore: NodeStore {
     package var hasReserve = false
     /// See `NodeStore`.
     package var acceptsDeletions: Bool { readOnlyReason == nil || hasReserve }
+    /// See `NodeStore`.
+    package var acceptsCoordination: Bool { acceptsDeletions }
     /// Registers whose rows fail their checksum, when a test makes it so, until they are written again; a crash that loses
     /// the new row brings the damage back.
     package var damaged: Set<Key> {

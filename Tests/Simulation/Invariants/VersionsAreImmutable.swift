@@ -1,7 +1,8 @@
 import NodeCore
 import Wire
 
-/// A version stands for one cell of one key, wherever it is accepted, and never under a ballot below itself.
+/// A version stands for one cell of one key, wherever it is accepted, and never under a ballot below itself. A value may
+/// become its own tombstone, but only under a ballot from after its expiry.
 struct VersionsAreImmutable: Invariant {
     let name = "versions"
 
@@ -19,6 +20,13 @@ struct VersionsAreImmutable: Invariant {
             return nil
         }
         guard known.key != key || known.cell != cell else { return nil }
+        var expired = known.cell
+        expired.content = .tombstone
+        if known.key == key, cell == expired, let expiryMs = cell.expiryMs,
+            state.accepted?.ballot.time.milliseconds ?? 0 >= expiryMs
+        {
+            return nil
+        }
         return
             "version \(Trace.ballot(cell.version)) of \(known.key) is \(Trace.cell(known.cell)), and n\(node + 1) accepts it as \(Trace.cell(cell)) of \(key)"
     }

@@ -160,6 +160,7 @@ package final class Simulator: ClusterObserver {
         if failures.isEmpty { lookAgain() }
         if failures.isEmpty { serveBesideSlowDisks() }
         if failures.isEmpty { deleteOnFullDisks() }
+        if failures.isEmpty { workOnFullDisks() }
     }
 
     // MARK: What every part uses

@@ -16,6 +16,9 @@ extension Scenario {
         case .node(.expiryListedDespitePromise):
             [OperationKind.putExpiring, .list].allSatisfy { kind in clients.joined().contains { $0.kind == kind } }
         case .node(.scanSkipsSharedZone): zones == 2 && clients.joined().contains { $0.kind == .list }
+        case .node(.fullDiskRefusesCoordination), .node(.fullDiskKeepsExpired), .node(.sweepFreesLiveValues):
+            DiskPlan(seed: seed).endsFull
+        case .node(.fullDiskKeepsTombstones): DiskPlan(seed: seed).endsFull && hasShortGrace
         default: true
         }
     }

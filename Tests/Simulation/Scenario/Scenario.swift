@@ -64,6 +64,8 @@ package struct Scenario: Sendable {
         }
         // Reads fail for moments only.
         limits.repair.hintUnreadablePauseMs = limits.repair.hintRetryPauseMs
+        // The values of scenarios have a few bytes.
+        limits.repair.sweepValueBytesMin = 1
         drawIdleness()
         drawZones()
         drawFaults()

@@ -22,6 +22,7 @@ enum ParkedStep {
         case retention(PartitionID)
         case compaction
         case clearing
+        case expirySweep
         case hints
         case requestedTrees
         case ownTree

@@ -39,6 +39,8 @@ enum Requester {
     case repairKey(UInt64)
     /// All replicas' word on cells that could be dropped.
     case repairCollect(UInt64)
+    /// A serial read that also frees the value if it has expired.
+    case expirySweep
     /// A damaged register that is repaired under a ballot.
     case recover(Key, Ballot)
     /// Nobody.

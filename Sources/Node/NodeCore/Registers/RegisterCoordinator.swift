@@ -44,7 +44,7 @@ struct RegisterCoordinator {
                 ),
                 to: requester, &context)
         }
-        if let refusal = fullDiskRefusal(of: goal, for: requester, context) {
+        if let refusal = fullDiskRefusal(of: goal, key: key, for: requester, context) {
             return give(refusal, to: requester, &context)
         }
         let set: ReplicaSet
@@ -336,6 +336,7 @@ struct RegisterCoordinator {
         case .read:
             guard var newest else { return finish(operation, .read(nil), &context) }
             let ballot = operation.ballot
+            if case .expirySweep = operation.requester { newest = newest.swept(under: ballot, context.limits) }
             if Mutation.reacceptChangesVersion.isOn { newest.version = ballot }
             propose(
                 operation, newest, ballot: ballot, .then(.read(AcceptedCell(ballot: ballot, cell: newest))), &context)

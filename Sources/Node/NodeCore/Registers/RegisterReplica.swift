@@ -19,10 +19,12 @@ struct RegisterReplica {
     var stateLoss: StateLoss?
     /// The ranges that it was a replica of then, with their other replicas.
     var rebuild = RangeTransfer()
+    private var coordination: CoordinationAllowance
 
     /// The replica over what the store has found on disk.
     init(_ context: inout NodeContext) {
         limits = context.limits.replica
+        coordination = CoordinationAllowance(growthBytesMax: limits.fullDiskGrowthBytesMax)
         promiseFloor = PromiseFloor(recovered: context.store.fact(.promiseFloor))
         detectStateLoss(&context)
         if context.ring != nil { beginTransfer(&context) }
@@ -158,7 +160,11 @@ struct RegisterReplica {
             if Mutation.duplicateBeforeDurable.isOn, case .accepted = decision.reply { return (decision.reply, nil) }
             return (decision.reply, context.gate.needed(for: key))
         }
-        if let reason = context.store.readOnlyReason, !context.store.acceptsWhenFull(key, from: previous, to: state) {
+        // The allowance is asked first, so that it also counts what a released lock frees.
+        if let reason = context.store.readOnlyReason,
+            !coordination.spend(on: key, from: previous, to: state, in: context.store),
+            !context.store.acceptsWhenFull(key, from: previous, to: state)
+        {
             return (
                 .error(ErrorMessage(code: .readOnly, detail: "\(context.identity.name) takes no writes: \(reason)")),
                 nil
@@ -216,6 +222,7 @@ extension RegisterReplica {
 
     /// Time has passed.
     mutating func tick(_ context: inout NodeContext) {
+        if context.store.readOnlyReason == nil { coordination.reset() }
         tickTransfer(&context)
         tickSubscriptions(&context)
         tickDamaged(&context)

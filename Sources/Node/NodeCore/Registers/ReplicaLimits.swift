@@ -20,6 +20,8 @@ extension CoreLimits {
         package var clearFirstKeysPerTick = 500
         /// Prefixes under which one replica reports its changes to other nodes.
         package var subscriptionsMax = 4_096
+        /// Bytes by which the registers of locks, queues and groups may grow on a full disk: an eighth of the default reserve.
+        package var fullDiskGrowthBytesMax = 2 << 20
 
         /// The defaults of the configuration reference.
         package init() {}

@@ -131,11 +131,13 @@ struct AntiEntropy {
     var comparison: RangeComparison
     var trees = TreeServer()
     var pace: RepairPace
+    var sweep: ExpirySweep
 
     /// `seed` spreads the first comparisons of a cluster's nodes.
     init(_ context: NodeContext, seed: UInt64) {
         limits = context.limits.repair
         pace = RepairPace(limits)
+        sweep = ExpirySweep(limits: limits)
         comparison = RangeComparison(startedMs: context.nowMs, intervalMs: limits.repairIntervalMs, seed: seed)
     }
 
@@ -155,6 +157,10 @@ struct AntiEntropy {
     }
 
     mutating func tickComparison(_ context: inout NodeContext) {
+        if context.store.acceptsOnlyDeletions {
+            let pauseMs = max(limits.fullDiskRepairPauseMs, 4 * comparison.status.elapsedMs)
+            comparison.nextMs = min(comparison.nextMs, context.nowMs + pauseMs)
+        }
         if !comparison.status.isRunning, limits.repairIntervalMs > 0, context.nowMs >= comparison.nextMs,
             context.ring?.next == nil, context.ring?.member(context.identity.id) != nil
         {
@@ -188,7 +194,7 @@ struct AntiEntropy {
     /// Goes on as far as it can for now. Not while the ring changes: owners of now and of then are copying.
     mutating func advanceComparison(_ context: inout NodeContext) {
         while comparison.status.isRunning, let ring = context.ring, ring.next == nil, context.isReplicaReady,
-            context.nowMs >= comparison.resumeMs, context.store.readOnlyReason == nil,
+            context.nowMs >= comparison.resumeMs, context.store.acceptsCollection,
             context.store.backlogBytes < context.limits.backlogBytesMax / 2, advanceOnce(&context)
         {}
     }
@@ -492,8 +498,12 @@ struct AntiEntropy {
             if states[0].accepted == nil { noteCompared(1, &context) }
             let ballots = states.map { $0.accepted?.ballot ?? .zero }
             let newest = states.compactMap(\.accepted).max { $0.ballot < $1.ballot }
-            if let newest, ballots.contains(where: { $0 != newest.ballot }) {
+            guard let newest, ballots.contains(where: { $0 != newest.ballot }) else { continue }
+            if context.store.readOnlyReason == nil || newest.cell.content == .tombstone {
                 comparison.unsettled.append((key, newest))
+            } else {
+                // A full disk takes no value, so the range stays unrepaired.
+                comparison.failed.formUnion(fetch.peers)
             }
         }
         if merged.hasMore {
@@ -547,15 +557,17 @@ extension AntiEntropy {
         tickHints(&context)
         tickTrees(&context)
         tickComparison(&context)
+        sweep.advance(&context)
     }
 
     /// Whether it has no hints and no comparison to work on.
     var isIdle: Bool {
         hints.countedTo == nil && hints.targets.isEmpty && trees.jobs.isEmpty && !comparison.status.isRunning
+            && sweep.isIdle
     }
 
     /// Register operations in flight that no client waits for.
-    var operationsInFlight: Int { hints.inFlight + comparison.inFlight }
+    var operationsInFlight: Int { hints.inFlight + comparison.inFlight + sweep.inFlight }
 
     /// What is still to be repaired.
     func gauges(_ context: NodeContext) -> [NodeStatistics.Item] {
@@ -566,6 +578,7 @@ extension AntiEntropy {
             .init(name: "hints_pending", value: UInt64(statistics.pending)),
             .init(name: "hints_bytes", value: UInt64(statistics.bytes)),
             .init(name: "hints_oldest_ms", value: statistics.oldestMs),
+            .init(name: "expired_values_swept_total", value: sweep.sweptCount),
             .init(name: "repair_running", value: status.isRunning ? 1 : 0),
             .init(name: "repair_ranges_left", value: UInt64(left)),
             .init(name: "repair_trees_building", value: UInt64(trees.jobs.count)),

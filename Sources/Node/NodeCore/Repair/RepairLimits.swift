@@ -55,6 +55,17 @@ extension CoreLimits {
         package var treeJobsMax = 16
         /// Tombstones and expired cells that all replicas are asked about at a time: each is a read from disk.
         package var collectKeys = 128
+        /// The shortest pause between two comparisons on a full disk, in milliseconds: they collect old tombstones.
+        package var fullDiskRepairPauseMs: UInt64 = 10_000
+        /// Bytes of the smallest expired value that a full disk frees early. A smaller one takes hardly more than its tombstone,
+        /// and freeing it would begin its grace period again.
+        package var sweepValueBytesMin = 128
+        /// Bytes of expired values that are freed at a time, beside the last one.
+        package var sweepBytesInFlight = 64 << 10
+        /// The shortest pause between two sweeps for expired values, in milliseconds. A longer sweep rests as long as it took.
+        package var sweepPauseMs: UInt64 = 2_000
+        /// How long a sweep rests after a key has failed, in milliseconds.
+        package var sweepRetryPauseMs: UInt64 = 100
 
         /// The defaults of the configuration reference.
         package init() {}

@@ -37,7 +37,7 @@ extension RegisterReplica {
 
     private func mayCollect(_ key: Key, _ context: NodeContext) -> Bool {
         guard let ring = context.ring, ring.next == nil, stateLoss == nil, !damaged.holds(key), !key.isLocal,
-            context.store.readOnlyReason == nil,
+            context.store.acceptsCollection,
             context.store.backlogBytes < context.limits.backlogBytesMax
         else { return false }
         return context.isReplicaReady && ring.replicas(of: key.token).contains(context.identity.id)

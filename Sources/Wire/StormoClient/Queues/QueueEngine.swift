@@ -179,10 +179,11 @@ actor QueueEngine {
             drainedTicket: lanes.reduce(verifiedTicket) { min($0, $1.drainedTicket) }, timeoutMs: patienceMs)
         let laneFailure = lanes.first { $0.failure != nil }?.failure
         waiters.removeAll { waiter in
-            let dueMs = waiter.dueMs(sweep) ?? .max
+            let dueMs = waiter.dueMs(sweep)
             guard dueMs > nowMs else {
                 // An empty list would claim that there is no message, which is not known while a partition fails.
-                let failure = waiter.messages.isEmpty ? waiter.failure ?? laneFailure : nil
+                let late = waiter.isInRound ? ClientError.overloaded("queue '\(name)' was not changed in time") : nil
+                let failure = waiter.messages.isEmpty ? waiter.failure ?? laneFailure ?? late : nil
                 waiter.resume(with: failure.map { .failure(.cluster($0)) } ?? .success(waiter.messages))
                 return true
             }

@@ -79,9 +79,13 @@ final class QueueWaiter {
         self.bytes -= bytes
     }
 
-    /// Returns when the receive is due to return unless something happens before; nil while it has a round under way.
-    func dueMs(_ sweep: Sweep) -> UInt64? {
-        guard rounds == 0 else { return nil }
+    /// Whether a round that has messages for this waiter is under way.
+    var isInRound: Bool { rounds > 0 }
+
+    /// Returns when the receive is due to return unless something happens before. Rounds that fail in turn on several partitions
+    /// must not hold it for ever; the engine releases the messages of a round that ends later.
+    func dueMs(_ sweep: Sweep) -> UInt64 {
+        guard !isInRound else { return deadlineMs + sweep.timeoutMs }
         let isSwept = ticket <= sweep.drainedTicket
         if count > 0 { return isSwept || !hasRoom ? 0 : gatherEndMs }
         return isSwept ? deadlineMs : deadlineMs + sweep.timeoutMs

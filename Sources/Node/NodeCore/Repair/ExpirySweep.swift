@@ -1,0 +1,106 @@
+import DequeModule
+import Wire
+
+/// Frees expired values once the disk is full, instead of keeping them for the grace period.
+///
+/// A pass walks this node's registers and starts a serial read of each expired one. That read proposes the value's tombstone
+/// (`Cell.swept`), so a majority decides, and a replica with a stale copy or a wrong clock cannot free a live value.
+struct ExpirySweep {
+    private struct Pass {
+        /// Whether it leaves out the keys whose first replica is another node, so that full nodes do not compete for a key.
+        let isOwnOnly: Bool
+        let beganMs: UInt64
+        var after: Key?
+        var hasMore = true
+        var found: Deque<(key: Key, bytes: Int)> = []
+    }
+
+    private let limits: CoreLimits.Repair
+    private var pass: Pass?
+    private var resumeMs: UInt64 = 0
+    private(set) var inFlight = 0
+    /// Expired values whose read has succeeded.
+    private(set) var sweptCount: UInt64 = 0
+
+    init(limits: CoreLimits.Repair) { self.limits = limits }
+
+    var isIdle: Bool { pass == nil }
+
+    /// Begins a pass if the disk is full, and goes on with it. A pass runs to its end although the disk has room meanwhile.
+    mutating func advance(_ context: inout NodeContext) {
+        guard inFlight == 0, context.nowMs >= resumeMs else { return }
+        if pass == nil, context.store.acceptsOnlyDeletions, !Mutation.fullDiskKeepsExpired.isOn {
+            pass = Pass(isOwnOnly: true, beganMs: context.nowMs)
+        }
+        guard pass != nil, let ring = context.ring, ring.next == nil, context.isReplicaReady,
+            context.store.acceptsDeletions, context.hasRoomForBackgroundWork
+        else { return }
+        if pass?.found.isEmpty == true { readPage(ring, &context) }
+        startGroup(&context)
+    }
+
+    /// Takes the result of one key's read. A key that failed is left to the next pass.
+    mutating func finishKey(_ result: OperationResult, _ context: inout NodeContext) {
+        inFlight -= 1
+        if case .read = result { sweptCount += 1 } else { resumeMs = context.nowMs + limits.sweepRetryPauseMs }
+        if pass?.found.isEmpty == false { advance(&context) }
+    }
+
+    private mutating func readPage(_ ring: Ring, _ context: inout NodeContext) {
+        guard var pass else { return }
+        guard pass.hasMore else { return end(pass, nowMs: context.nowMs) }
+        let query = RegisterQuery(
+            .tokens(.all, after: pass.after), limit: limits.repairKeysPerTick, bytesMax: limits.repairSliceBytes,
+            readMsMax: limits.repairIdleSliceMs)
+        guard context.isLoaded(.registers(query), orPark: .job(.expirySweep)) else { return }
+        let page: RegisterPage
+        do throws(StoreError) { page = try context.store.registers(query) } catch {
+            context.counters.storeErrors += 1
+            _ = context.noticeDamage(error)
+            return end(pass, nowMs: context.nowMs)
+        }
+        for item in page.items {
+            guard let cell = item.state.accepted?.cell, cell.isLongExpired(atMs: context.wallMs, context.limits),
+                cell.contentBytes >= limits.sweepValueBytesMin,
+                !pass.isOwnOnly || ring.replicas(of: item.key.token).first == context.identity.id
+            else { continue }
+            pass.found.append((item.key, cell.contentBytes))
+        }
+        (pass.after, pass.hasMore) = (page.items.last?.key, page.hasMore)
+        self.pass = pass
+    }
+
+    /// A promise journals the value once more, so a group is small beside the disk's reserve.
+    private mutating func startGroup(_ context: inout NodeContext) {
+        var bytes = 0
+        while inFlight < limits.repairKeysInFlight, bytes < limits.sweepBytesInFlight,
+            let next = pass?.found.popFirst()
+        {
+            inFlight += 1
+            bytes += next.bytes
+            context.start(.read(.serial), key: next.key, for: .expirySweep)
+        }
+    }
+
+    private mutating func end(_ ended: Pass, nowMs: UInt64) {
+        pass = ended.isOwnOnly ? Pass(isOwnOnly: false, beganMs: ended.beganMs) : nil
+        if pass == nil { resumeMs = nowMs + max(limits.sweepPauseMs, nowMs - ended.beganMs) }
+    }
+}
+
+extension Cell {
+    /// Whether it is a value that has expired by every clock that the cluster tolerates.
+    fileprivate func isLongExpired(atMs nowMs: UInt64, _ limits: CoreLimits) -> Bool {
+        guard case .value = content, let expiryMs else { return false }
+        return expiryMs + 2 * limits.clockDriftMaxMs <= nowMs
+    }
+
+    /// What the sweep proposes for the newest cell under a promised ballot: the tombstone that clients see of an expired value
+    /// already, with the same version, or else the cell itself.
+    func swept(under ballot: Ballot, _ limits: CoreLimits) -> Cell {
+        guard isLongExpired(atMs: ballot.time.milliseconds, limits) || Mutation.sweepFreesLiveValues.isOn else {
+            return self
+        }
+        return Cell(version: version, base: base, content: .tombstone, expiryMs: expiryMs)
+    }
+}
