@@ -14,6 +14,7 @@ package struct GatewayContext: Sendable {
     package let waits: ClientSlots
     let metrics = GatewayMetrics()
     let watchers: ClientSlots
+    let memory: GatewayMemory
     /// Set when the gateway shuts down and takes no new work.
     let draining = StreamEnd()
 
@@ -29,6 +30,7 @@ package struct GatewayContext: Sendable {
         watchers = ClientSlots("watches", capacity: limits.watchersMax, clientPercent: limits.clientSharePercent) {
             [metrics] in metrics.count(.watchersRefused)
         }
+        memory = GatewayMemory(limits) { [metrics] in metrics.count(.memoryRefusals) }
         waits = ClientSlots(
             "waiting requests", capacity: limits.requestsInFlightMax, clientPercent: limits.clientSharePercent
         ) { [metrics] in metrics.count(.requestsShed) }

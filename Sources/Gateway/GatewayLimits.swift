@@ -9,6 +9,14 @@ package struct GatewayLimits: Sendable, Hashable {
     package var valueTextBytesMax = 8 << 20
     /// Requests in progress whose body is over `bodyBytesMax`; further ones get 503.
     package var largeBodiesMax = 16
+    /// Memory for the bodies of requests in progress, in bytes. See ``GatewayMemory``.
+    package var bodyMemoryBytes = 256 << 20
+    /// Memory for the pages that listings and reads of many keys or records collect, in bytes.
+    package var pageMemoryBytes = 128 << 20
+    /// Memory for responses and events that their clients have not read yet, in bytes.
+    package var responseMemoryBytes = 192 << 20
+    /// How long a request waits for its share of memory, in ms.
+    package var memoryWaitMs: UInt64 = 2_000
     /// Bytes of a body that the thread of its connection may read and parse itself; larger ones would hold up others.
     package var quickBodyBytesMax = 64 << 10
     /// Requests being answered at once; above it the gateway sheds load instead of queueing without end.
@@ -86,4 +94,14 @@ package struct GatewayLimits: Sendable, Hashable {
     package var filesRescanMs: UInt64 = 2_000
 
     package init() {}
+
+    /// Sets the bounds on memory to their shares of `bytes`. With 1 GiB each keeps its default.
+    package mutating func divideMemory(_ bytes: Int) {
+        (bodyMemoryBytes, pageMemoryBytes, responseMemoryBytes) = (bytes / 4, bytes / 8, bytes / 16 * 3)
+        // Each of these holds a page or a body of its own.
+        let mebibytes = min(bytes >> 20, 1_024)
+        watchersMax = watchersMax * mebibytes / 1_024
+        largeBodiesMax = largeBodiesMax * mebibytes / 1_024
+        topicStreamPartitionsMax = topicStreamPartitionsMax * mebibytes / 1_024
+    }
 }

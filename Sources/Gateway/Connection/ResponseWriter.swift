@@ -60,7 +60,8 @@ struct ResponseWriter: Sendable {
         }
         bytes.writeStaticString("\r\n")
         if status.mayHaveResponseBody, !framing.omitsBody { bytes.writeBytes(response.body) }
-        channel.writeAndFlush(bytes, promise: nil)
+        guard let memory = response.memory else { return channel.writeAndFlush(bytes, promise: nil) }
+        channel.writeAndFlush(bytes).whenComplete { _ in memory.release() }
     }
 
     // MARK: Streams

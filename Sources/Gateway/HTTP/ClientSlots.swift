@@ -46,9 +46,28 @@ package final class ClientSlots: Sendable {
     }
 
     func acquire(for client: String, count: Int = 1) throws(Problem) -> Slot {
-        let refusal = state.withLock { state -> String? in
-            // Rounded up, so that every client can have one.
-            let share = (state.capacity * clientPercent + 99) / 100
+        if let refusal = add(count, for: client) {
+            countRefusal()
+            throw .overloaded("\(refusal): try again later, or at another gateway")
+        }
+        return Slot(slots: self, client: client, count: count)
+    }
+
+    /// Takes slots if there are enough, and counts no refusal otherwise.
+    func acquireIfFree(for client: String, count: Int) -> Slot? {
+        add(count, for: client) == nil ? Slot(slots: self, client: client, count: count) : nil
+    }
+
+    /// Cuts `count` to one client's share, so that a single large item is not refused for ever.
+    func fitting(_ count: Int) -> Int { min(count, state.withLock { share(of: $0.capacity) }) }
+
+    // Rounded up, so that every client can have one.
+    private func share(of capacity: Int) -> Int { (capacity * clientPercent + 99) / 100 }
+
+    /// Returns why the slots were not added.
+    private func add(_ count: Int, for client: String) -> String? {
+        state.withLock { state in
+            let share = share(of: state.capacity)
             guard state.total + count <= state.capacity else {
                 return "a gateway has at most \(state.capacity) \(what)"
             }
@@ -59,11 +78,6 @@ package final class ClientSlots: Sendable {
             state.held[client, default: 0] += count
             return nil
         }
-        if let refusal {
-            countRefusal()
-            throw .overloaded("\(refusal): try again later, or at another gateway")
-        }
-        return Slot(slots: self, client: client, count: count)
     }
 
     /// Changes the bound. Slots that are held stay held.

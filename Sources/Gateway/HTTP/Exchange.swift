@@ -31,6 +31,8 @@ final class Exchange {
     /// The client's grants at admission. A stream ends when they change.
     private var grants: Grants?
     private var allowance: BodyAllowance?
+    /// The client whose share of memory the response counts against. Nil for pages and probes, which are never refused for it.
+    private var client: String?
 
     init(_ head: RequestHead, channel: any Channel, pipeline: Pipeline) {
         self.head = head
@@ -77,9 +79,10 @@ final class Exchange {
             if let problem { throw problem }
             allowance = BodyAllowance(
                 for: route.operation, client: identity.name, limits: pipeline.configuration.limits,
-                largeBodies: pipeline.largeBodies)
+                largeBodies: pipeline.largeBodies, memory: pipeline.memory.bodies)
             try allowance?.admit(headers.bodyBytes ?? 0)
         }
+        if route.role != .open, route.path != "/metrics" { client = identity.name }
         self.call = consume call
         return .admitted(readsBody: route.body != .none)
     }
@@ -135,12 +138,22 @@ final class Exchange {
 
     // MARK: The end
 
+    /// Counts a large response until it is sent. Only a `GET` is refused for lack of memory: other requests have had their effect.
+    private func reserveMemory(bytes: Int) throws(Problem) -> ClientSlots.Slot? {
+        guard bytes > GatewayMemory.smallBytesMax, let client else { return nil }
+        let responses = pipeline.memory.responses
+        let count = responses.fitting(bytes)
+        guard head.headers.method == .get else { return responses.acquireIfFree(for: client, count: count) }
+        return try responses.acquire(for: client, count: count)
+    }
+
     /// Turns an error into a problem document, audits and counts the request, and adds the headers of every response.
     func finish(_ result: consuming Result<Response, any Error>) -> Response {
         var response: Response
         do {
             response = try result.get()
             try head.headers.readCondition?.check(response)
+            response.memory = try reserveMemory(bytes: response.body.count)
         } catch { response = pipeline.refusal(error, record) }
         allowance?.release()
         if let audited {

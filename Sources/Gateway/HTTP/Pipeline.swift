@@ -23,6 +23,7 @@ final class Pipeline: Sendable {
     private let hosts: HostCheck
     /// See ``BodyAllowance``.
     let largeBodies: ClientSlots
+    let memory: GatewayMemory
     /// See ``ResponseWriter/commonHeaders(servedBy:imageOrigins:)``.
     let commonHeaders: [UInt8]
 
@@ -43,6 +44,7 @@ final class Pipeline: Sendable {
         client = services.client
         hosts = HostCheck(configuration)
         largeBodies = services.largeBodies
+        memory = services.context.memory
         services.context.waits.resize(to: configuration.limits.requestsInFlightMax)
         commonHeaders = ResponseWriter.commonHeaders(
             servedBy: configuration.name, imageOrigins: services.extensions.flatMap(\.imageOrigins))

@@ -14,6 +14,8 @@ package struct Response: Sendable {
     /// The body; empty for a stream.
     package var body: [UInt8]
     var stream: Stream?
+    /// The memory that its body counts against, which the writer releases.
+    var memory: ClientSlots.Slot?
     /// Nil for the response to a request that could not be read.
     var stamp: Stamp?
 

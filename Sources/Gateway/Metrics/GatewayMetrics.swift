@@ -4,6 +4,8 @@ import Synchronization
 enum GatewayCounter: String, CaseIterable, Sendable {
     /// Requests refused because too many were in flight.
     case requestsShed = "requests_shed_total"
+    /// Requests refused because their share of the gateway's memory was used up.
+    case memoryRefusals = "memory_refusals_total"
     /// Requests refused because more came than the limits allow.
     case requestsLimited = "requests_limited_total"
     /// Times that the last place for a connection was taken, so that new ones had to wait.
@@ -47,6 +49,7 @@ enum GatewayCounter: String, CaseIterable, Sendable {
     var help: String {
         switch self {
         case .requestsShed: "Requests refused because too many were in flight."
+        case .memoryRefusals: "Requests refused because their share of gateway.memory was used up."
         case .requestsLimited: "Requests refused because more came than the limits allow."
         case .connectionsFull: "Times that the last place for a connection was taken, so that new ones had to wait."
         case .bodiesTooLarge: "Requests whose body was over the limit."

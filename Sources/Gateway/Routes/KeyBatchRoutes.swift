@@ -40,6 +40,8 @@ struct KeyBatchRoutes {
         var fields = try FieldReader(call)
         let keys = fields.batch("keys").enumerated().compactMap { fields.batchKey($1, field: "keys[\($0)]") }
         try fields.check()
+        let memory = try await services.context.memory.reservePage(for: call)
+        defer { memory.release() }
         let readBytes = ByteCount()
         let results = await StormoClient.outcomes(of: Array(keys.enumerated())) {
             index, key throws(ClientError) -> Result<Found, Problem> in

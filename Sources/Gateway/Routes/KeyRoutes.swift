@@ -142,9 +142,18 @@ struct KeyRoutes {
         var next: [UInt8]? = try PageCursor.place(.keys, in: call.query) ?? []
         var found: [ScanItem] = []
         var bytes = 0
+        let memory = services.context.memory
+        var slots = [try await memory.reservePage(for: call)]
+        defer { for slot in slots { slot.release() } }
         // Deleted keys take up room in what a scan reads, and none on a page.
         for scans in 0..<Self.scansMax {
             guard let after = next, found.count < limit, bytes < Self.pageBytesMax else { break }
+            // The page ends early instead of waiting for memory while it holds some.
+            if bytes > slots.count * WireLimits.valueBytesMax - WireLimits.valueBytesMax / 2 {
+                guard let slot = memory.pages.acquireIfFree(for: call.identity.name, count: GatewayMemory.pageBytes)
+                else { break }
+                slots.append(slot)
+            }
             let room = limit - found.count
             let page = try await services.client.scan(
                 patterns, after: after, limit: scans == 0 ? room : max(room, Self.scannedMin), keysOnly: keysOnly)
@@ -155,7 +164,7 @@ struct KeyRoutes {
         }
         let items = found
         let resumeAfter = next
-        return Response.object(capacity: 1_024 + items.count * 256) {
+        return Response.object(capacity: 1_024 + bytes + items.count * 256) {
             $0.name("items")
             $0.array {
                 for item in items {

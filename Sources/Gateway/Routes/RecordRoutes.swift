@@ -70,8 +70,11 @@ struct RecordRoutes {
         }
         let limit = try call.query.integer("limit", in: 1...limits.pageMax) ?? limits.pageDefault
         let waitMs = try call.query.integer("wait_ms", in: 0...Int(Fetch.waitMsMax)) ?? 0
-        let slot = waitMs > 0 ? try services.context.waits.acquire(for: call) : nil
-        defer { slot?.release() }
+        // A request that waits would hold its page for long, and mostly in vain.
+        let slot =
+            waitMs > 0
+            ? try services.context.waits.acquire(for: call) : try await services.context.memory.reservePage(for: call)
+        defer { slot.release() }
         let place = Place(client: services.client, topic: topic, partition: UInt32(partition))
         var from: Offset
         if let offset {

@@ -65,9 +65,9 @@ struct TopicStream: Sendable {
     /// Answers a request with the topic's records from `beginning` on; refused when too many are followed.
     func response(to call: Call, from beginning: Beginning) throws(Problem) -> Response {
         let slot = try services.topicStreams.acquire(for: call, count: beginning.position.offsets[0].count)
-        return .events { writer in
+        return .events { [client = call.identity.name] writer in
             defer { slot.release() }
-            try await stream(from: beginning, to: writer)
+            try await stream(from: beginning, for: client, to: writer)
         }
     }
 
@@ -85,7 +85,7 @@ struct TopicStream: Sendable {
         case ended
     }
 
-    private func stream(from beginning: Beginning, to writer: ResponseWriter) async throws {
+    private func stream(from beginning: Beginning, for client: String, to writer: ResponseWriter) async throws {
         var position = beginning.position
         var text = ServerSentEvent.opening(id: position.text, retryMs: Self.retryMs)
         if beginning.isReset { reset("{}", at: position, to: &text) }
@@ -103,8 +103,12 @@ struct TopicStream: Sendable {
             while let step = try await group.next() {
                 guard !Task.isCancelled, !services.isDraining else { return }
                 var text: [UInt8] = []
+                var memory: ClientSlots.Slot?
+                defer { memory?.release() }
                 switch step {
                 case .records(let partition, let fetched):
+                    let bytes = fetched.records.reduce(0) { $0 + $1.record.value.count }
+                    memory = try await services.context.memory.reserveEvents(bytes: bytes, for: client)
                     append(fetched, partition, &position, to: &text)
                     follow(partition)
                 case .passed(let partition, let first):

@@ -69,9 +69,9 @@ package struct WatchStream: Sendable {
             watch.hidesOtherKeys = true
         }
         let lastEventID = call.lastEventID.flatMap { $0 == Self.beginning ? nil : $0 }
-        return .events { [watch] writer in
+        return .events { [watch, client = call.identity.name] writer in
             defer { slot.release() }
-            try await watch.stream(after: lastEventID, marksSync: marksSync, to: writer)
+            try await watch.stream(after: lastEventID, marksSync: marksSync, for: client, to: writer)
         }
     }
 
@@ -103,7 +103,9 @@ package struct WatchStream: Sendable {
         ServerSentEvent.append(id: id(position, last), name: "synced", json: Array("{}".utf8), to: &text)
     }
 
-    private func stream(after lastEventID: String?, marksSync: Bool, to writer: ResponseWriter) async throws {
+    private func stream(after lastEventID: String?, marksSync: Bool, for client: String, to writer: ResponseWriter)
+        async throws
+    {
         let known = lastEventID.flatMap { place($0) }
         var text = ServerSentEvent.opening(id: id(known?.position, known?.last), retryMs: 2_000)
         if lastEventID != nil, known == nil {
@@ -127,8 +129,13 @@ package struct WatchStream: Sendable {
                 while let step = try await group.next() {
                     guard !Task.isCancelled, !context.draining.isSet else { return }
                     var text: [UInt8] = []
+                    var memory: ClientSlots.Slot?
+                    defer { memory?.release() }
                     switch step {
                     case .event(let found):
+                        if case .put(_, let stored) = found.change {
+                            memory = try await context.memory.reserveEvents(bytes: stored.value.count, for: client)
+                        }
                         if let event = event(found.change) {
                             let mark = event.mark.map { "\(Self.markSeparator)\($0)" } ?? ""
                             ServerSentEvent.append(
@@ -139,7 +146,6 @@ package struct WatchStream: Sendable {
                         if marksSync, sync.advance(past: found) {
                             appendSynced(at: found.position, found.last, to: &text)
                         }
-                        group.addTask { .event(try await events.next()) }
                     case .pause:
                         silentMs += pauseMs
                         if silentMs >= limits.streamCommentMs { text = ServerSentEvent.comment }
@@ -148,9 +154,12 @@ package struct WatchStream: Sendable {
                             return .pause
                         }
                     }
-                    guard !text.isEmpty else { continue }
-                    silentMs = 0
-                    try await writer.send(text)
+                    if !text.isEmpty {
+                        silentMs = 0
+                        try await writer.send(text)
+                    }
+                    // Only now, so that a watch holds one page at a time.
+                    if case .event = step { group.addTask { .event(try await events.next()) } }
                 }
             }
         } catch let error as ClientError where error == .closed {

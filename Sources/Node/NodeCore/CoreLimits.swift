@@ -66,6 +66,8 @@ package struct CoreLimits: Sendable {
     package var repair = Repair()
     /// Bounds of watches of prefixes.
     package var watches = Watches()
+    /// The shares of memory that clients' requests may hold.
+    package var memory = Memory()
     /// Bounds of waiting for reads from the disk.
     package var loads = Loads()
 

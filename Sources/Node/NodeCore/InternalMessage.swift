@@ -13,6 +13,8 @@ enum InternalMessage {
     case answer(RequestID, Message)
     /// More operations on a key may run.
     case serve(Key)
+    /// A scan has freed memory that others wait for.
+    case resumeScans
     /// A message to other nodes that this one is to handle too.
     case message(Message)
 

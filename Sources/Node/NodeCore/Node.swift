@@ -250,6 +250,7 @@ package struct Node {
             replica.answerOwn(message, header, &context)
         case .answer(let request, let answer): takeOwn(answer, to: request)
         case .serve(let key): coordinator.serve(key, &context)
+        case .resumeScans: coordinator.resumeScans(&context)
         case .message(let message): receiveFromNode(message, context.identity.id)
         case .missed(let node, let accept): repair.leaveHint(for: node, accept, &context)
         case .keepHints(let id, let nodes, let accept): repair.keepHints(id, for: nodes, accept, &context)

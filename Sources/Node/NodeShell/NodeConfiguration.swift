@@ -51,6 +51,8 @@ package struct NodeConfiguration: Sendable {
     package var connectionsMax = 10_000
     /// Of these, places that only nodes get.
     package var connectionsKeptForNodes = 256
+    /// Bytes of answers that may wait for clients to read them. As many may wait for other nodes.
+    package var unreadBytesMax = 64 << 20
     /// Connections that may be in their handshake at a time.
     package var handshakesMax = 256
     /// How long a stopping node may take to answer what is in flight, in milliseconds.

@@ -25,6 +25,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     /// From then on a node that everyone has refused gives up.
     private let refusedAfterMs: UInt64
     private var traffic = Traffic()
+    private var unread: UnreadAnswers
     private var clocks = PeerClocks()
     private var memberNews = MemberNews()
     private var census = FeatureCensus()
@@ -69,6 +70,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         self.logger = logger
         directory = configuration.storage.directory
         refusedAfterMs = SystemClock.monotonicMs + configuration.refusedTimeoutMs
+        unread = UnreadAnswers(bytesMax: configuration.unreadBytesMax, nodeName: configuration.name)
         var random = SystemRandomNumberGenerator()
         observer = NodeObserver(of: configuration, logger: logger, seed: random.next())
         core = Node(
@@ -240,7 +242,8 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
                     let trace = observer.sending(message, to: node, request, for: client)
                     connection.send(message, requestID: request, answer: false, trace: trace)
                     flushLater(connection)
-                case .reply(let channel, let request, let message):
+                case .reply(let channel, let request, let answer):
+                    let message = unread.admit(answer, to: channel, among: channels)
                     observer.replying(message, to: channel, request) { name(of: $0) }
                     guard let connection = channels[channel] else { continue }
                     connection.send(message, requestID: request, answer: true)
@@ -598,7 +601,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         ]
         items += listener?.statistics ?? []
         items += observer.statistics
-        items += traffic.items
+        items += traffic.items + unread.statistics
         items += swim.statistics.items
         items += transport.credentials.statistics
         items += ProcessStatistics.items

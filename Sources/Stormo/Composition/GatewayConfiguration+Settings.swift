@@ -46,12 +46,13 @@ extension GatewayConfiguration {
             callerRateLimit = RateLimit(
                 perSecond: rate, burst: try settings.optional(GatewaySettings.callerBurst) ?? rate)
         }
+        limits.divideMemory(try settings.value(GatewaySettings.memory))
         limits.requestsInFlightMax = try settings.value(GatewaySettings.requestsMax)
         limits.connectionsMax = try DescriptorBudget.gateway(
             limit: DescriptorLimit.current, wanted: try settings.optional(GatewaySettings.connectionsMax)
         ).connections
         limits.streamsMax = try settings.value(GatewaySettings.streamsMax)
-        limits.watchersMax = try settings.value(GatewaySettings.watchesMax)
+        limits.watchersMax = try settings.given(GatewaySettings.watchesMax) ?? limits.watchersMax
         limits.clientSharePercent = try settings.value(GatewaySettings.clientShare)
     }
 }

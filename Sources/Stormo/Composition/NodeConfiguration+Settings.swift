@@ -44,6 +44,7 @@ extension NodeConfiguration {
             // Members redial a lost peer every 500 ms. Across a network, an attempt whose packets were dropped adds a second.
             core.ring.bootstrapSearchMs = listen.isLoopback ? 1_000 : 2_500
         }
+        divideMemory(try settings.value(NodeSettings.memory))
         core.replicationFactor = try settings.value(NodeSettings.replicationFactor)
         core.virtualNodes = UInt16(clamping: try settings.value(NodeSettings.virtualNodes))
         core.operationTimeoutMs = try settings.value(NodeSettings.operationTimeout)
@@ -54,7 +55,7 @@ extension NodeConfiguration {
         core.coordinator.readHedgeMs = try settings.value(NodeSettings.readHedge)
         core.operationsMax = try settings.value(NodeSettings.operationsMax)
         core.watches.watchesMax = try settings.value(NodeSettings.watchesMax)
-        core.backlogBytesMax = try settings.value(NodeSettings.backlogBytes)
+        core.backlogBytesMax = try settings.given(NodeSettings.backlogBytes) ?? core.backlogBytesMax
         core.repair.hintBytesMax = try settings.value(NodeSettings.hintBytesMax)
         core.repair.hintAgeMaxMs = try settings.value(NodeSettings.hintAgeMax)
         core.repair.hintsPerSecond = UInt64(try settings.value(NodeSettings.hintsPerSecond))
@@ -70,7 +71,8 @@ extension NodeConfiguration {
         core.partitions.compactionBytesPerSecond = try settings.value(NodeSettings.compactionBytes)
         core.partitions.compactionBytesMin = UInt64(try settings.value(NodeSettings.compactionBytesMin))
         core.partitions.compactionDirtyPercent = try settings.value(NodeSettings.compactionDirty)
-        core.partitions.compactionKeyBytesMax = try settings.value(NodeSettings.compactionMemory)
+        core.partitions.compactionKeyBytesMax =
+            try settings.given(NodeSettings.compactionMemory) ?? core.partitions.compactionKeyBytesMax
         core.partitions.deletionMarkerAgeMs = try settings.value(NodeSettings.deletionMarkerAge)
         core.partitions.producerAgeMaxMs = try settings.value(NodeSettings.producerAgeMax)
         core.graceMs = try settings.value(NodeSettings.grace)
@@ -102,11 +104,11 @@ extension NodeConfiguration {
         handshakesMax = budget.handshakes
         storage.openLogFilesMax = min(storage.openLogFilesMax, budget.logFiles)
 
-        storage.cacheBytesMax = try settings.value(NodeSettings.cacheBytes)
+        storage.cacheBytesMax = try settings.given(NodeSettings.cacheBytes) ?? storage.cacheBytesMax
         storage.cacheItemsMax = try settings.value(NodeSettings.cacheItems)
         storage.journalSegmentBytes = try settings.value(NodeSettings.journalSegmentBytes)
         storage.journalFirstSegmentBytes = min(storage.journalFirstSegmentBytes, storage.journalSegmentBytes)
-        storage.memtableBytesMax = try settings.value(NodeSettings.memtableBytes)
+        storage.memtableBytesMax = try settings.given(NodeSettings.memtableBytes) ?? storage.memtableBytesMax
     }
 
     /// Times that are fine by themselves and contradict each other.

@@ -85,6 +85,10 @@ enum GatewaySettings {
     static let callerBurst = Setting.number(
         .gateway, "caller-burst", default: nil, in: 1...10_000_000, unit: "requests",
         "Requests that may come at once where caller-rate limits them. Default: those of one second.")
+    static let memory = Setting.bytes(
+        .gateway, "memory", default: "1GiB", in: (256 << 20)...(1 << 40),
+        "Memory that the gateway divides among request bodies, listings, watches and responses that wait to be read. Requests "
+            + "beyond their share wait or are refused as overloaded.")
     static let requestsMax = Setting.integer(
         .gateway, "requests-max", default: 4_096, in: 1...1_000_000, unit: "requests",
         "Requests that are answered at the same time. Further ones are refused as overloaded.")
@@ -98,10 +102,11 @@ enum GatewaySettings {
             + "5,120.")
     static let watchesMax = Setting.integer(
         .gateway, "watches-max", default: 320, in: 1...1_000_000, unit: "watches",
-        "Open watches of keys. Further ones are refused as overloaded; each holds a request at a node.")
+        "Open watches of keys. Further ones are refused as overloaded; each holds a request at a node. Unless given, fewer "
+            + "when gateway.memory is below 1GiB.")
     static let clientShare = Setting.integer(
         .gateway, "client-share", default: 80, in: 1...100, unit: "percent",
-        "Share of watches-max and streams-max that one token or user may hold, and of requests-max that it may fill with requests that "
+        "Share of memory, watches-max and streams-max that one token or user may hold, and of requests-max that it may fill with requests that "
             + "wait (wait_ms). The rest stays free for other clients; 100 reserves nothing.")
 
     /// Those that a running gateway takes over.
@@ -119,7 +124,8 @@ enum GatewaySettings {
         tlsInFront.definition,
         tokenLifetime.definition, web.definition, leaflet.definition, chart.definition, drain.definition,
         rate.definition, burst.definition, callerRate.definition, callerBurst.definition,
-        requestsMax.definition, connectionsMax.definition, streamsMax.definition, watchesMax.definition,
+        memory.definition, requestsMax.definition, connectionsMax.definition, streamsMax.definition,
+        watchesMax.definition,
         clientShare.definition,
     ]
 }

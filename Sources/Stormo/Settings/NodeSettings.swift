@@ -51,11 +51,16 @@ enum NodeSettings {
         "Open connections from others, nodes included. Further ones are refused; some places are reserved for nodes. "
             + "Default: what the limit of open files allows, at most 10000.")
 
+    static let memory = Setting.bytes(
+        .node, "memory", default: "1GiB", in: (256 << 20)...(1 << 40),
+        "Memory that the node divides among caches, recent writes, scans, watches and connections. Requests beyond their "
+            + "share wait or are refused as overloaded.")
+
     // MARK: Storage
 
     static let cacheBytes = Setting.bytes(
         .node, "cache-bytes", default: "64MiB", in: 0...(1 << 40),
-        "Memory for the cache of keys read from disk; 0 disables the cache.")
+        "Memory for the cache of keys read from disk; 0 disables the cache. Unless given, a sixteenth of node.memory.")
     static let cacheItems = Setting.integer(
         .node, "cache-items", default: 1_000_000, in: 0...(1 << 30), unit: "keys",
         aliases: [EnvironmentAlias("MAX_CACHE_ITEMS")],
@@ -67,11 +72,13 @@ enum NodeSettings {
     )
     static let memtableBytes = Setting.bytes(
         .node, "memtable-bytes", default: "64MiB", in: (64 << 10)...(16 << 30),
-        "Memory for the newest writes, before they are moved to the database.")
+        "Memory for the newest writes, before they are moved to the database. Unless given, at most a sixteenth of "
+            + "node.memory.")
 
     static let backlogBytes = Setting.bytes(
         .node, "backlog-bytes", default: "64MiB", in: (1 << 20)...(16 << 30),
-        "Writes that may wait for the disk. Beyond that, new writes are refused as overloaded.")
+        "Writes that may wait for the disk. Beyond that, new writes are refused as overloaded. Unless given, at most a "
+            + "sixteenth of node.memory.")
 
     // MARK: Work at once
 
@@ -140,7 +147,8 @@ enum NodeSettings {
         "Compact a partition only when it has grown by this share since the last pass.")
     static let compactionMemory = Setting.bytes(
         .node, "compaction-memory", default: "64MiB", in: (64 << 10)...(16 << 30),
-        "Memory for the keys of a partition during compaction. A partition with more keys is compacted in several passes."
+        "Memory for the keys of a partition during compaction. A partition with more keys is compacted in several passes. "
+            + "Unless given, a sixteenth of node.memory."
     )
     static let deletionMarkerAge = Setting.duration(
         .node, "deletion-marker-age", default: "1d", in: 0...(365 * 86_400_000),
@@ -232,7 +240,7 @@ enum NodeSettings {
         name.definition, instance.definition, listen.definition, advertise.definition, data.definition,
         restored.definition, acceptRollback.definition, bootstrapExpect.definition,
         zone.definition, replicationFactor.definition, virtualNodes.definition, connectionsMax.definition,
-        cacheBytes.definition, cacheItems.definition,
+        memory.definition, cacheBytes.definition, cacheItems.definition,
         journalSegmentBytes.definition, memtableBytes.definition, backlogBytes.definition, operationsMax.definition,
         watchesMax.definition, hintBytesMax.definition, hintAgeMax.definition, hintsPerSecond.definition,
         repairInterval.definition, repairBytes.definition, repairSlice.definition, copyBytes.definition,

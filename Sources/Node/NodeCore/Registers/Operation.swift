@@ -184,6 +184,8 @@ final class Operation {
     /// Greatest ballot seen in refusals.
     var seen = Ballot.zero
     var failure: (ErrorCode, String)?
+    /// What it holds of a share of `OperationMemory`, in bytes.
+    var heldBytes = 0
     /// The state of a scan.
     var scanMerge: ScanMerge?
     /// How far a scan has found nothing but deleted and expired keys, and how many keys it asks for next.

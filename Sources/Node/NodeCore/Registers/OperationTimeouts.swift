@@ -4,6 +4,7 @@ import Wire
 extension RegisterCoordinator {
     /// Ends what is past its time, and goes on with what waited for a moment.
     mutating func tickOperations(_ context: inout NodeContext) {
+        refuseOverdueScans(&context)
         for slot in operations.indices {
             guard let operation = operations.operation(at: slot) else { continue }
             if context.nowMs >= operation.deadlineMs {
@@ -101,5 +102,21 @@ extension RegisterCoordinator {
                 operation.phase = .pausing(untilMs: context.nowMs, renewedPurpose(operation))
             }
         }
+    }
+}
+
+extension RegisterCoordinator {
+    /// Another ring is in force: nothing that was promised or asked under the one before counts any more.
+    mutating func ringChanged(_ context: inout NodeContext) {
+        promisedPaths.dropAll()
+        operationsRestart(&context)
+    }
+
+    /// How much is under way.
+    var gauges: [NodeStatistics.Item] {
+        [
+            .init(name: "operations_in_flight", value: UInt64(operations.count - awaitingLate)),
+            .init(name: "operations_awaiting_late_acks", value: UInt64(awaitingLate)),
+        ] + pacer.gauges + memory.gauges
     }
 }

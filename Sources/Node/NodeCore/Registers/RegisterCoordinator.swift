@@ -16,10 +16,12 @@ struct RegisterCoordinator {
     var awaitingLate = 0
     var pacer: WritePacer<OperationID>
     var loggedPacingCause: PacingCause?
+    var memory: OperationMemory
 
     init(limits: CoreLimits) {
         self.limits = limits.coordinator
         pacer = WritePacer(limits: limits)
+        memory = OperationMemory(limits: limits.memory)
     }
 
     /// Begins an operation, or refuses it at once.
@@ -64,10 +66,12 @@ struct RegisterCoordinator {
         switch goal {
         case .scan:
             counters.scans += 1
-            return run(operation, &context)
+            return startScan(operation, &context)
         case .fanOut, .read(.local): return run(operation, &context)
         case .read, .deliver, .settle: counters.reads += 1
-        case .write: counters.writes += 1
+        case .write(let change, _):
+            counters.writes += 1
+            if case .put(let value, _, _) = change, !holdValue(bytes: value.count, for: operation, &context) { return }
         }
         if queues[key, default: KeyQueue()].enter(operation.id, operation.access) { run(operation, &context) }
     }
@@ -158,6 +162,8 @@ struct RegisterCoordinator {
                 operation.seen = max(operation.seen, ballot)
             }
             take(state.accepted, from: bit, operation)
+            let bytes = operation.isRead ? state.accepted?.cell.contentBytes ?? 0 : 0
+            guard holdValue(bytes: bytes, for: operation, &context) else { return }
         case .replicaPage(let page): operation.scanMerge?.pages[index] = page
         case .refused(let refusal):
             operation.seen = max(
@@ -507,6 +513,7 @@ struct RegisterCoordinator {
     mutating func finish(_ operation: Operation, _ result: OperationResult, _ context: inout NodeContext) {
         let wasQueued = if case .queued = operation.phase { true } else { false }
         pacer.finish(operation.id, nowMs: context.nowMs)
+        releaseMemory(of: operation, &context)
         if case .written = result { finishOverwritten(by: operation, &context) }
         if !awaitLate(operation, after: result, &context) { remove(operation, &context) }
         give(result, to: operation.requester, stampMs: operation.stampMs, &context)
@@ -558,6 +565,7 @@ struct RegisterCoordinator {
                 answer.expiryMs = cell.expiryMs
             }
             queues[earlier.key]?.abandon(id)
+            releaseMemory(of: earlier, &context)
             remove(earlier, &context)
             counters.overwritten += 1
             give(.written(answer), to: earlier.requester, &context)
@@ -581,21 +589,5 @@ struct RegisterCoordinator {
         case .answers:
             context.refuse(channel, request, .internalError, "an internal answer reached a client's request")
         }
-    }
-}
-
-extension RegisterCoordinator {
-    /// Another ring is in force: nothing that was promised or asked under the one before counts any more.
-    mutating func ringChanged(_ context: inout NodeContext) {
-        promisedPaths.dropAll()
-        operationsRestart(&context)
-    }
-
-    /// How much is under way.
-    var gauges: [NodeStatistics.Item] {
-        [
-            .init(name: "operations_in_flight", value: UInt64(operations.count - awaitingLate)),
-            .init(name: "operations_awaiting_late_acks", value: UInt64(awaitingLate)),
-        ] + pacer.gauges
     }
 }

@@ -56,7 +56,8 @@ struct RegisterReplica {
         if case .accept(let accept) = message, acceptsUnread(accept, context) { return true }
         if let key { return context.isLoaded(.register(key), orPark: step()) }
         switch message {
-        case .replicaScan(let scan): return context.isLoaded(.registers(RegisterQuery(scan)), orPark: step())
+        case .replicaScan(let scan):
+            return context.isLoaded(.registers(RegisterQuery(scan, context.limits)), orPark: step())
         case .rangeRequest(let request): return context.isLoaded(.registers(RegisterQuery(request)), orPark: step())
         case .collect(let request): return context.areLoaded(request.items.map { .register($0.key) }, orPark: step())
         default: return true
@@ -96,7 +97,7 @@ struct RegisterReplica {
                 )
             case .replicaScan(let scan):
                 if let refusal = refusalIfRecovering(nil, &context) { return (refusal, nil) }
-                let page = try context.store.registers(RegisterQuery(scan))
+                let page = try context.store.registers(RegisterQuery(scan, context.limits))
                 let judgesExpiry = !context.peers.isOlder(peer)
                 // The own coordinator takes the latest stamp for the time of this page.
                 _ = context.stamp()
@@ -186,9 +187,10 @@ struct RegisterReplica {
 }
 
 extension RegisterQuery {
-    fileprivate init(_ scan: ScanRequest) {
+    fileprivate init(_ scan: ScanRequest, _ limits: CoreLimits) {
         self.init(
-            .keys(prefix: scan.prefix, after: scan.after, isDescending: scan.isDescending), limit: Int(scan.limit))
+            .keys(prefix: scan.prefix, after: scan.after, isDescending: scan.isDescending), limit: Int(scan.limit),
+            bytesMax: limits.memory.pageBytes)
     }
 
     fileprivate init(_ request: RangeRequest) {

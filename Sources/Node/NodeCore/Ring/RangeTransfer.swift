@@ -1,4 +1,4 @@
-import Wire
+package import Wire
 
 /// What a node copies from other replicas, and where it stands.
 struct RangeTransfer {
@@ -378,7 +378,7 @@ extension RegisterReplica {
 
 extension Cell {
     /// Bytes of the value.
-    var contentBytes: Int { if case .value(let bytes) = content { bytes.count } else { 0 } }
+    package var contentBytes: Int { if case .value(let bytes) = content { bytes.count } else { 0 } }
 }
 
 /// Pages of several replicas over the same range, put together key by key.

@@ -41,6 +41,9 @@ final class Watch {
     /// Values that end by themselves, by key.
     var expiring: [Key: UInt64] = [:]
 
+    /// Bytes of the values that it keeps.
+    private(set) var valueBytes = 0
+
     private var states: [Key: Reported] = [:]
     private var order: Deque<(at: HybridTime, key: Key)> = []
 
@@ -69,13 +72,19 @@ final class Watch {
                     || cell.version == reported.cell.version && cell.content != reported.cell.content
             else { return false }
         }
-        states[key] = Reported(cell: cell, at: at)
+        let replaced = states.updateValue(Reported(cell: cell, at: at), forKey: key)
+        valueBytes += cell.contentBytes - (replaced?.cell.contentBytes ?? 0)
         order.append((at, key))
-        while order.count > statesMax, let oldest = order.popFirst() {
-            since = max(since ?? oldest.at, oldest.at)
-            if states[oldest.key]?.at == oldest.at { states[oldest.key] = nil }
-        }
+        while order.count > statesMax { dropOldest() }
         return true
+    }
+
+    /// Forgets the oldest state, so that a position before it begins with a scan.
+    func dropOldest() {
+        guard let oldest = order.popFirst() else { return }
+        since = max(since ?? oldest.at, oldest.at)
+        guard states[oldest.key]?.at == oldest.at else { return }
+        valueBytes -= states.removeValue(forKey: oldest.key)?.cell.contentBytes ?? 0
     }
 
     /// The states found after a moment, in order, and the moment up to which they are all.
@@ -103,6 +112,7 @@ final class Watch {
     func reset() {
         since = nil
         states = [:]
+        valueBytes = 0
         order = []
         dirty = []
         recheck = []

@@ -12,6 +12,8 @@ struct WatchHub {
     /// By prefix.
     var watches: [[UInt8]: Watch] = [:]
     var nextWatchTickMs: UInt64 = 0
+    /// Bytes of the values that were found since all watches were last measured.
+    private var unmeasuredBytes = 0
 
     init(limits: CoreLimits.Watches) { self.limits = limits }
 
@@ -89,6 +91,7 @@ struct WatchHub {
                     if watch.holds(item.key), watch.since != nil {
                         let now = context.stamp()
                         _ = watch.found(item.key, item.cell, at: now, statesMax: context.limits.watchStatesMax)
+                        fitIntoShare(afterAdding: item.cell, &context)
                     }
                 }
             }
@@ -106,7 +109,7 @@ struct WatchHub {
     private mutating func answer(_ watch: Watch, _ waiter: Watch.Waiter, _ context: inout NodeContext) {
         let (items, upTo) = watch.states(
             after: waiter.time, now: context.stamp(), itemsMax: WireLimits.scanItemsMax,
-            bytesMax: WireLimits.scanBytesMax)
+            bytesMax: context.limits.memory.pageBytes)
         guard !items.isEmpty || context.nowMs >= waiter.untilMs else {
             watch.waiters.append(waiter)
             return
@@ -156,6 +159,7 @@ struct WatchHub {
                 noteExpiry(watch, key, judged, context)
                 if watch.found(key, judged, at: now, statesMax: context.limits.watchStatesMax) {
                     answer(watch, &context)
+                    fitIntoShare(afterAdding: judged, &context)
                 }
             }
             if again {
@@ -169,6 +173,27 @@ struct WatchHub {
         }
         readDirty(watch, &context)
     }
+
+    /// Halves the largest watch until all fit into their share of memory, which they exceed by a sixteenth and one value at most.
+    private mutating func fitIntoShare(afterAdding cell: Cell, _ context: inout NodeContext) {
+        let bytesMax = context.limits.memory.watchBytesMax
+        unmeasuredBytes += cell.contentBytes
+        guard unmeasuredBytes > bytesMax / 16 else { return }
+        unmeasuredBytes = 0
+        while valueBytes > bytesMax {
+            let largest = watches.values.max { a, b in
+                a.valueBytes == b.valueBytes
+                    ? a.prefix.lexicographicallyPrecedes(b.prefix) : a.valueBytes < b.valueBytes
+            }
+            guard let largest else { return }
+            // A request that waits is not checked against `since` again, so it must get its states first.
+            answer(largest, &context)
+            let keptBytes = largest.valueBytes / 2
+            while largest.valueBytes > keptBytes { largest.dropOldest() }
+        }
+    }
+
+    private var valueBytes: Int { watches.values.reduce(0) { $0 + $1.valueBytes } }
 
     private func noteExpiry(_ watch: Watch, _ key: Key, _ cell: Cell, _ context: NodeContext) {
         if let expiry = cell.expiryMs, case .value = cell.content {
@@ -291,5 +316,10 @@ struct WatchPage {
 
 extension WatchHub {
     /// How much is watched.
-    var gauges: [NodeStatistics.Item] { [.init(name: "watches", value: UInt64(watches.count))] }
+    var gauges: [NodeStatistics.Item] {
+        [
+            .init(name: "watches", value: UInt64(watches.count)),
+            .init(name: "memory_watches_bytes", value: UInt64(valueBytes)),
+        ]
+    }
 }

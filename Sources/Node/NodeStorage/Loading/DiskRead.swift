@@ -60,4 +60,11 @@ struct Load: Sendable {
     var results: [DiskRead: Result<DiskData, StoreError>] = [:]
     /// How many events of the background the event loop had seen when the reading began.
     var view: UInt64 = 0
+
+    /// Bytes of the values of the single registers among the results.
+    var valueBytes: Int {
+        results.values.reduce(0) { sum, result in
+            if case .success(.register(let state?)) = result { sum + state.contentBytes } else { sum }
+        }
+    }
 }

@@ -13,6 +13,8 @@ final class ReaderPool: Sendable {
         var finished: Deque<Load> = []
         /// Loads that were begun and that the event loop has not taken yet.
         var begun = 0
+        /// Bytes of the values in `finished`.
+        var finishedBytes = 0
         /// The view in which each thread reads; nil between sessions.
         var sessions: [UInt64?]
         /// The threads that sleep. The last one has the warmest cache and is woken first.
@@ -36,6 +38,8 @@ final class ReaderPool: Sendable {
     /// The time that the threads have spent reading, in nanoseconds.
     let busyNs = Atomic<UInt64>(0)
 
+    /// No load begins while values of this size wait for the event loop.
+    private static let finishedBytesMax = 8 << 20
     private static let sessionNs: UInt64 = 200_000
     /// A load that takes longer has waited for the disk.
     private static let slowLoadNs: UInt64 = 100_000
@@ -62,8 +66,9 @@ final class ReaderPool: Sendable {
             defer {
                 state.begun -= state.finished.count
                 state.finished = []
+                state.finishedBytes = 0
             }
-            return (state.finished, state.begun >= begunMax)
+            return (state.finished, !hasRoom(state))
         }
         if wasBlocked { for _ in 0..<min(loads.count, wakesPerSubmit) { wakeOne() } }
         return loads
@@ -113,8 +118,10 @@ final class ReaderPool: Sendable {
             connection.reader.closeFiles()
             let tookNs = StorageCounters.now() - beganNs
             busyNs.add(tookNs, ordering: .relaxed)
+            let bytes = loads.reduce(0) { $0 + $1.valueBytes }
             state.withLock { state in
                 state.sessions[thread] = nil
+                state.finishedBytes += bytes
                 state.finished.append(contentsOf: loads)
             }
             notice.news()
@@ -139,7 +146,11 @@ final class ReaderPool: Sendable {
         }
     }
 
-    private func canBegin(_ state: State) -> Bool { !state.isClosing && !state.queue.isEmpty && state.begun < begunMax }
+    private func canBegin(_ state: State) -> Bool { !state.isClosing && !state.queue.isEmpty && hasRoom(state) }
+
+    private func hasRoom(_ state: State) -> Bool {
+        state.begun < begunMax && state.finishedBytes < Self.finishedBytesMax
+    }
 
     /// Takes the next load into a thread's session. A session of an earlier view gets none: its snapshot may lack a flush.
     private func begin(_ state: inout State, _ thread: Int) -> Load? {
