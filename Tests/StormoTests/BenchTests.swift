@@ -65,7 +65,7 @@ import Wire
     @Test func `one failed operation ends a benchmark with 1`() throws {
         try BenchRunner.requireNoFailures(0)
         let error = try #require(throws: BenchMismatch.self) { try BenchRunner.requireNoFailures(1) }
-        #expect(StormoCommand.exitCode(for: error).rawValue == 1)
+        #expect(CommandExit.code(of: error) == 1)
     }
 
     @Test func `records have the size that was asked for and are JSON`() throws {
