@@ -1,6 +1,7 @@
 import ArgumentParser
 import Certificates
 import CommandKit
+import NodeShell
 import Settings
 import StormoClient
 import Telemetry
@@ -142,6 +143,7 @@ extension CommandExit {
         if error is PublishFailure || (error as? ClientError)?.isOutcomeUnknown == true { return unknown }
         if let failure = error as? ImportFailed, failure.isPartial { return partial }
         if case .refused(let code, _)? = error as? ClientError, code.isPermanent { return configuration }
+        if (error as? NodeError)?.needsOtherVersion == true { return configuration }
         return error is ConfigurationError || error is CertificateProblem ? configuration : failure
     }
 

@@ -3,7 +3,7 @@ import Testing
 
 @testable import NodeStorage
 
-@Suite struct BackgroundWriterTests {
+@Suite(.timeLimit(.minutes(4))) struct BackgroundWriterTests {
     /// How long the largest piece takes after a while on a disk of a speed, in milliseconds.
     private func pieceMs(bytesPerMs: Int) -> Int {
         var writer = BackgroundWriter()

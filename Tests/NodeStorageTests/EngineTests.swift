@@ -80,7 +80,7 @@ import Wire
         // Each has about 110 bytes of key and value, and takes some more.
         let bytes = test.engine.statistics[storage: "key_bytes"]
         #expect((165_000..<300_000).contains(bytes), "\(bytes)")
-        #expect(try PosixDirectory.names(directory.path + "/journal").count <= 3)
+        #expect(try PosixDirectory.names(directory.path + "/journal").count { $0 != JournalExtent.fileName } <= 3)
         for number in 2_500..<4_000 { #expect(try test.value("k\(number % 1_500)") == "\(number) \(value)") }
         // The write-ahead log starts again now and then, instead of growing with all that was ever written.
         let log = try read(directory.path + "/state.sqlite-wal").count

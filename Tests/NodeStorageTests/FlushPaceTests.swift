@@ -5,7 +5,7 @@ import Wire
 @testable import NodeStorage
 
 /// When a flush counts as late, and what its rate is taken to be.
-@Suite struct FlushPaceTests {
+@Suite(.timeLimit(.minutes(4))) struct FlushPaceTests {
     @Test func `a flush that is in time sets no rate`() {
         var pace = FlushPace()
         pace.beginFlush(bytes: 60_000, nowMs: 0)

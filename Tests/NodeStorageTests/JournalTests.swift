@@ -7,7 +7,7 @@ import Wire
 @testable import NodeStorage
 
 /// The journal as a value over a disk in memory.
-@Suite struct JournalTests {
+@Suite(.timeLimit(.minutes(4))) struct JournalTests {
     private func limits(_ bytes: Int = 64 << 10, seed: UInt64 = 1) -> JournalLimits {
         JournalLimits(segmentBytes: bytes, segmentsMax: 4, saltSeed: seed)
     }

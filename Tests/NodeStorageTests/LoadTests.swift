@@ -5,7 +5,7 @@ import Wire
 @testable import NodeStorage
 
 /// Reads on the reader threads, and what may change between a miss and its return.
-@Suite struct LoadTests {
+@Suite(.timeLimit(.minutes(4))) struct LoadTests {
     private let directory = TemporaryDirectory()
 
     private func keys(limit: Int) -> RegisterQuery {

@@ -19,6 +19,8 @@ final class MemoryDisk: JournalDisk {
 
     struct State {
         var slots: [Int: Slot] = [:]
+        var extent: [UInt8] = []
+        var extentFailures = 0
         var writes = 0
         var syncs = 0
         /// How many syncs fail from now on, and what the failing ones leave behind.
@@ -32,8 +34,9 @@ final class MemoryDisk: JournalDisk {
 
     init() {}
 
-    init(_ slots: [Int: [UInt8]]) {
+    init(_ slots: [Int: [UInt8]], extent: [UInt8] = []) {
         state.withLock { state in
+            state.extent = extent
             for (number, bytes) in slots { state.slots[number] = Slot(durable: bytes) }
         }
     }
@@ -101,6 +104,20 @@ final class MemoryDisk: JournalDisk {
 
     func name(_ slot: Int) -> String { "slot \(slot)" }
 
+    var extentName: String { "the extent" }
+
+    func readExtent() -> [UInt8] { state.withLock { $0.extent } }
+
+    /// A store that fails has reached the disk all the same.
+    func storeExtent(_ bytes: [UInt8]) throws(DiskError) {
+        try state.withLock { (state) throws(DiskError) in
+            state.extent = bytes
+            guard state.extentFailures > 0 else { return }
+            state.extentFailures -= 1
+            throw DiskError(operation: "sync", path: extentName, code: state.code)
+        }
+    }
+
     /// What is left after a loss of power: the synced bytes, and of each write that was not synced as much as `keep`
     /// says.
     func afterCrash(keep: (Int) -> Int = { _ in 0 }) -> MemoryDisk {
@@ -113,7 +130,7 @@ final class MemoryDisk: JournalDisk {
                     }
                     return bytes
                 }
-            })
+            }, extent: readExtent())
     }
 
     /// The bytes of all slots.

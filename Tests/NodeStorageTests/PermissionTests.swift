@@ -6,7 +6,7 @@ import Wire
 @testable import NodeStorage
 
 /// Only a node's owner can read its data.
-@Suite struct PermissionTests {
+@Suite(.timeLimit(.minutes(4))) struct PermissionTests {
     private func sharedBits(_ path: String) -> mode_t {
         var status = stat()
         #expect(stat(path, &status) == 0)

@@ -27,7 +27,7 @@ final class ReclaimTests {
 
     /// Lets the engine's time pass, a second at each step, until a condition holds.
     private func maintain(_ test: TestEngine, until condition: () -> Bool) {
-        while true {
+        while test.deadline.allowsWaiting() {
             test.engine.maintain(nowMs: nowMs)
             if condition() { return }
             nowMs += 1_000
@@ -113,6 +113,7 @@ final class ReclaimTests {
         var test = try open()
         test.apply(.log(partition, facts()))
         while disk.usedBytes < Self.diskBytes * 3 / 4 || test.engine.readOnlyReason == nil {
+            try #require(test.deadline.allowsWaiting())
             try append(test)
             maintain(test) { test.engine.frozen.isEmpty }
         }

@@ -7,7 +7,7 @@ import Wire
 
 /// Many small keys. `STORMO_KEYS` says how many; then the statistics are printed, and from a million on the memory is held
 /// against its bound. `STORMO_SCALE_DIRECTORY` names an existing directory to work in.
-@Suite struct ScaleTests {
+@Suite(.timeLimit(.minutes(4))) struct ScaleTests {
     private static let asked = getenv("STORMO_KEYS").flatMap { Int(String(cString: $0)) }
     private let keys = asked ?? 20_000
 

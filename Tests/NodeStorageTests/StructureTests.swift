@@ -5,7 +5,7 @@ import Wire
 @testable import NodeStorage
 
 /// The structures in memory, against plain dictionaries and sorting.
-@Suite struct StructureTests {
+@Suite(.timeLimit(.minutes(4))) struct StructureTests {
     @Test func anIndexFindsWhatIsInIt() {
         var numbers = Numbers(3)
         var index = KeyIndex()

@@ -142,6 +142,7 @@ final class TestEngine {
     }
 
     let engine: StorageEngine
+    let deadline = TestDeadline()
     private let notices: Notices
     private(set) var last = JournalSequence.start
 
@@ -172,12 +173,12 @@ final class TestEngine {
     func apply(_ entries: JournalEntry...) { for entry in entries { last = engine.apply(entry) } }
 
     /// Commits until a condition holds, waiting for the notices in between.
-    func until(_ condition: () -> Bool) {
-        while true {
+    func until(_ condition: () -> Bool, sourceLocation: SourceLocation = #_sourceLocation) {
+        while deadline.allowsWaiting(sourceLocation) {
             let before = notices.seen.withLock { $0.count }
             engine.commit()
             if condition() { return }
-            notices.seen.wait { $0.count != before ? () : nil }
+            _ = notices.seen.wait(atMostMs: 1_000) { $0.count != before ? () : nil }
         }
     }
 

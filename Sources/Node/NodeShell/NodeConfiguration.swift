@@ -87,6 +87,11 @@ package enum NodeError: Error, Sendable, CustomStringConvertible {
     /// The cluster will not have it.
     case refused(String)
 
+    /// Whether the data directory needs another version of the program.
+    package var needsOtherVersion: Bool {
+        if case .storage(let error) = self { error.needsOtherVersion } else { false }
+    }
+
     /// One line for people.
     package var description: String {
         switch self {

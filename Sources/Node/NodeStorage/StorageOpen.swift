@@ -39,6 +39,7 @@ extension StorageEngine {
         } catch { throw .disk(error) }
         let lock = try DirectoryLock(directory: configuration.directory)
         do throws(StorageOpenError) {
+            try StoredVersions.check(configuration.directory)
             // A start writes small files. The background takes the reserve back.
             DiskReserve(configuration).release()
             try StorageOpenError.fromDisk { () throws(DiskError) in
@@ -59,6 +60,7 @@ extension StorageEngine {
         do throws(DiskError) {
             let disk = try PosixJournalDisk(directory: configuration.directory + "/journal")
             try disk.removeUnfinished()
+            try disk.prepareExtent()
             return disk
         } catch { throw .disk(error) }
     }
@@ -71,7 +73,9 @@ extension StorageEngine {
         let path = directory + "/state.sqlite"
         let damage = DatabaseDamage()
         // A damaged one is recreated from the database.
-        let factsFile = try unlessCorrupt { () throws(StorageOpenError) in try FactsFile.load(from: directory) }
+        let factsFile = try StorageOpenError.unlessCorrupt { () throws(StorageOpenError) in
+            try FactsFile.load(from: directory)
+        }
         let isInUse = try StorageOpenError.fromDisk { () throws(DiskError) in
             try PosixDirectory.exists(directory + "/FACTS") && seed == nil
         }
@@ -85,6 +89,8 @@ extension StorageEngine {
         var recovery = Recovery(facts: facts)
         for (partition, summary) in try reader.index.logs() { recovery.restore(partition, summary) }
 
+        // `FACTS` is made after the first segment.
+        if isInUse { try Journal.requireSegments(on: disk) }
         do throws(DiskError) {
             if use == 0, try disk.slots().isEmpty { try disk.prepare(0, bytes: configuration.journalFirstSegmentBytes) }
         } catch { throw .disk(error) }
@@ -133,13 +139,6 @@ extension StorageEngine {
             try StorageReader(database, configuration: configuration)
         }
         return (reader, facts, use)
-    }
-
-    private static func unlessCorrupt<T>(_ body: () throws(StorageOpenError) -> T?) throws(StorageOpenError) -> T? {
-        do throws(StorageOpenError) { return try body() } catch {
-            if case .corrupt = error { return nil }
-            throw error
-        }
     }
 
     private static func sql<T>(_ body: () throws(SQLiteError) -> T) throws(StorageOpenError) -> T {

@@ -1,3 +1,5 @@
+import Wire
+
 /// Why a data directory could not be opened. Nothing in it was changed.
 package enum StorageOpenError: Error, Hashable, Sendable, CustomStringConvertible {
     /// A setting makes no sense.
@@ -8,6 +10,8 @@ package enum StorageOpenError: Error, Hashable, Sendable, CustomStringConvertibl
     case foreign(directory: String, what: String, found: String, expected: String)
     /// Written by a version of the format that this program does not know.
     case unknownVersion(file: String, found: UInt64, known: UInt64)
+    /// An intact file holds a kind of entry that only a later version writes.
+    case unknownContent(file: String, what: String)
     /// What is on disk fails its checksum or its form.
     case corrupt(String)
     /// What is on disk is damaged, and so is, or may be, what the node must know about itself to go on without it.
@@ -24,6 +28,30 @@ package enum StorageOpenError: Error, Hashable, Sendable, CustomStringConvertibl
         do throws(DiskError) { return try body() } catch { throw .disk(error) }
     }
 
+    /// Returns nil in place of throwing `corrupt`.
+    static func unlessCorrupt<T>(_ body: () throws(StorageOpenError) -> T?) throws(StorageOpenError) -> T? {
+        do throws(StorageOpenError) { return try body() } catch {
+            if case .corrupt = error { return nil }
+            throw error
+        }
+    }
+
+    /// `unknownContent` if bytes that pass their checksum could not be decoded because of a fact or a kind of entry; else nil.
+    init?(unknownNumber error: WireError, in file: String) {
+        guard case .invalid(let field, let found, _) = error, field == "fact" || field == "kind of entry" else {
+            return nil
+        }
+        self = .unknownContent(file: file, what: "\(field) \(found)")
+    }
+
+    /// Whether the directory needs another version of the program, so that starting this one again is useless.
+    package var needsOtherVersion: Bool {
+        switch self {
+        case .unknownVersion, .unknownContent: true
+        default: false
+        }
+    }
+
     /// One line: what was found, what was expected, what to do.
     package var description: String {
         switch self {
@@ -34,6 +62,8 @@ package enum StorageOpenError: Error, Hashable, Sendable, CustomStringConvertibl
             "directory \(directory) belongs to \(what) \"\(found)\" and not to \"\(expected)\"; choose another data directory"
         case .unknownVersion(let file, let found, let known):
             "\(file) has format version \(found), this program knows \(known); start the version that wrote it"
+        case .unknownContent(let file, let what):
+            "\(file) holds \(what), which this program does not know; start the version that wrote it"
         case .corrupt(let what):
             "stored data is damaged: \(what); the node can go on without it and fetch it from the other replicas"
         case .identityLost(let what):

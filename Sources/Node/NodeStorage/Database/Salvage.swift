@@ -58,6 +58,7 @@ enum Salvage {
             guard let file = try FactsFile.load(from: configuration.directory) else {
                 throw .corrupt("\(configuration.directory)/FACTS is missing")
             }
+            try Journal.requireSegments(on: disk)
             var facts = file.facts
             let limits = JournalLimits(
                 segmentBytes: configuration.journalSegmentBytes, segmentsMax: configuration.journalSegmentsMax,

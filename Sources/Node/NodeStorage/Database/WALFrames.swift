@@ -11,7 +11,8 @@ enum WALFrames {
     /// Bytes of a frame.
     static let frameBytes = headerBytes + PageChecks.pageBytes
 
-    private static let firstFrameOffset: Int64 = 32
+    /// Where the first frame begins.
+    static let firstFrameOffset: Int64 = 32
     private static let checksumOffset = 16
 
     /// Whether a write to the log is the page of a frame.

@@ -22,7 +22,8 @@ struct FactsFile: Hashable, Sendable {
         }
         switch result {
         case .success(let file): return file
-        case .failure(let error): throw .corrupt("\(path): \(error)")
+        case .failure(let error):
+            throw StorageOpenError(unknownNumber: error, in: path) ?? .corrupt("\(path): \(error)")
         }
     }
 

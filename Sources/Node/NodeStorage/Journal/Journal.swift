@@ -46,6 +46,10 @@ package struct Journal: Sendable {
     private var closedEnd: Int
     // A spare whose header may already name the next use; no other may be used for that.
     private var begun: Int?
+    // The slot whose header names `lastUse`. It is never deleted, because the extent refers to it.
+    private var newestSlot: Int?
+    // The extent that is known to be durable.
+    private var extent: JournalExtent?
     private var preparing: Int?
     private var preparationFails = false
     private var scratch: [UInt8] = []
@@ -53,7 +57,7 @@ package struct Journal: Sendable {
     /// A journal as `recover` found it.
     init(
         disk: any JournalDisk, limits: JournalLimits, slots: [(slot: JournalSlot, use: UInt64?)], closedUse: UInt64,
-        closedEnd: Int
+        closedEnd: Int, newestSlot: Int?
     ) {
         self.disk = disk
         segmentBytes = limits.segmentBytes
@@ -62,6 +66,7 @@ package struct Journal: Sendable {
         self.slots = slots.map { Slot(number: $0.slot.number, bytes: $0.slot.bytes, use: $0.use) }
         self.closedUse = closedUse
         self.closedEnd = closedEnd
+        self.newestSlot = newestSlot
     }
 
     /// The last use that was begun; 0 before the first.
@@ -114,7 +119,7 @@ package struct Journal: Sendable {
         guard begun == nil else { return }
         let short = Self.shortBytes(segmentBytes: segmentBytes)
         while slots.count > 2, slots.count(where: { $0.use == nil }) > 1,
-            let index = slots.lastIndex(where: { $0.use == nil })
+            let index = slots.lastIndex(where: { $0.use == nil && $0.number != newestSlot })
         {
             try disk.remove(slots.remove(at: index).number)
         }
@@ -122,10 +127,18 @@ package struct Journal: Sendable {
             guard let end = knownEnd(of: slots[index]) else { continue }
             let bytes = max(short, roundedUp(end, to: SegmentHeader.pageBytes))
             guard bytes < slots[index].bytes else { continue }
+            if slots[index].number == newestSlot { try store(JournalExtent(use: lastUse, bytes: bytes)) }
             try disk.shorten(slots[index].number, to: bytes)
             slots[index].bytes = bytes
             if slots[index].number == open?.slot { open?.bytes = bytes }
         }
+    }
+
+    private mutating func store(_ next: JournalExtent) throws(DiskError) {
+        guard next != extent else { return }
+        extent = nil
+        try disk.storeExtent(next.encoded)
+        extent = next
     }
 
     // Where a slot's blocks end; nil for uses before the last sealed one.
@@ -215,6 +228,7 @@ package struct Journal: Sendable {
             try disk.sync(slot.number)
         } catch { throw .disk(error) }
         begun = nil
+        newestSlot = slot.number
         slots[index].use = use
         // The second copy goes with the first block.
         open = Segment(slot: slot.number, header: header, bytes: slot.bytes, tail: page)
@@ -246,6 +260,9 @@ package struct Journal: Sendable {
             try disk.write(segment.slot, at: offset, bytes)
         }
         try disk.sync(segment.slot)
+        // After the block, so that no crash leaves an extent beyond the segment. It changes only with the first block of a use,
+        // and when the file grows.
+        try store(JournalExtent(use: segment.header.use, bytes: max(segment.bytes, offset + total)))
 
         segment.ordinal &+= block.records
         segment.position = offset + roundedUp(end, to: 8)

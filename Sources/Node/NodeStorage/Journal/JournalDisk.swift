@@ -36,6 +36,12 @@ package protocol JournalDisk: Sendable {
     func read(_ slot: Int, at offset: Int, count: Int) throws(DiskError) -> [UInt8]
     /// The slot's name for messages.
     func name(_ slot: Int) -> String
+    /// The bytes of the last `storeExtent`; any others before the first, and after a crash during one.
+    func readExtent() throws(DiskError) -> [UInt8]
+    /// Overwrites the stored `JournalExtent` and makes it durable. It needs no free space.
+    func storeExtent(_ bytes: [UInt8]) throws(DiskError)
+    /// The extent's name for messages.
+    var extentName: String { get }
 }
 
 extension JournalDisk {

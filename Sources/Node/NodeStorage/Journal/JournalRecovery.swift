@@ -6,16 +6,14 @@ extension Journal {
     /// order. All of them are durable when this returns.
     ///
     /// The tail of the newest segment is cut where its blocks end, when nothing shows that more had been durable. Any
-    /// other damage throws `corrupt` with file and offset: then entries are missing that the node has answered for.
+    /// other damage, and less than the `JournalExtent` names, throws `corrupt`: then entries are missing that the node has answered for.
     /// `mayHaveGaps` says that some of the uses may have been flushed, so that their segments may be used again.
     package static func recover(
         disk: any JournalDisk, limits: JournalLimits, flushedUse: UInt64, mayHaveGaps: Bool = false,
         replay: (JournalEntry) throws(StorageOpenError) -> Void
     ) throws(StorageOpenError) -> Journal {
         let found = try StorageOpenError.fromDisk { () throws(DiskError) in try disk.slots() }
-        guard flushedUse == 0 || !found.isEmpty else {
-            throw .corrupt("the journal is missing (\(disk.name(0))), although it was in use")
-        }
+        if flushedUse > 0 { try requireSegments(on: disk) }
         var segments: [(slot: JournalSlot, header: SegmentHeader?)] = []
         for slot in found { segments.append((slot, try header(of: slot, disk: disk))) }
 
@@ -30,6 +28,7 @@ extension Journal {
                         + "\(segment.header.use)")
             }
         }
+        try extent(on: disk)?.check(newest: live.last, flushedUse: flushedUse, on: disk)
         var end = 0
         for (index, segment) in live.enumerated() {
             let follower = index + 1 < live.count ? live[index + 1].header : nil
@@ -37,10 +36,30 @@ extension Journal {
             let reader = SegmentRecovery(disk: disk, slot: segment.slot, header: segment.header)
             end = try reader.replay(knownEnd: next.map { Int($0.previousEnd) }, replay)
         }
+        let lastUse = live.last?.header.use ?? flushedUse
         return Journal(
             disk: disk, limits: limits,
             slots: segments.map { ($0.slot, $0.header.flatMap { $0.use > flushedUse ? $0.use : nil }) },
-            closedUse: live.last?.header.use ?? flushedUse, closedEnd: end)
+            closedUse: lastUse, closedEnd: end, newestSlot: segments.first { $0.header?.use == lastUse }?.slot.number)
+    }
+
+    /// Throws `corrupt` for a journal without a segment, which one that was in use never is.
+    static func requireSegments(on disk: any JournalDisk) throws(StorageOpenError) {
+        guard try StorageOpenError.fromDisk({ () throws(DiskError) in try disk.slots() }).isEmpty else { return }
+        throw .corrupt("the journal is missing (\(disk.name(0))), although it was in use")
+    }
+
+    /// Reads the extent and the segments' headers, and throws `unknownVersion` for those of another version.
+    static func checkVersions(on disk: any JournalDisk) throws(StorageOpenError) {
+        _ = try extent(on: disk)
+        for slot in try StorageOpenError.fromDisk({ () throws(DiskError) in try disk.slots() }) {
+            _ = try StorageOpenError.unlessCorrupt { () throws(StorageOpenError) in try header(of: slot, disk: disk) }
+        }
+    }
+
+    private static func extent(on disk: any JournalDisk) throws(StorageOpenError) -> JournalExtent? {
+        let bytes = try StorageOpenError.fromDisk { () throws(DiskError) in try disk.readExtent() }
+        return try JournalExtent.decode(bytes, of: disk.extentName)
     }
 
     private static func header(of slot: JournalSlot, disk: any JournalDisk) throws(StorageOpenError) -> SegmentHeader? {
@@ -155,6 +174,7 @@ private struct SegmentRecovery {
         do throws(WireError) {
             return try reader.journalEntry()
         } catch {
+            if let later = StorageOpenError(unknownNumber: error, in: disk.name(slot.number)) { throw later }
             throw .corrupt("\(disk.name(slot.number)) at \(offset): a record cannot be read: \(error)")
         }
     }

@@ -5,6 +5,7 @@ import Synchronization
 package final class PosixJournalDisk: JournalDisk {
     private let directory: String
     private let files = Mutex<[Int: PosixFile]>([:])
+    private let extentFile = Mutex<PosixFile?>(nil)
     private let direct = Mutex(DirectWriter())
 
     private static let zerosBytes = 1 << 20
@@ -20,7 +21,11 @@ package final class PosixJournalDisk: JournalDisk {
         files.withLock { files in
             for file in files.values { file.close() }
         }
+        extentFile.withLock { $0?.close() }
     }
+
+    /// Opens the file of the extent and allocates its block, so that a commit needs neither space nor a descriptor for it.
+    func prepareExtent() throws(DiskError) { _ = try openedExtent() }
 
     /// Deletes the segments that a previous run did not finish preparing.
     func removeUnfinished() throws(DiskError) {
@@ -99,6 +104,37 @@ package final class PosixJournalDisk: JournalDisk {
     package func name(_ slot: Int) -> String {
         let digits = String(slot)
         return directory + "/" + String(repeating: "0", count: max(0, 4 - digits.count)) + digits + Self.suffix
+    }
+
+    /// See `JournalDisk`.
+    package var extentName: String { directory + "/" + JournalExtent.fileName }
+
+    /// See `JournalDisk`. Creates nothing.
+    package func readExtent() throws(DiskError) -> [UInt8] {
+        guard try PosixDirectory.exists(extentName) else { return [] }
+        let file = try PosixFile(extentName, O_RDONLY)
+        defer { file.close() }
+        return try file.read(at: 0, count: JournalExtent.encodedCount)
+    }
+
+    /// See `JournalDisk`.
+    package func storeExtent(_ bytes: [UInt8]) throws(DiskError) {
+        let file = try openedExtent()
+        try file.write(bytes, at: 0)
+        try file.sync()
+    }
+
+    private func openedExtent() throws(DiskError) -> PosixFile {
+        try extentFile.withLock { (opened) throws(DiskError) in
+            if let opened { return opened }
+            if try readExtent().count < JournalExtent.encodedCount {
+                let blank = [UInt8](repeating: 0, count: JournalExtent.encodedCount)
+                try PosixDirectory.replace(extentName, in: directory, with: blank)
+            }
+            let file = try PosixFile(extentName, O_RDWR)
+            opened = file
+            return file
+        }
     }
 
     private func file(_ slot: Int) throws(DiskError) -> PosixFile {
