@@ -1,7 +1,8 @@
 import NodeCore
-import Simulation
 import Testing
 import Wire
+
+@testable import Simulation
 
 /// A node with a slow disk withdraws while the others can do without it.
 @Suite struct DiskMonitorTests {

@@ -1,5 +1,5 @@
 import HTTPTypes
-package import StormoClient
+import StormoClient
 package import Wire
 
 /// What `If-Match` and `If-None-Match` ask of a write.

@@ -1,7 +1,7 @@
 import FoundationEssentials
 
 #if canImport(Glibc)
-    package import Glibc
+    import Glibc
 #else
     package import Musl
 #endif
