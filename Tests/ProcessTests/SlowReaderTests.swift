@@ -60,15 +60,16 @@ extension ProcessTests {
                         try await client.fetch(Self.topic, partition: 0, offset: 0).records.count > 0
                     }
                 }
-                let served = try await cluster.statistic("fetches_total", of: index, by: client) - fetchesBefore - 20
+                let refused = try await cluster.statistic("answers_refused_total", of: index, by: client)
+                let served =
+                    try await cluster.statistic("fetches_total", of: index, by: client) - fetchesBefore - 20 - refused
                 let most = cluster[index].residentBytesMost - before
-                await reader.socket.goOnReading()
-                try await eventually("the reader is let go", cluster.running) { reader.socket.isClosed }
+                reader.socket.close()
                 print(
                     "    a reader asked for 1 GiB and did not read: \(served) answers were made for it, its node grew by "
                         + "\(most >> 20) MiB at most")
-                // About what may wait for it, and not all that it asked for.
-                #expect(served > 16 && served < 256)
+                // About half of the share of unread answers, and not all that it asked for.
+                #expect(served >= 16 && served < 64 && refused > 0)
                 #expect(most < Self.growthBytesMax && cluster[index].exit == nil)
             }
         }

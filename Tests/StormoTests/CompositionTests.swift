@@ -63,6 +63,12 @@ import WireTransport
         #expect(problem { try instance(65) }.contains("from 1 to 64"))
     }
 
+    @Test func `a given setting overrides its share of the memory`() throws {
+        let node = try node(["node.memory": "256MiB", "node.cache-bytes": "64MiB"])
+        #expect(node.storage.cacheBytesMax == 64 << 20 && node.storage.memtableBytesMax == 16 << 20)
+        #expect(node.core.memory.scanBytesMax == 16 << 20 && node.core.backlogBytesMax == 16 << 20)
+    }
+
     @Test func `a node's defaults are those of its layers`() throws {
         let node = try node()
         let core = CoreLimits()
@@ -79,6 +85,7 @@ import WireTransport
                 && node.core.coordinator.readHedgeMs == core.coordinator.readHedgeMs)
         #expect(
             node.core.operationsMax == core.operationsMax && node.core.watches.watchesMax == core.watches.watchesMax)
+        #expect(node.core.memory == core.memory && node.storage.sqliteCacheBytes == storage.sqliteCacheBytes)
         #expect(node.core.backlogBytesMax == core.backlogBytesMax && node.core.graceMs == core.graceMs)
         #expect(
             node.core.repair.hintBytesMax == core.repair.hintBytesMax

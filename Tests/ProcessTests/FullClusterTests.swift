@@ -1,0 +1,117 @@
+import StormoClient
+import Testing
+import Wire
+
+extension ProcessTests {
+    /// Clients fill every disk of a cluster with their own data.
+    @Suite(.enabled(if: Namespaces.obstacle == nil, Comment(rawValue: Namespaces.obstacle ?? "")))
+    struct FullClusterTests {
+        private static let diskBytes = 16 << 20
+        private static let value = (0..<50_000).map { _ in UInt8.random(in: 0...255) }
+
+        private func withSmallDisks(_ body: (TestCluster, StormoClient) async throws -> Void) async throws {
+            let directory = try TestDirectory()
+            let mounts = try await Namespaces([.mounts], in: directory)
+            try await mounts.run(["/usr/bin/mount", "-t", "tmpfs", "stormo-test", "/mnt"])
+            var places = try NodePlace.loopback(3)
+            for index in places.indices {
+                let disk = "/mnt/n\(index + 1)"
+                try await mounts.run(
+                    ["/usr/bin/mount", "--mkdir", "-t", "tmpfs", "-o", "size=\(Self.diskBytes)", "stormo-test", disk])
+                places[index].launcher = mounts.launcher
+                places[index].data = disk
+                places[index].arguments = ["--journal-segment-bytes", "1MiB"]
+            }
+            try await TestCluster.with(places, in: directory) { cluster, client in
+                try await cluster.waitUntilReady(client)
+                try await body(cluster, client)
+            }
+        }
+
+        private func fullCount(_ cluster: TestCluster, _ client: StormoClient) async throws -> Int {
+            var count = 0
+            for index in 0..<3 { count += Int(try await cluster.statistic("storage_read_only", of: index, by: client)) }
+            return count
+        }
+
+        /// Repeats `write` until the cluster has refused it for its whole timeout.
+        private func fill(_ cluster: TestCluster, _ write: () async throws -> Void) async throws {
+            try await eventually("the cluster refuses writes", within: 90, cluster.running) {
+                do {
+                    while true { try await write() }
+                } catch ClientError.refused(.readOnly, _) { return true }
+            }
+        }
+
+        @Test func `a cluster that expired keys have filled frees itself`() async throws {
+            try await withSmallDisks { cluster, client in
+                let value = Self.value
+                try await client.put(Key("kept"), value)
+                var count = 0
+                // No value is freed before a disk is full, however long ago it expired.
+                try await eventually("a disk is full", within: 90, cluster.running) {
+                    for _ in 0..<4 {
+                        count += 1
+                        try await client.put(Key("brief/\(count)"), value, ttlMs: 1_000)
+                    }
+                    return cluster.running.contains { $0.log.contains("is read-only") }
+                }
+                // Twice the size of a disk fits only if values are freed again and again.
+                while count < 2 * Self.diskBytes / value.count {
+                    count += 1
+                    try await eventually("key \(count) is written", within: 60, cluster.running) {
+                        try await client.put(Key("brief/\(count)"), value, ttlMs: 1_000).applied
+                    }
+                }
+                try await eventually("all nodes take writes", within: 60, cluster.running) {
+                    try await fullCount(cluster, client) == 0
+                }
+                #expect(try await client.get(Key("kept"))?.value == value)
+                #expect(try await client.get(Key("brief/1")) == nil)
+            }
+        }
+
+        @Test func `queues, groups and locks go on while publishers and new keys are refused`() async throws {
+            try await withSmallDisks { cluster, client in
+                let place = try NodePlace.loopback(1)[0]
+                let gateway = try cluster.startGateway(place)
+                try await cluster.waitUntilReady(gateway, at: place)
+                _ = try await client.topic("jobs", creating: TopicConfiguration(partitions: 3))
+                try await client.createQueue("jobs", QueueConfiguration(topic: "jobs"))
+                let record = Record(key: nil, value: Self.value, timestampMs: 1)
+                var published: Set<RecordPosition> = []
+                try await fill(cluster) { published.formUnion(try await client.publish("jobs", [record])) }
+                var keys = 0
+                try await fill(cluster) {
+                    keys += 1
+                    try await client.put(Key("new/\(keys)"), record.value)
+                }
+
+                var unreceived = published
+                try await eventually("the backlog is worked off", within: 60, cluster.running) {
+                    let messages = try await client.receive(from: "jobs", max: 20, waitMs: 1_000)
+                    #expect(try await client.ack(messages.map(\.receipt), in: "jobs").isEmpty)
+                    unreceived.subtract(messages.map(\.position))
+                    return unreceived.isEmpty
+                }
+                let positions = try await client.seek(group: "readers", topic: "jobs", to: .latest)
+                #expect(positions.reduce(0) { $0 + Int($1.offset) } >= published.count)
+
+                let token = try #require(try await client.acquire("door", owner: "a", ttlMs: 30_000).version)
+                #expect(try await client.renew("door", token: token, ttlMs: 30_000).applied)
+                #expect(try await client.release("door", token: token).applied)
+                // A repetition gets the same lock, although no answer can be kept.
+                let acquire = #"{"name":"gate","owner":"b","ttl_sec":60}"#
+                var tokens: [String?] = []
+                for _ in 0..<2 {
+                    let answer = try await cluster.http(place).call(
+                        "POST", "/lock/acquire", acquire, headers: ["Idempotency-Key": "once"])
+                    #expect(answer.status == 200, "\(answer)")
+                    tokens.append(answer.json["token"].text)
+                }
+                #expect(tokens[0] != nil && tokens[0] == tokens[1])
+                #expect(try await fullCount(cluster, client) >= 2)
+            }
+        }
+    }
+}
