@@ -1,5 +1,5 @@
 import HTTPTypes
-import StormoClient
+package import StormoClient
 package import Wire
 
 /// What `If-Match` and `If-None-Match` ask of a write.

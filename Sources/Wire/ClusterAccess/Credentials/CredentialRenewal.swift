@@ -1,6 +1,6 @@
 import Certificates
 package import Logging
-import Settings
+package import Settings
 package import WireTransport
 
 /// Replaces a process's credentials when their files change, so that certificates and secrets are renewed without a restart.

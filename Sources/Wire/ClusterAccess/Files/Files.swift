@@ -1,7 +1,7 @@
 import FoundationEssentials
 
 #if canImport(Glibc)
-    import Glibc
+    package import Glibc
 #else
     package import Musl
 #endif
