@@ -323,23 +323,6 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         return found
     }
 
-    /// An operator's word that a member is gone for good.
-    private func forget(_ request: ForgetMember) -> Message {
-        func refused(_ code: ErrorCode, _ detail: String) -> Message {
-            .error(ErrorMessage(code: code, detail: detail))
-        }
-        guard let member = swim.member(named: request.node) else {
-            return refused(.invalid, "no member is called '\(request.node)': 'stormo member list' shows all of them")
-        }
-        guard core.ring?.member(member.identity.id) == nil else {
-            return refused(
-                .ringRefused,
-                "\(member.identity.name) is a node of the ring: remove it from there, or replace it, first")
-        }
-        if let refusal = refusal(of: .forget(member.identity.id)) { return refused(.ringRefused, "\(refusal)") }
-        return .done
-    }
-
     private func scheduleWake(_ atMs: UInt64) {
         wake?.cancel()
         let nowMs = SystemClock.monotonicMs
@@ -517,7 +500,8 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
             let report = census.report(of: transport.identity, connections: channels.values)
             connection.send(.featureReport(report), requestID: request, answer: true)
         case .forgetMember(let order):
-            connection.send(observer.audited(forget(order)), requestID: request, answer: true)
+            let response = order.carryOut(in: swim, ring: core.ring) { refusal(of: .forget($0)) }
+            connection.send(observer.audited(response), requestID: request, answer: true)
         case .reachRequest(let order):
             let reached = bulk.filter { $0.value.features.contains(.observation) }
             let others = bulkLinks.filter { reached[$0.key] == nil }.map { node, link in

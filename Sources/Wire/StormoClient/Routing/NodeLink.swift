@@ -21,9 +21,9 @@ final class NodeLink: ConnectionDelegate, @unchecked Sendable {
     /// Whether the membership takes it for dead, suspect or gone.
     var isDoubted = false
     /// Whether it has lately sent a request about a key elsewhere, as a withdrawn node does: others are preferred.
-    var isAvoided = false
+    private var isAvoided = false
     /// Whether it has lately delayed a write beyond its bound. The next ones go without, so that they need not be sent twice.
-    var isPastBounds = false
+    private var isPastBounds = false
     /// Whether its clock and this host's are known to agree: false until its first answer on a connection, and again once
     /// either side has refused the other's time.
     private(set) var isClockRight = false
@@ -128,6 +128,14 @@ final class NodeLink: ConnectionDelegate, @unchecked Sendable {
 
     /// Whether overwrites are sent to it with a bound on their versions.
     var takesBoundedWrites: Bool { !isPastBounds && connection?.features.contains(.boundedWrites) == true }
+
+    /// Draws the consequences of a refusal for this operation and the next ones.
+    func recordRefusal(_ code: ErrorCode, of operation: Operation) {
+        if code == .notReady, case .key = operation.route { isAvoided = true }
+        guard code == .boundPassed else { return }
+        (operation.mayBeBounded, isPastBounds) = (false, true)
+        operation.forgetTried()
+    }
 
     /// Lets the next request find out whether the node still refuses.
     func forgetRefusals() { (isAvoided, isPastBounds) = (false, false) }

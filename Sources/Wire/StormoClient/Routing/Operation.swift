@@ -113,6 +113,11 @@ final class Operation: @unchecked Sendable {
         }
     }
 
+    /// Records what finding a lost write needs: when it is sent, and whether with a bound.
+    func recordSent(to link: NodeLink, at time: HybridTime) {
+        (sentAt, isBounded) = (time, mayBeBounded && link.takesBoundedWrites)
+    }
+
     func hasTried(_ node: NodeID) -> Bool { firstTried == node || othersTried.contains(node) }
 
     func noteTried(_ node: NodeID) {

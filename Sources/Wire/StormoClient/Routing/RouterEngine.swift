@@ -185,10 +185,7 @@ final class RouterEngine: @unchecked Sendable {
         operation.traced?.addAsked(link.name)
         operation.noteTried(node)
         operation.attemptDeadline = now + .milliseconds(operation.attemptMs)
-        if operation.isOnce, configuration.findsLostWrites {
-            operation.sentAt = clock.now()
-            operation.isBounded = operation.mayBeBounded && link.takesBoundedWrites
-        }
+        if operation.isOnce, configuration.findsLostWrites { operation.recordSent(to: link, at: clock.now()) }
         operation.forwardedTo = target
         let message = target.map { .forward(Forward(operation.message, to: $0.id)) } ?? operation.message
         connection.send(
@@ -292,11 +289,7 @@ final class RouterEngine: @unchecked Sendable {
     private func refused(_ operation: Operation, _ error: ErrorMessage, by link: NodeLink) {
         if error.code == .staleEpoch || error.code == .notPrimary { refresh(from: link.nodeID) }
         if error.code == .draining { leave(link) }
-        if error.code == .notReady, case .key = operation.route { link.isAvoided = true }
-        if error.code == .boundPassed {
-            (operation.mayBeBounded, link.isPastBounds) = (false, true)
-            operation.forgetTried()
-        }
+        link.recordRefusal(error.code, of: operation)
         if error.code == .clockDrift || error.code == .tooOld { counters.clockDrifts.count() }
         let refusal = Refusal(error, of: operation.safety, from: link.name)
         if case .outcomeUnknown = refusal.error { counters.outcomesUnknown.count() }
