@@ -140,6 +140,7 @@ private struct ValueVector {
     @Test(arguments: ["frames.json", "generated.json"])
     func messagesAreMadeOfTheirValues(_ file: String) throws {
         let texts: Set<String> = [
+            "host",
             "kind", "address", "zone", "detail", "owner", "cluster_name", "failure", "text", "series", "peer",
             "topic_name", "version", "place", "node", "replacement", "topic",
         ]

@@ -104,6 +104,12 @@ enum Samples {
         messages += ErrorCode.allCases.map { .error(ErrorMessage(code: $0, detail: "")) }
         messages.append(.error(ErrorMessage(code: .invalid, detail: String(repeating: "è", count: 512))))
         messages += [.clusterRequest, .statsRequest, .peersRequest, .deleted]
+        messages += [
+            .featuresRequest, .diskProbe(DiskProbe(round: 7, isWithdrawn: true)),
+            .diskProbed(DiskProbed(round: 7, syncMs: 2)),
+            .featureReport(
+                FeatureReport(processes: [.init(role: .agent, id: .none, name: "a", host: "h", features: 3)])),
+        ]
         messages.append(.clusterState(ClusterState(name: "", answeredBy: .none, ring: nil, members: [])))
         let members = MemberState.allCases.map { MemberInfo(identity: node, state: $0) }
         messages.append(

@@ -32,7 +32,7 @@ struct SyncTimes {
 
     /// Adds the time since the last call to the current sync.
     mutating func advance(to nowMs: UInt64) {
-        waitMs? += min(nowMs - countedToMs, Self.stepMsMax)
+        waitMs? += min(nowMs - min(nowMs, countedToMs), Self.stepMsMax)
         countedToMs = nowMs
     }
 
