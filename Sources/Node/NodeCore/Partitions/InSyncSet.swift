@@ -24,6 +24,8 @@ extension PartitionReplicas {
             let member = LogMember(node: follower.node, logID: follower.logID)
             guard !configuration.inSync.contains(member),
                 !context.peers.isWithdrawn(follower.node) || configuration.inSync.count < fewest,
+                // It has reached the high watermark only because it holds that back.
+                !holdsUp(follower, primary, fewest: fewest, nowMs: now),
                 now < follower.lastAnsweredMs + limits.inSyncTimeoutMs,
                 follower.acknowledged >= primary.highWatermark || Mutation.joinsBelowWatermark.isOn,
                 follower.acknowledged >= primary.electionEnd || Mutation.joinsBelowElectionEnd.isOn,
