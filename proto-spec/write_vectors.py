@@ -212,6 +212,8 @@ FRAMES = [
     ("reconfigured", "reconfigured", {"partition": PARTITION}, {}),
     ("logQuery", "logQuery", {"partition": PARTITION, "round": MAX64}, {}),
     ("logState", "logState", {"partition": PARTITION, "round": MAX64, "log_id": 7, "last_epoch": 2, "end": 1_003, "can_lead": True}, {}),
+    ("batchQuery", "batchQuery", {"partition": PARTITION, "offset": 1_000, "end": 1_003, "verify": True}, {}),
+    ("batchCopies", "batchCopies", {"partition": PARTITION, "offset": 1_000, "verified": True, "batches": [PLAIN_BATCH]}, {}),
     ("marks", "marks", {"own": None, "yours": {"era": 1, "run": MAX64, "step": 9}}, {"request_id": 17}),
     ("bootstrapRequest", "bootstrapRequest", {"ring": RING}, {"request_id": 18}),
     ("bootstrapVote", "bootstrapVote", {"agreed": False, "ring": RING}, {"flags": 1, "request_id": 18}),

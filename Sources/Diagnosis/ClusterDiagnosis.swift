@@ -36,6 +36,7 @@ package struct ClusterDiagnosis {
         let nodes = hosts.problems + members.filter { !hosts.reports($0) }.compactMap { node($0, ring) }
         let groups: [[Problem]] = [
             keys(ring), restore, lostDirectories, nodes, clocks.problems,
+            StoredDamage(answers, labels).problems,
             ConnectionMatrix(answers, labels).problems, PartitionHealth(cluster).problems(answers, labels),
             Delays(answers).problems, EarlySigns(answers, labels).problems, QueueHealth(answers).problems,
         ]
@@ -239,6 +240,7 @@ package struct ClusterDiagnosis {
     package var notes: [String] {
         var notes = Redundancy(answers).notes + Delays(answers).notes + QueueHealth(answers).notes
         notes += UnfinishedUpgrade(answers).notes
+        notes += StoredDamage(answers, labels).notes
         for member in members {
             func statistic(_ name: String) -> UInt64 { self.statistic(name, of: member.id) }
             let label = labels[member.id]

@@ -30,6 +30,7 @@ package struct Problem: Encodable, Sendable, Hashable {
         case ignoredZone = "ignored_zone"
         case unfinishedRestore = "unfinished_restore"
         case dataDirectoryLost = "data_directory_lost"
+        case damagedData = "damaged_data"
         case nodePaused = "node_paused"
         case inSyncFlapping = "in_sync_flapping"
         case slowRequests = "slow_requests"

@@ -9,7 +9,7 @@ import Wire
 /// What failing and damaged disks do to an engine.
 @Suite(.timeLimit(.minutes(2))) struct DamageTests {
     private func code(_ error: (any Error)?) -> String {
-        if case .corrupt? = error as? StoreError { return "corrupt" }
+        if case .corruptBatches? = error as? StoreError { return "corrupt" }
         if case .corrupt? = error as? StorageOpenError { return "corrupt" }
         return error.map { "\($0)" } ?? "none"
     }
@@ -67,6 +67,39 @@ import Wire
         let without = try TestEngine(directory)
         #expect(code(#expect(throws: StoreError.self) { _ = try without.offsets(from: 0) }) == "corrupt")
         try without.engine.close()
+    }
+
+    @Test(arguments: ["payload", "time", "truncated", "missing"]) func aRepairedBatchIsReadAtOnceAndForGood(how: String)
+        throws
+    {
+        let directory = TemporaryDirectory()
+        try filled(directory)
+        let whole = [try batch(0, 50, bytes: 200), try batch(50, 3)]
+        let path = directory.path + "/logs/\(partition.topic)/3/00000000000000000000.log"
+        switch how {
+        case "payload": try flip(path, at: whole[0].encodedCount + 70)
+        // No checksum covers the time of appending.
+        case "time": try flip(path, at: whole[0].encodedCount + 14)
+        case "truncated": try write(Array(try read(path).dropLast(2)), to: path)
+        default: unlink(path)
+        }
+        var test = try TestEngine(directory)
+        let first: Offset = how == "missing" ? 0 : 50
+        if first > 0 { #expect(try test.offsets(from: 0) == [0]) }
+        let error = #expect(throws: StoreError.self) { _ = try test.offsets(from: first) }
+        guard case .corruptBatches(_, first..<53)? = error else { throw try #require(error) }
+        let repaired = whole.filter { $0.baseOffset >= first }
+        test.apply(.compact(partition, repaired))
+        for step in 0..<3 {
+            #expect(try test.engine.batches(partition, from: first, limit: .max, bytesMax: 1 << 20) == repaired)
+            if step == 1 { test.drain() }
+            try test.engine.close()
+            test = try TestEngine(directory)
+        }
+        test.apply(.append(partition, [try batch(53, 2)]))
+        test.drain()
+        #expect(try test.offsets(from: 0) == [0, 50, 53])
+        try test.engine.close()
     }
 
     @Test(arguments: ["truncated", "flipped", "missing"]) func aDamagedLogIsItsPartitionsAlone(how: String) throws {

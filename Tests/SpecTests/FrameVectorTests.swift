@@ -230,6 +230,18 @@ struct FrameVector: Decodable {
                     LogState(
                         partition: Samples.partition, round: .max, logID: 7, lastEpoch: 2, end: 1_003, canLead: true))
             ),
+            (
+                "batchQuery",
+                .batchQuery(
+                    BatchQuery(partition: Samples.partition, offset: 1_000, end: 1_003, wantsVerification: true))
+            ),
+            (
+                "batchCopies",
+                .batchCopies(
+                    BatchCopies(
+                        partition: Samples.partition, offset: 1_000, isVerified: true,
+                        batches: [try Samples.plainBatch()]))
+            ),
             ("marks", .marks(Marks(own: nil, yours: ProgressMark(era: 1, run: .max, step: 9)))),
             ("bootstrapRequest", .bootstrapRequest(BootstrapRequest(ring: Samples.ring))),
             ("bootstrapVote", .bootstrapVote(BootstrapVote(agreed: false, ring: Samples.ring))),

@@ -1,10 +1,10 @@
 import Foundation
 import NodeCore
-import NodeStorage
 import Testing
 import Wire
 
 @testable import CommandKit
+@testable import NodeStorage
 @testable import Stormo
 
 /// Backups made from data directories whose replicas differ.
@@ -174,6 +174,32 @@ import Wire
         #expect(try alone.records() == [0: "a", 2: "c"])
         #expect(
             alone.warnings.contains { $0.hasSuffix("1 records are unreadable and left out, the first at offset 1") })
+    }
+
+    @Test func `a quarantined log fills the gaps of the others, and continues its own`() async throws {
+        let records: [(String, LogEpoch)] = [("a", 1), ("first victim", 1), ("second victim", 1), ("d", 1)]
+        for node in 1...2 { try await nodes.write(node, [topic] + log(records), isFlushed: true) }
+        #expect(try nodes.damage("first victim", of: 1, inFilesEndingIn: ".log"))
+        #expect(try nodes.damage("second victim", of: 2, inFilesEndingIn: ".log"))
+        let store = try nodes.open(1)
+        #expect(throws: StoreError.self) { try store.batches(partition, from: 1, limit: 4, bytesMax: 1) }
+        _ = store.apply(.renew(partition, LogFacts(logID: 10, epoch: 2, highWatermark: 0, firstOffset: 0)))
+        store.flush()
+        while !store.frozen.isEmpty {
+            try await Task.sleep(for: .milliseconds(5))
+            store.commit()
+        }
+        try store.close()
+
+        let quarantine = nodes.directory(1) + "/damaged-1"
+        #expect(try salvage(1, 2).warnings.contains("\(quarantine) holds damaged data that was not read; name it too"))
+        let all = try salvage([nodes.directory(1), nodes.directory(2), quarantine])
+        #expect(try all.records() == [0: "a", 1: "first victim", 2: "second victim", 3: "d"])
+        #expect(!all.warnings.contains { $0.contains("unreadable") || $0.contains("was not read") })
+        let alone = try salvage([nodes.directory(1), quarantine])
+        #expect(try alone.records() == [0: "a", 2: "second victim", 3: "d"])
+        #expect(alone.warnings.contains { $0.hasSuffix("left out, the first at offset 1") })
+        #expect(throws: (any Error).self) { try salvage([quarantine]) }
     }
 
     @Test func `a damaged database page is reported, and its keys come from another replica`() async throws {

@@ -309,6 +309,10 @@ import Wire
                 "n1 recovers lost keys from the other replicas, 0 of 12 ranges: keep those running; if a majority of the data directories was restored, start all nodes once with --accept-rollback"
             ),
             (
+                ["records_damaged": 3], .damagedData,
+                "n1 has 3 damaged records to repair: its log names the partitions; start all of their replicas, and replace none. If no replica has a good copy, see 'stormo backup salvage --help'"
+            ),
+            (
                 ["logs_in_conflict": 2], .logConflict,
                 "n1 keeps committed records that the primary lacks, in 2 of its partitions: its log names them; choose the log that stays: stormo topic elect TOPIC PARTITION --node NODE --unclean"
             ),

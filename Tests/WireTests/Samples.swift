@@ -214,6 +214,9 @@ enum Samples {
         messages.append(.logQuery(LogQuery(partition: partition, round: .max)))
         messages.append(
             .logState(LogState(partition: partition, round: 0, logID: .max, lastEpoch: .max, end: .max, canLead: true)))
+        messages.append(.batchQuery(BatchQuery(partition: partition, offset: 0, end: .max, wantsVerification: true)))
+        messages.append(
+            .batchCopies(BatchCopies(partition: partition, offset: .max, isVerified: false, batches: [appended])))
         for mark in [nil, ProgressMark(era: .max, run: 1, step: .max)] {
             messages.append(.marks(Marks(own: mark, yours: mark)))
         }

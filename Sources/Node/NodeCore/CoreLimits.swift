@@ -64,6 +64,8 @@ package struct CoreLimits: Sendable {
     package var ring = Ring()
     /// Bounds of bringing replicas what they missed.
     package var repair = Repair()
+    /// Bounds of reading all stored data, and of repairing damaged batches.
+    package var scrub = Scrub()
     /// Bounds of watches of prefixes.
     package var watches = Watches()
     /// The shares of memory that clients' requests may hold.

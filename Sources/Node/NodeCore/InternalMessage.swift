@@ -27,6 +27,8 @@ enum InternalMessage {
     /// The store found a damaged register; without a key where that cannot be read either.
     case damaged(Key?, StoreError)
 
+    /// The scrub found damaged batches at these offsets; the text says where they are stored.
+    case damagedBatches(PartitionID, Range<Offset>, String)
     /// A partition may need another primary.
     case callForPrimary(PartitionID, PartitionConfiguration)
     /// An operator wants this node to lead a partition.

@@ -28,7 +28,7 @@ package enum JournalEntry: Hashable, Sendable {
     /// Batches at the end of a partition's log; the first one begins at its end.
     case append(PartitionID, [RecordBatch])
     /// Batches of a partition's log without the records that compaction has taken, each in the place of the one that has
-    /// the same ends and epoch. One that finds none is skipped.
+    /// the same ends and epoch. One that finds none is skipped. The repair of a damaged batch is such an entry too.
     case compact(PartitionID, [RecordBatch])
     /// Everything from `from` on is cut off a partition's log.
     case truncate(PartitionID, from: Offset)

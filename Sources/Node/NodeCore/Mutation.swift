@@ -162,6 +162,12 @@ package enum Mutation: String, CaseIterable, Sendable {
     case damagedCopyKept
     /// A primary gives up its damaged copy at once, also when no other has it.
     case damagedPrimaryDrops
+    /// The scrub reads keys only, so damage in a follower's log stays.
+    case scrubSkipsLogs
+    /// A damaged batch is replaced by a copy from which, or after which, compaction has purged deletion markers.
+    case repairIgnoresPurges
+    /// A damaged log is given up for that of a primary which may be damaged too.
+    case replacedByUnverifiedLog
     /// A node that has given up its log while it was elected leads with the next one.
     case leadsWithAnotherLog
     /// Retention goes beyond the high watermark.

@@ -16,6 +16,7 @@ package import Wire
 /// | `TopicAdmin` | creates, changes, describes and deletes topics, and places their partitions | `Topics/` |
 /// | `RingManager` | agrees on the ring, and changes it | `Ring/` |
 /// | `AntiEntropy` | brings replicas what they missed | `Repair/` |
+/// | `Scrubber` | reads all stored data to find damage | `Scrub/` |
 /// | `RollbackDetector` | notices an older image of this node's disk | `Rollback/` |
 /// | `DiskMonitor` | withdraws the node while its disk is slow | `Disk/` |
 /// | `WatchHub` | notifies clients of changed keys | `Watch/` |
@@ -27,6 +28,7 @@ package struct Node {
     private var topics: TopicAdmin
     private var rings: RingManager
     private var repair: AntiEntropy
+    private var scrubber: Scrubber
     private var watches: WatchHub
     private var rollback: RollbackDetector
     private var disk: DiskMonitor
@@ -54,6 +56,7 @@ package struct Node {
         replica = RegisterReplica(&context)
         partitions = PartitionReplicas(context)
         repair = AntiEntropy(context, seed: randomSeed)
+        scrubber = Scrubber(context)
         rollback = RollbackDetector(run: randomSeed, &context)
         self.origin = origin
         isOriginPending = origin != .unstated
@@ -88,6 +91,7 @@ package struct Node {
         case .peerIsOlder(let node):
             context.peers.set(node, isOlder: true)
             rollback.skipCheck(of: node, &context)
+        case .peerFeatures(let node, let features): context.peers.set(node, features: features)
         case .peerDown(let node):
             context.peers.disconnect(node)
             partitions.peerWentDown(node)
@@ -126,7 +130,7 @@ package struct Node {
             let isIdle =
                 context.ring != nil && context.ring?.next == nil && coordinator.operations.count == 0
                 && !isReadOnly && disk.isIdle && replica.isIdle && repair.isIdle && rollback.isIdle(context)
-                && partitions.compactor.pass == nil
+                && partitions.compactor.pass == nil && partitions.repairing.isEmpty && !scrubber.isRunning
             let dueMs = min(context.nowMs + context.limits.idleTickMs, partitions.visits.dueMs, watches.nextTickMs)
             nextTickMs = isIdle ? dueMs : 0
         // Idle nodes greet each other.
@@ -145,6 +149,8 @@ package struct Node {
         settle()
         partitions.tickPartitions(&context)
         partitions.tickCompaction(&context)
+        partitions.tickRepairs(&context)
+        tickScrubber()
         settle()
         topics.tickBalancer(&context)
         settle()
@@ -155,6 +161,11 @@ package struct Node {
         watches.tickWatches(&context)
         settle()
         repair.tick(&context)
+    }
+
+    private mutating func tickScrubber() {
+        let log = scrubber.nextPartition.flatMap(partitions.storedLog)
+        scrubber.tick(nextLog: log, hasDamage: partitions.damagedRecords > 0, &context)
     }
 
     /// Operators hear when the disk takes no more writes, and when it takes them again.
@@ -256,6 +267,7 @@ package struct Node {
         case .keepHints(let id, let nodes, let accept): repair.keepHints(id, for: nodes, accept, &context)
         case .hintsRefused(let id): coordinator.hinted(id, isKept: false, &context)
         case .damaged(let key, let error): _ = replica.noticeDamage(key, error, &context)
+        case .damagedBatches(let id, let offsets, let detail): partitions.recordDamage(id, offsets, detail, &context)
         case .callForPrimary(let partition, let configuration):
             partitions.callForPrimary(partition, configuration, &context)
         case .elect(let order, let topic, let channel, let request):
@@ -317,6 +329,8 @@ package struct Node {
         case .job(.shipping(let id, let node)): partitions.resumeShipping(id, to: node, &context)
         case .job(.retention(let id)): partitions.applyRetention(id, &context)
         case .job(.compaction): partitions.tickCompaction(&context)
+        case .job(.inspection(let id)): partitions.inspectLog(id, &context)
+        case .job(.scrub): tickScrubber()
         case .job(.clearing): replica.clear(&context)
         case .job(.expirySweep): repair.sweep.advance(&context)
         case .job(.hints): repair.tickHints(&context)
@@ -366,7 +380,9 @@ package struct Node {
             replica.answer(message, header, of: peer, to: channel, &context)
         case .watchRequest(let watch): watches.watch(watch, for: channel, request, &context)
         case .treeRequest(let tree): repair.makeTree(tree, for: channel, request, &context)
-        case .repairRequest(let order): repair.repair(order, for: channel, request, &context)
+        case .repairRequest(let order):
+            if order.begin { scrubber.beginForOperator(context) }
+            repair.repair(order, for: channel, request, &context)
         case .marks(let marks):
             check(marks, from: peer)
             context.reply(channel, request, rollback.message(for: peer))
@@ -413,6 +429,8 @@ package struct Node {
         case .diskProbed(let answer): disk.receive(answer, from: node, nowMs: context.nowMs)
         case .logQuery(let query): partitions.receive(query, from: node, &context)
         case .logState(let state): partitions.receive(state, from: node, &context)
+        case .batchQuery(let query): partitions.receive(query, from: node, &context)
+        case .batchCopies(let copies): partitions.receive(copies, from: node, &context)
         default: return false
         }
         return true
@@ -539,7 +557,7 @@ extension Node {
     package var gauges: [NodeStatistics.Item] {
         coordinator.gauges + partitions.gauges + ringGauges + replica.gauges(context) + watches.gauges
             + disk.gauges(context)
-            + repair.gauges(context)
+            + repair.gauges(context) + scrubber.statistics
     }
 
     private var ringGauges: [NodeStatistics.Item] {

@@ -31,6 +31,8 @@ package enum NodeInput: Sendable {
     case peerUp(NodeID)
     /// A connection shows that a node runs a version without the feature `rollback`. Precedes its `peerUp` and its frames.
     case peerIsOlder(NodeID)
+    /// A connection shows which features of the protocol a node shares with this one. Precedes its `peerUp` and its frames.
+    case peerFeatures(NodeID, ProtocolFeatures)
     /// A node cannot be sent to any more; what was in flight may be lost.
     case peerDown(NodeID)
     /// The membership changed its mind about a node.

@@ -5,6 +5,8 @@ package enum StoreError: Error, Hashable, Sendable, CustomStringConvertible {
     /// What is on disk fails its checksum or its form; it must be repaired from the other replicas and is not answered. With
     /// the key of the register when it is one, and its key is whole.
     case corrupt(String, key: Key? = nil)
+    /// The batches at these offsets of a log fail their checksums, or their file is gone. Those before them in the read are intact.
+    case corruptBatches(String, offsets: Range<Offset>)
     /// The disk failed.
     case io(String)
     /// There is no room left; reads go on.
@@ -13,7 +15,7 @@ package enum StoreError: Error, Hashable, Sendable, CustomStringConvertible {
     /// One line for people.
     package var description: String {
         switch self {
-        case .corrupt(let detail, _): "stored data is damaged: \(detail)"
+        case .corrupt(let detail, _), .corruptBatches(let detail, _): "stored data is damaged: \(detail)"
         case .io(let detail): "the disk failed: \(detail)"
         case .full(let detail): "the disk is full: \(detail)"
         }
@@ -38,7 +40,7 @@ package protocol NodeStore: AnyObject {
     func registers(_ query: RegisterQuery) throws(StoreError) -> RegisterPage
 
     /// Batches of a partition from the one that holds `from` on, in order: at least one when there is any, then at most
-    /// those that stay within `bytesMax` and begin below `limit`.
+    /// those that stay within `bytesMax` and begin below `limit`. They may end before a damaged one.
     func batches(_ partition: PartitionID, from: Offset, limit: Offset, bytesMax: Int) throws(StoreError)
         -> [RecordBatch]
 

@@ -16,6 +16,9 @@ struct Peers {
     /// The nodes that run a version without the feature `rollback`. They close a connection that carries its messages.
     private var older: Set<NodeID> = []
 
+    /// The features of each node's last connection.
+    private var features: [NodeID: ProtocolFeatures] = [:]
+
     /// The nodes that were connected at some time since this node's start.
     private var met: Set<NodeID> = []
 
@@ -53,7 +56,10 @@ struct Peers {
         if isOlder { older.insert(node) } else { older.remove(node) }
     }
 
+    mutating func set(_ node: NodeID, features: ProtocolFeatures) { self.features[node] = features }
+
     mutating func forget(_ node: NodeID) {
+        features[node] = nil
         members.removeAll { $0.identity.id == node }
         met.remove(node)
     }
@@ -71,6 +77,9 @@ struct Peers {
 
     /// Whether a node runs a version without the feature `rollback`.
     func isOlder(_ node: NodeID) -> Bool { older.contains(node) }
+
+    /// Whether another node is known to have a feature.
+    func has(_ feature: ProtocolFeatures, at node: NodeID) -> Bool { features[node]?.contains(feature) ?? false }
 
     /// What the membership says of a node; nil when it has not met it.
     func state(of node: NodeID) -> MemberState? { members.first { $0.identity.id == node }?.state }

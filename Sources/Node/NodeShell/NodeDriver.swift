@@ -432,6 +432,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         census.record(connection)
         if connection.purpose != .client { heardHost(connection.peerTime, of: connection.peer.id) }
         tryLinks(to: connection.peer)
+        if connection.purpose == .bulk { handle(.peerFeatures(connection.peer.id, connection.features)) }
         if connection.purpose == .bulk, !connection.features.contains(.rollback) {
             handle(.peerIsOlder(connection.peer.id))
         }

@@ -67,7 +67,8 @@ struct StorageReader {
         case .batches(let query):
             let (places, isAll) = try index.places(
                 query.partition, from: query.from, limit: query.limit, end: query.end, bytesMax: query.bytesMax)
-            return .batches(try segments.batches(query.partition, places), isAll: isAll)
+            let batches = try segments.batches(query.partition, places)
+            return .batches(batches, isAll: isAll && batches.count == places.count)
         case .find(let search, let partition, let from, let limit):
             return .find(try index.find(search, in: partition, from: from, limit: limit))
         case .bytes(let partition, let from, let limit, let compacted):

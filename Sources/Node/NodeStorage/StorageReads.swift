@@ -107,7 +107,12 @@ extension StorageEngine {
                 for batch in batches { left -= batch.encodedCount }
             }
         } catch {
-            if case .corrupt = error { logs.markDamaged(partition) }
+            guard case .corruptBatches(_, let offsets) = error else { throw error }
+            // The files have the damaged batches until their repair is flushed.
+            let repaired = log.replacements(
+                from: offsets.lowerBound, limit: min(limit, offsets.upperBound), bytes: left)
+            guard repaired.isEmpty else { return repaired }
+            logs.markDamaged(offsets, of: partition)
             throw error
         }
         log.recentBatches(from: from, limit: limit, bytes: left, first: batches.isEmpty, into: &batches)

@@ -62,6 +62,8 @@ extension NodeConfiguration {
         core.repair.repairIntervalMs = try settings.value(NodeSettings.repairInterval)
         core.repair.repairBytesPerSecond = try settings.value(NodeSettings.repairBytes)
         core.repair.repairSliceMs = try settings.value(NodeSettings.repairSlice)
+        core.scrub.intervalMs = try settings.value(NodeSettings.scrubInterval)
+        core.scrub.bytesPerSecond = try settings.value(NodeSettings.scrubBytes)
         core.replica.copyBytesPerSecond = try settings.value(NodeSettings.copyBytes)
         core.replica.copyKeysPerSecond = try settings.value(NodeSettings.copyKeys)
         core.partitions.catchUpBytesPerSecond = try settings.value(NodeSettings.catchUpBytes)

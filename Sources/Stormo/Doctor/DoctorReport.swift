@@ -97,7 +97,7 @@ struct DoctorReport: Encodable, Sendable {
                             ? "every node reaches every other one" : "those that live reach each other") + slowest)
                     : .unknown(": others had no answer from \(silent.joined(separator: ", ")) within 1 s")),
             check("clocks", [.wrongClock], together("they agree")),
-            check("disks", [.readOnly, .diskFull, .slowDisk, .dataDirectoryLost], free),
+            check("disks", [.readOnly, .diskFull, .slowDisk, .dataDirectoryLost, .damagedData], free),
             check(
                 "topics", [.noData, .noPrimary, .notWritable, .underReplicated, .topicsUnknown],
                 .well(

@@ -4,13 +4,13 @@ import Settings
 import StormoClient
 import Wire
 
-/// `stormo repair`: compares the copies of all keys and repairs those that differ.
+/// `stormo repair`: compares the copies of all keys, reads all stored data, and repairs what differs or is damaged.
 struct RepairCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "repair", abstract: "Compare the replicas of all keys and repair those that differ.",
+        commandName: "repair", abstract: "Compare the replicas of all keys, read all stored data, and repair both.",
         discussion: """
-            Nodes do this by themselves in the background; ask for it after a long outage, or when hints were dropped. \
-            Exits with 1 when something could not be compared. Interrupting the command does not stop the nodes.
+            Nodes do this by themselves in the background; ask for it after a long outage, when hints were dropped, or before \
+            you replace a node. Exits with 1 when something could not be compared or is still damaged. Interrupting the command does not stop the nodes.
             """)
 
     @Option(help: "Only this node, by name, id or address.") var node: String?
@@ -20,6 +20,8 @@ struct RepairCommand: AsyncParsableCommand {
 
     /// How often the nodes are asked, in milliseconds.
     private static let pollMs: UInt64 = 500
+    /// How many polls the command waits for damage that does not shrink, once all else has ended.
+    private static let damagePollsMax = 20
 
     func run() async throws {
         let (name, onlyStatus) = (node, status)
@@ -29,12 +31,15 @@ struct RepairCommand: AsyncParsableCommand {
                 throw ClientError.unreachable("no node has answered yet")
             }
             let nodes = try Self.nodes(of: cluster, named: name)
-            var report = RepairReport(await Self.ask(client, nodes, begin: !onlyStatus))
+            var report = await Self.report(client, nodes, begin: !onlyStatus)
             var display = LiveLine()
-            while !onlyStatus, report.isRunning {
+            var stalledPolls = 0
+            while !onlyStatus, report.isRunning || report.damaged > 0 && stalledPolls < Self.damagePollsMax {
                 display.show(report.progress)
                 try await Task.sleep(for: .milliseconds(Self.pollMs))
-                report = RepairReport(await Self.ask(client, nodes, begin: false))
+                let damaged = report.damaged
+                report = await Self.report(client, nodes, begin: false)
+                stalledPolls = report.isRunning || report.damaged < damaged ? 0 : stalledPolls + 1
             }
             display.clear()
             return report
@@ -55,6 +60,16 @@ struct RepairCommand: AsyncParsableCommand {
             throw ValidationError("the ring has no node '\(name)', only \(names)")
         }
         return found
+    }
+
+    private static func report(_ client: StormoClient, _ nodes: [RingMember], begin: Bool) async -> RepairReport {
+        var report = RepairReport(await ask(client, nodes, begin: begin))
+        for (index, node) in nodes.enumerated() where report.nodes[index].error == nil {
+            do throws(ClientError) {
+                report.nodes[index].scrub = ScrubReport(try await client.statistics(of: node.id))
+            } catch { report.nodes[index].error = error.description }
+        }
+        return report
     }
 
     private static func ask(_ client: StormoClient, _ nodes: [RingMember], begin: Bool) async
@@ -98,6 +113,8 @@ struct RepairReport: Encodable, Sendable, Hashable {
         var bytes: UInt64 = 0
         /// How long it has run, or took.
         var elapsedSeconds: Double = 0
+        /// Its scrub; nil for a version without one.
+        var scrub: ScrubReport?
         /// Why the node did not report.
         var error: String?
     }
@@ -126,13 +143,17 @@ struct RepairReport: Encodable, Sendable, Hashable {
     }
 
     /// Whether any goes on.
-    var isRunning: Bool { nodes.contains(where: \.isRunning) }
+    var isRunning: Bool { nodes.contains { $0.isRunning || $0.scrub?.isRunning == true } }
+
+    /// Records and keys that wait for their repair, on all nodes.
+    var damaged: UInt64 { nodes.reduce(0) { $0 + ($1.scrub?.damaged ?? 0) } }
 
     /// Whether every node answers and nothing failed; when a repair was `asked` for, also whether all was compared: a
     /// node that was started again meanwhile has forgotten it.
     func isComplete(asked: Bool) -> Bool {
         nodes.allSatisfy {
-            $0.error == nil && $0.rangesFailed == 0 && (!asked || $0.rangesDone == $0.rangesTotal)
+            $0.error == nil && $0.rangesFailed == 0 && $0.scrub?.isClean != false
+                && (!asked || $0.rangesDone == $0.rangesTotal)
         }
     }
 
@@ -143,6 +164,8 @@ struct RepairReport: Encodable, Sendable, Hashable {
         let repaired = nodes.reduce(0) { $0 + $1.keysRepaired }
         var parts = ["\(total == 0 ? 0 : done * 100 / total) %", "\(done) of \(total) comparisons"]
         parts.append("\(Text.grouped(Double(repaired))) keys repaired")
+        let scrubbed = nodes.reduce(0) { $0 + ($1.scrub?.bytes ?? 0) }
+        if scrubbed > 0 { parts.append("\(Text.size(bytes: scrubbed)) scrubbed") }
         if let leftMs, leftMs > 0 { parts.append("about \(Text.duration(ms: leftMs)) left") }
         return parts.joined(separator: LiveLine.separator)
     }
@@ -176,6 +199,7 @@ struct RepairReport: Encodable, Sendable, Hashable {
             ])
         }
         var lines = table.lines
+        for node in nodes { if let scrub = node.scrub { lines.append("\(node.name) \(scrub.summary)") } }
         for node in nodes { if let error = node.error { lines.append("\(node.name): \(error)") } }
         return lines
     }

@@ -114,6 +114,13 @@ enum NodeSettings {
         .node, "repair-slice", default: "1ms", in: 1...1_000,
         "How long the periodic repair reads keys at a time, 25 times a second, on a node that gets over 100 requests a second. Requests wait "
             + "for that long; with more, repair ends sooner.")
+    static let scrubInterval = Setting.duration(
+        .node, "scrub-interval", default: "7d", in: 0...(365 * 86_400_000),
+        "How often the node reads all of its stored data to find and repair damage; 0 means only when asked by 'stormo repair'."
+    )
+    static let scrubBytes = Setting.bytes(
+        .node, "scrub-bytes-per-second", default: "16MiB", in: (64 << 10)...(16 << 30),
+        "Most data that the periodic scrub reads per second, so that clients keep their share of the disks.")
     static let copyBytes = Setting.bytes(
         .node, "copy-bytes-per-second", default: "32MiB", in: (64 << 10)...(16 << 30),
         "Most data that the node copies per second while the ring changes, so that clients keep their share of the disks."
@@ -243,7 +250,8 @@ enum NodeSettings {
         memory.definition, cacheBytes.definition, cacheItems.definition,
         journalSegmentBytes.definition, memtableBytes.definition, backlogBytes.definition, operationsMax.definition,
         watchesMax.definition, hintBytesMax.definition, hintAgeMax.definition, hintsPerSecond.definition,
-        repairInterval.definition, repairBytes.definition, repairSlice.definition, copyBytes.definition,
+        repairInterval.definition, repairBytes.definition, repairSlice.definition, scrubInterval.definition,
+        scrubBytes.definition, copyBytes.definition,
         copyKeys.definition,
         catchUpBytes.definition, partitionMovesMax.definition, balanceInterval.definition, topicReview.definition,
         compactionBytes.definition, compactionBytesMin.definition, compactionDirty.definition,

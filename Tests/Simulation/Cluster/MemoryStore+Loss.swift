@@ -31,13 +31,34 @@ extension MemoryStore {
         guard !damagedBatches.isEmpty, let logID = logFacts(partition)?.logID,
             let batch = batches.first(where: { damagedBatches.contains(StoredBatch($0, partition, logID)) })
         else { return }
-        throw .corrupt("the batch of partition \(partition) at offset \(batch.baseOffset) is damaged")
+        throw .corruptBatches(
+            "the batch of partition \(partition) at offset \(batch.baseOffset) is damaged",
+            offsets: batch.baseOffset..<batch.endOffset)
     }
 
     /// A stored batch fails its checksum from now on, as long as it is there.
     package func damage(_ batch: RecordBatch, of partition: PartitionID) {
         guard let logID = logFacts(partition)?.logID else { return }
         damagedBatches.insert(StoredBatch(batch, partition, logID))
+    }
+
+    /// Whether it holds a batch, or what compaction has left of it, durably and undamaged.
+    func holdsIntact(_ batch: RecordBatch, of partition: PartitionID) -> Bool {
+        guard let log = durableLog(partition), log.facts.logID == logFacts(partition)?.logID else { return false }
+        let stored = StoredBatch(batch, partition, log.facts.logID)
+        return log.batches.contains { $0.isSame(as: batch) } && !damagedBatches.contains(stored)
+            && !repairs.contains { $0.batch == stored && $0.sequence > durable }
+    }
+
+    /// A batch that is stored again is intact, unless a crash loses the entry.
+    func recordRepairs(by entry: JournalEntry) {
+        guard !damagedBatches.isEmpty, case .compact(let id, let batches) = entry, let logID = logFacts(id)?.logID
+        else { return }
+        for batch in batches {
+            if let stored = damagedBatches.remove(StoredBatch(batch, id, logID)) {
+                repairs.append((stored, applied.rawValue))
+            }
+        }
     }
 
     /// How many batches that it holds are damaged; of one partition when it is given.

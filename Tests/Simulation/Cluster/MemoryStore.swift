@@ -93,10 +93,12 @@ package final class MemoryStore: NodeStore {
     package var coldReads: ColdReads?
     /// Batches that fail their checksum, when a test makes it so.
     var damagedBatches: Set<StoredBatch> = []
+    /// The batches that were repaired, with the numbers of their entries.
+    var repairs: [(batch: StoredBatch, sequence: UInt64)] = []
     /// Whether something was lost and not learned again, so that a crash would not bring the loss back.
     var hasLosses: Bool {
         [live, disk].contains { !$0.damaged.isEmpty || $0.facts[.stateLoss]?.isEmpty == false } || damagedCount() > 0
-            || isUnnoticedImage
+            || isUnnoticedImage || repairs.contains { $0.sequence > durable }
     }
     /// Set on a disk that was restored from an image.
     var rollback: Rollback?
@@ -165,7 +167,8 @@ package final class MemoryStore: NodeStore {
     package func afterCrash(keeping count: Int = 0) -> MemoryStore {
         var disk = disk
         for entry in unsynced.prefix(count) { disk.change(entry) }
-        let found = MemoryStore(disk: disk, damagedBatches: damagedBatches)
+        let unrepaired = repairs.filter { $0.sequence > durable + UInt64(count) }.map(\.batch)
+        let found = MemoryStore(disk: disk, damagedBatches: damagedBatches.union(unrepaired))
         (found.rollback, found.hasLostTail) = (rollback, hasLostTail)
         return found
     }
@@ -174,6 +177,7 @@ package final class MemoryStore: NodeStore {
     package func apply(_ entry: JournalEntry) -> JournalSequence {
         unsynced.append(entry)
         live.change(entry)
+        recordRepairs(by: entry)
         if case .register(let key, let state) = entry {
             appliedBallots[key] = max(state.promised, state.accepted?.ballot ?? .zero)
         }

@@ -52,6 +52,8 @@ package final class VirtualCluster {
     package var reportsTheDead = true
     /// Whether idle nodes get only the ticks that they ask for, as in production.
     package var skipsIdleTicks = false
+    /// Whether the nodes know of each other that they have the feature `batchRepair`.
+    package var repairsBatches = false { didSet { virtualNodes.indices.forEach(announceFeatures) } }
     /// Whether every message is written down.
     package var isTracing = false
     /// Whether lines of the trace begin with the time and messages show their ballots.
@@ -333,11 +335,19 @@ package final class VirtualCluster {
             randomSeed: entropy.next(), origin: origin)
         observer?.happened(.started(index))
         perform(index, after: .start)
+        announceFeatures(to: index)
         for (other, peer) in virtualNodes.enumerated() where peer.run > 0 && (reportsTheDead || peer.isUp) {
             input(index, .member(MemberInfo(identity: peer.identity, state: peer.isUp ? .alive : .dead)))
             connect(other, index)
         }
         announce(index, .alive)
+    }
+
+    private func announceFeatures(to index: Int) {
+        guard repairsBatches, virtualNodes[index].isUp else { return }
+        for other in virtualNodes.indices where other != index {
+            input(index, .peerFeatures(other.nodeID, .batchRepair))
+        }
     }
 
     private func notice(_ index: Int, _ arrival: NodeInput) {

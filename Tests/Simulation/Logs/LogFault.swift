@@ -27,6 +27,8 @@ struct LogFault: Sendable {
         case loss
         /// A batch that the primary, or one of the others, has stored fails its checksum from then on.
         case damage
+        /// The same at any replica, also while other replicas have other batches damaged.
+        case rot
 
         /// Those that any scenario may have; others are drawn apart.
         static let common: [Kind] = [

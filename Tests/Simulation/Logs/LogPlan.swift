@@ -54,6 +54,8 @@ struct LogPlan: Sendable {
     var consumers: [Consumer] = []
 
     var faults: [LogFault] = []
+    /// Whether nodes scrub often and repair single batches. Otherwise they replace whole logs, as they do among older versions.
+    var hasBitRot = false
 
     /// The topic of each partition, and its index there.
     var partitions: [(topic: Int, index: UInt32)] {

@@ -157,6 +157,7 @@ extension Scenario {
         drawLogDamage(&plan)
         drawRetention(&plan)
         drawCompaction(&plan)
+        drawBitRot(&plan)
         logs = plan
     }
 }

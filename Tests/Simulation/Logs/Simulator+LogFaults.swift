@@ -36,6 +36,7 @@ extension Simulator {
             cluster.virtualNodes[primary].store.readOnlyReason = "the disk is full"
             return plan(.log(.heal(primary)), inMs: fault.forMs)
         case .damage: return damageBatch(fault, of: fault.draw >> 32 % 3 == 0 ? other : primary)
+        case .rot: return rotBatch(fault, configuration)
         case .pause: return cluster.pause(primary, forMs: fault.forMs)
         case .loss:
             let node = fault.draw >> 32 & 1 == 0 ? primary : other
@@ -62,7 +63,7 @@ extension Simulator {
 
     /// A batch fails its checksum from now on, at a node without which everything is whole: another member of every set
     /// that may be in force has it too. Where one copy is enough for an acknowledgement, its damage is a loss.
-    private func damageBatch(_ fault: LogFault, of node: Int) {
+    func damageBatch(_ fault: LogFault, of node: Int) {
         let id = logs.partitions[fault.partition]
         guard canLose(node), canLoseLogs(node), let configuration = configuration(of: fault.partition),
             configuration.minInSync >= 2, configuration.wanted.count >= 2

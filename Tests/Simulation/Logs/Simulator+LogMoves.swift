@@ -15,6 +15,9 @@ extension Simulator {
         if damaged > 0 {
             return "n\(configuration.primary)'s copy of \(id) is primary and has \(damaged) damaged batches"
         }
+        if scenario.logs?.hasBitRot == true, let node = cluster.stores.firstIndex(where: { $0.damagedCount(id) > 0 }) {
+            return "n\(node + 1)'s scrub has left damaged batches in \(id)"
+        }
         for (index, virtual) in cluster.virtualNodes.enumerated() where !configuration.replicas.contains(index.nodeID) {
             let count = virtual.store.allBatches(id).count
             // What remembers the identity of the next copy may stay.

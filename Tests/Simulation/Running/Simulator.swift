@@ -67,6 +67,7 @@ package final class Simulator: ClusterObserver {
             count: scenario.allNodes, initialMembers: scenario.nodes, seed: network.number(), limits: scenario.limits,
             zones: scenario.zones)
         cluster.isTracing = isTracing
+        cluster.repairsBatches = scenario.logs?.hasBitRot == true
         cluster.tracesDetails = true
         cluster.skipsIdleTicks = scenario.limits.idleTickMs > 0
     }
@@ -157,6 +158,7 @@ package final class Simulator: ClusterObserver {
         if failures.isEmpty { finalQueues() }
         if failures.isEmpty { recoverAll() }
         if failures.isEmpty { recoverAllLogs() }
+        if failures.isEmpty { rotAtRest() }
         if failures.isEmpty { lookAgain() }
         if failures.isEmpty { serveBesideSlowDisks() }
         if failures.isEmpty { deleteOnFullDisks() }

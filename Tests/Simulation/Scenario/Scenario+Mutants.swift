@@ -11,6 +11,8 @@ extension Scenario {
             hasSlowDisksAtEnd
         case .node(.rollbackKeepsCollected): aim == .collection && kinds.contains(.rolledBackDisks)
         case .node(.leadsWithAnotherLog): isDense && logs?.faults.contains { $0.kind == .damage } == true
+        case .node(.scrubSkipsLogs), .node(.replacedByUnverifiedLog): logs?.hasBitRot == true
+        case .node(.repairIgnoresPurges): logs?.hasBitRot == true && logs?.purgesMarkers == true
         case .node(.parkedRequestIgnoresEpoch): hasStalledReads && kinds.contains(where: \.changesRing)
         case .node(.parkedRequestIgnoresAge): hasStalledReads && limits.operationAgeMaxMs <= 3_000
         case .node(.expiryListedDespitePromise):

@@ -21,6 +21,8 @@ enum ParkedStep {
         case shipping(PartitionID, to: NodeID)
         case retention(PartitionID)
         case compaction
+        case inspection(PartitionID)
+        case scrub
         case clearing
         case expirySweep
         case hints
@@ -41,6 +43,7 @@ enum ParkedStep {
         switch self {
         case .request(_, _, _, .accept(let accept)), .ownRequest(_, .accept(let accept)): accept.cell.contentBytes
         case .message(.append(let append), _): append.batches.reduce(0) { $0 + $1.encodedCount }
+        case .message(.batchCopies(let copies), _): copies.batches.reduce(0) { $0 + $1.encodedCount }
         default: 0
         }
     }

@@ -97,7 +97,7 @@ extension PartitionReplicas {
                     if noticeLogDamage(partition, error, &context) {
                         return context.refuse(
                             waiting.channel, waiting.request, .notReady,
-                            "\(context.identity.name)'s replica is damaged: another one has to take over")
+                            "\(context.identity.name)'s replica is damaged there, and is being repaired")
                     }
                     context.note(
                         .error, "\(context.identity.name) cannot read partition \(label(partition.id)): \(error)")

@@ -36,7 +36,7 @@ extension PartitionReplicas {
         }
         guard let follower = partition.follower else { return }
         follower.isReplica = true
-        if partition.isDamaged { dropDamagedLog(partition, &context) }
+        if mayReplaceDamagedLog(partition, byThatOf: node, context) { dropDamagedLog(partition, &context) }
         if context.nowMs >= follower.leaderHeardMs + context.limits.operationTimeoutMs { follower.copiedIn = nil }
         follower.hear(from: node, nowMs: context.nowMs)
         let isIdle =
@@ -124,6 +124,7 @@ extension PartitionReplicas {
             }
             if first.baseOffset == partition.log?.facts.firstOffset { partition.follower?.copiedIn = append.epoch }
             for batch in fresh { partition.log?.append(batch) }
+            partition.repair?.notePurges(in: fresh)
             counters.batchesReplicated += UInt64(fresh.count)
             apply(.append(partition.id, Array(fresh)), to: partition, context)
         }
@@ -211,6 +212,7 @@ extension PartitionReplicas {
         let cut = bytes(of: id, from: offset, limit: end, &context)
         let doubtful = partition.log?.truncate(to: offset, bytes: cut) ?? []
         partition.generation += 1
+        partition.repair?.forgetDamage(in: offset..<Offset.max)
         if offset < partition.clean.end { partition.clean = CleanPart() }
         var earlier: [ProducerPosition] = []
         for producer in doubtful {

@@ -42,7 +42,7 @@ extension PartitionReplicas {
         if compactor.pass == nil { beginPass(context) }
         guard compactor.budget.hasTokens, let pass = compactor.pass else { return }
         guard let partition = partitions[pass.partition], partition.isCompacted, let log = partition.log,
-            partition.generation == pass.generation, log.facts.logID == pass.logID
+            partition.repair == nil, partition.generation == pass.generation, log.facts.logID == pass.logID
         else {
             compactor.pass = nil
             return
@@ -61,6 +61,9 @@ extension PartitionReplicas {
             compactor.pass = nil
             partition.nextCompactionMs = context.nowMs + limits.compactionRetryPauseMs
             counters.compactionsFailed += 1
+            if case .store(.corruptBatches(let detail, let offsets)) = error {
+                recordDamage(pass.partition, offsets, detail, &context)
+            }
             context.note(
                 .error,
                 "\(context.identity.name) cannot compact partition \(label(pass.partition)), which stays as it is: \(error)"
@@ -89,7 +92,7 @@ extension PartitionReplicas {
 
     /// Bytes that came since the last pass, when they are worth another one; nil when not.
     private func dirtyBytes(_ partition: Partition, _ context: NodeContext) -> UInt64? {
-        guard let log = partition.log, context.nowMs >= partition.nextCompactionMs,
+        guard let log = partition.log, partition.repair == nil, context.nowMs >= partition.nextCompactionMs,
             let horizon = horizon(partition), horizon > log.facts.firstOffset
         else { return nil }
         let clean = cleanPart(partition, log)

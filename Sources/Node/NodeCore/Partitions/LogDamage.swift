@@ -1,6 +1,7 @@
 import Wire
 
-/// A copy of which a batch could not be read whole: it is given up, and recreated from the other replicas.
+/// The replacement of a whole log that has a damaged batch. It is the last resort after `LogRepair`, and the only way among
+/// nodes without the feature `batchRepair`.
 ///
 /// A primary first gives the leadership to a successor, who has everything committed. The copy itself goes when another primary is
 /// heard of: until then it may be the only one, and all of it but the damaged batch is still good.
@@ -8,16 +9,20 @@ extension PartitionReplicas {
     /// Takes note that reading a log has failed; says whether the reason is damage, which another replica can repair.
     mutating func noticeLogDamage(_ partition: Partition, _ error: StoreError, _ context: inout NodeContext) -> Bool {
         context.counters.storeErrors += 1
+        switch error {
+        case .corruptBatches(let detail, let offsets):
+            recordDamage(partition.id, offsets, detail, &context)
+            if followersRepairBatches(partition, context) { return true }
+        case .corrupt: break
         // An I/O error says nothing about what is stored, and the next read may succeed.
-        guard case .corrupt(let detail, _) = Mutation.failedReadIsDamage.isOn ? .corrupt("\(error)") : error else {
-            return false
+        case .io, .full: guard Mutation.failedReadIsDamage.isOn else { return false }
         }
         guard !partition.isDamaged else { return true }
         partition.isDamaged = true
-        counters.logsDamaged += 1
+        if partition.repair == nil { counters.logsDamaged += 1 }
         context.note(
             .error,
-            "\(context.identity.name)'s replica of partition \(label(partition.id)) is damaged; it is replaced as soon as another node is primary: \(detail)"
+            "\(context.identity.name)'s replica of partition \(label(partition.id)) is replaced as soon as another node is primary: \(error)"
         )
         if Mutation.damagedPrimaryDrops.isOn {
             stepDown(partition.id, because: "its replica is damaged", &context)
@@ -26,9 +31,25 @@ extension PartitionReplicas {
         return true
     }
 
+    /// Whether a follower can be asked for single batches, and no connected one runs a version that cannot.
+    private func followersRepairBatches(_ partition: Partition, _ context: NodeContext) -> Bool {
+        let followers = partition.primary?.followers.map(\.node) ?? []
+        let older = followers.filter { !context.peers.has(.batchRepair, at: $0) }
+        return older.count < followers.count && !older.contains(where: context.peers.isConnected)
+    }
+
+    /// Whether a follower gives up its log for that of its primary. A primary that can verify its log must have done so, because
+    /// this log may hold the last intact copy of one of its batches.
+    func mayReplaceDamagedLog(_ partition: Partition, byThatOf primary: NodeID, _ context: NodeContext) -> Bool {
+        guard let repair = partition.repair, repair.hasDamage, context.peers.has(.batchRepair, at: primary) else {
+            return partition.isDamaged
+        }
+        return repair.verifiedPeers.contains(primary) || Mutation.replacedByUnverifiedLog.isOn
+    }
+
     /// Gives up a damaged copy: another node is primary, so that it has all that is committed.
     mutating func dropDamagedLog(_ partition: Partition, _ context: inout NodeContext) {
-        guard partition.isDamaged, !Mutation.damagedCopyKept.isOn else { return }
+        guard !Mutation.damagedCopyKept.isOn else { return }
         partition.isDamaged = false
         dropLog(partition.id, because: "it is damaged", livesOn: true, &context)
     }

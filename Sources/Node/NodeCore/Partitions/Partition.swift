@@ -40,8 +40,10 @@ final class Partition {
     var generation: UInt64 = 0
     /// The last change of the log.
     var lastChange = JournalSequence.start
-    /// Whether a batch of the log could not be read whole.
+    /// Whether the whole log is to be replaced, because a batch is damaged and the other replicas cannot repair single ones.
     var isDamaged = false
+    /// The log's damaged batches, or its verification for another replica; nil without either.
+    var repair: LogRepair?
     /// Whether the log was found complete since the node's start: by a primary's append, or by winning an election.
     var isLogConfirmed = false
     /// `PartitionConfiguration.uncleanEpoch` as last read.
@@ -81,6 +83,7 @@ final class Partition {
     func trimmed(to first: Offset, bytes: UInt64) {
         log?.trim(to: first, bytes: bytes)
         isDamaged = false
+        repair?.forgetDamage(in: 0..<first)
     }
 
     /// How much there is of the log; nil unless this node serves it as primary, in `epoch` or a later one.

@@ -15,6 +15,8 @@ struct PartitionReplicas {
     /// By node that is sent what it lacks.
     var catchUpPaces: [NodeID: CatchUpPace] = [:]
     var compactor: LogCompactor
+    /// The partitions that have a `LogRepair`.
+    var repairing: [PartitionID] = []
     /// Operators' elections under way, by number.
     var elections: [UInt64: OperatorElection] = [:]
     var nextElection: UInt64 = 0
@@ -55,7 +57,7 @@ struct PartitionReplicas {
     }
 
     /// Where a partition stands, or would stand, in the order.
-    private func place(of id: PartitionID) -> Int {
+    func place(of id: PartitionID) -> Int {
         var low = 0
         var high = partitionOrder.count
         while low < high {
@@ -100,6 +102,7 @@ struct PartitionReplicas {
         report(.info, "\(context.identity.name) deletes its replica of", id, ": \(reason)", context)
         counters.logsDropped += 1
         partition.generation += 1
+        partition.repair = nil
         partition.follower?.leader = nil
         partition.follower?.copiedIn = nil
         guard livesOn else {
@@ -228,6 +231,7 @@ extension PartitionReplicas {
             .init(
                 name: "logs_in_conflict",
                 value: UInt64(partitionOrder.count { partitions[$0]?.follower?.refusedEpoch != nil })),
+            .init(name: "records_damaged", value: damagedRecords),
             .init(name: "logs_damaged", value: UInt64(partitionOrder.count { partitions[$0]?.isDamaged == true })),
         ]
     }

@@ -63,7 +63,7 @@ extension NodeInput {
         case .tick, .durable, .loaded, .channelClosed: .none
         case .answer(_, _, let message): message.type == .marks ? .all : .none
         case .request(_, _, _, let message): message.disturbed
-        case .peerUp, .peerIsOlder, .peerDown, .member, .seeds, .forgotten, .leaving: .all
+        case .peerUp, .peerIsOlder, .peerFeatures, .peerDown, .member, .seeds, .forgotten, .leaving: .all
         }
     }
 }
@@ -84,7 +84,7 @@ extension Message {
     fileprivate var disturbed: Disturbed {
         switch self {
         case .readRequest, .writeRequest, .scanRequest, .watchRequest, .changedKeys, .ringRequest, .clusterRequest,
-            .describeTopics, .diskProbed:
+            .describeTopics, .diskProbed, .batchQuery, .batchCopies:
             .none
         case .produce(let produce): .one(produce.partition)
         case .fetch(let fetch): .one(fetch.partition)

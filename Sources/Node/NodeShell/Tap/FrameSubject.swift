@@ -27,6 +27,8 @@ struct FrameSubject {
         case .reconfigured(let request): topic = request.partition.topic
         case .logQuery(let request): topic = request.partition.topic
         case .logState(let request): topic = request.partition.topic
+        case .batchQuery(let request): topic = request.partition.topic
+        case .batchCopies(let request): topic = request.partition.topic
         case .createTopic(let request), .alterTopic(let request): topicName = request.name
         case .describeTopics(let request), .deleteTopic(let request): topicName = request.name
         case .electPrimary(let request): topicName = request.topic

@@ -251,8 +251,9 @@ struct LogSegmentReader {
         self.openMax = openMax
     }
 
-    /// The batches at their places, in their order. Neighbours in a file are read at once. Throws `corrupt` when one is
-    /// not what the index says or fails its checksum.
+    /// The batches at their places, in their order, up to the first that is not what the index says or fails its checksum.
+    /// Neighbours in a file are read at once. When the very first is damaged, throws `corruptBatches` with the damaged ones that
+    /// follow it.
     mutating func batches(_ partition: PartitionID, _ places: [BatchPlace]) throws(StoreError) -> [RecordBatch] {
         var batches: [RecordBatch] = []
         batches.reserveCapacity(places.count)
@@ -266,18 +267,24 @@ struct LogSegmentReader {
                 bytes += places[end].length
                 end += 1
             }
-            let content: [UInt8]
+            var content: [UInt8] = []
+            var problem = "is damaged"
             do throws(DiskError) {
                 content = try file(partition, places[start].file).read(at: places[start].position, count: bytes)
             } catch {
-                let detail = "partition \(partition): \(error)"
-                throw error.code == ENOENT ? .corrupt(detail) : .io(detail)
+                guard error.code == ENOENT else { throw .io("partition \(partition): \(error)") }
+                problem = "is lost with its file"
             }
+            let origin = places[start].position
             for place in places[start..<end] {
-                guard let batch = Self.batch(content, place, offset: place.position - places[start].position) else {
-                    throw .corrupt(
+                guard let batch = Self.batch(content, place, offset: place.position - origin) else {
+                    guard batches.isEmpty else { return batches }
+                    let damaged = places[start..<end].prefix {
+                        Self.batch(content, $0, offset: $0.position - origin) == nil
+                    }
+                    throw .corruptBatches(
                         "\(paths.file(partition, place.file)) at \(place.position): the batch of partition \(partition) "
-                            + "at offset \(place.base) is damaged")
+                            + "at offset \(place.base) \(problem)", offsets: place.base..<(damaged.last ?? place).end)
                 }
                 batches.append(batch)
             }
@@ -300,7 +307,7 @@ struct LogSegmentReader {
             return batch
         }
         guard let batch, batch.baseOffset == place.base, batch.endOffset == place.end, batch.epoch == place.epoch,
-            batch.isIntact
+            batch.appendedMs == place.mark.appendedMs, batch.isIntact
         else { return nil }
         return batch
     }

@@ -30,8 +30,8 @@ struct LogState {
     /// The memtable in which it came to be; 0 when SQLite had it at start. Until that one is written, what SQLite says
     /// is of an earlier log of the same partition.
     var generation: UInt64
-    /// Whether a batch in its files was found damaged.
-    var isDamaged = false
+    /// The offsets of the batches in its files that were found damaged and are not repaired.
+    var damaged = RangeSet<Offset>()
 
     /// Offsets below this are to be looked for in files.
     var recentStart: Offset { recent.first?.batch.baseOffset ?? endOffset }
@@ -66,6 +66,18 @@ struct LogState {
     func present(_ batch: RecordBatch) -> RecordBatch {
         guard let newer = compacted[batch.baseOffset]?.batch, newer.isSamePlace(as: batch) else { return batch }
         return newer
+    }
+
+    /// Consecutive batches that wait to replace those in the files, from the one that begins at `from` on: the first one, and then
+    /// those that begin below `limit` as far as `bytes` goes.
+    func replacements(from: Offset, limit: Offset, bytes: Int) -> [RecordBatch] {
+        var found: [RecordBatch] = []
+        var (next, left) = (from, bytes)
+        while next < limit, let batch = compacted[next]?.batch, found.isEmpty || batch.encodedCount <= left {
+            found.append(batch)
+            (next, left) = (batch.endOffset, left - batch.encodedCount)
+        }
+        return found
     }
 
     /// By how much the batches in files will have changed in bytes when they are written as compaction has left them: those
@@ -125,7 +137,9 @@ struct LogTable {
     }
 
     /// Makes a log's files outlive its renewal.
-    mutating func markDamaged(_ partition: PartitionID) { logs[partition]?.isDamaged = true }
+    mutating func markDamaged(_ offsets: Range<Offset>, of partition: PartitionID) {
+        logs[partition]?.damaged.insert(contentsOf: offsets)
+    }
 
     /// What speaks against an entry; nil when it can be applied.
     func objection(to entry: JournalEntry) -> String? {
@@ -175,7 +189,7 @@ struct LogTable {
             memtable.hasDeletions = true
             memtable.addLogBytes(LogTable.deltaBytes)
         case .renew(let partition, let facts):
-            if let log = logs[partition], log.isDamaged, let epoch = log.epochs.last?.epoch {
+            if let log = logs[partition], !log.damaged.isEmpty, let epoch = log.epochs.last?.epoch {
                 memtable.logs[partition, default: LogDelta()].damagedEnd = LogEnd(offset: log.endOffset, epoch: epoch)
             }
             apply(.remove(partition), to: &memtable)
@@ -242,6 +256,7 @@ extension LogState {
     // from there once a memtable that waits is written, is what it was before.
     fileprivate mutating func compact(_ batch: RecordBatch, in generation: UInt64, recentBytes: inout Int) {
         guard batch.endOffset <= endOffset else { return }
+        if !damaged.isEmpty { damaged.remove(contentsOf: batch.baseOffset..<batch.endOffset) }
         if batch.baseOffset >= recentStart {
             let index = recent.lazy.map(\.batch).index(of: batch)
             guard let index else { return }

@@ -10,6 +10,7 @@ import WireTransport
 /// Makes a backup from the data directories of stopped nodes.
 struct SalvageRun {
     private let survivors: [Survivor]
+    private let quarantines: [QuarantineFolder]
     private let writer: PartWriter
     private let progress: BackupProgress
     private let onProgress: () -> Void
@@ -20,7 +21,12 @@ struct SalvageRun {
     static func salvage(
         _ paths: [String], into folder: BackupFolder, progress: BackupProgress, show: @escaping (String) -> Void
     ) throws -> (entry: BackupFolder.Entry, report: SalvageReport) {
-        let directories = try paths.map(StoppedDirectory.init)
+        let quarantines = try paths.compactMap(QuarantineFolder.init)
+        let directories = try paths.filter { path in !quarantines.contains { $0.path == path } }.map(
+            StoppedDirectory.init)
+        if directories.isEmpty, let first = quarantines.first {
+            throw ConfigurationError.refused("\(first.path) holds only records: name its node's data directory too")
+        }
         if let path = paths.first(where: { Files.isInside(folder.path, directory: $0) }) {
             throw SalvageError.destinationInside(destination: folder.path, directory: path)
         }
@@ -29,7 +35,9 @@ struct SalvageRun {
         let (name, path) = try folder.begin(atMs: SystemClock.wallMs)
         do {
             let (manifest, report) = try withSurvivors(directories, copiedInto: "\(path)/copies", show: show) {
-                var run = try SalvageRun($0, writer: PartWriter(path: path, previous: nil), progress: progress) {
+                var run = try SalvageRun(
+                    $0, quarantines: quarantines, writer: PartWriter(path: path, previous: nil), progress: progress
+                ) {
                     show("salvaging\(LiveLine.separator)\(progress.text)")
                 }
                 let manifest = try run.writeParts()
@@ -72,7 +80,8 @@ struct SalvageRun {
     }
 
     private init(
-        _ survivors: [Survivor], writer: PartWriter, progress: BackupProgress, onProgress: @escaping () -> Void
+        _ survivors: [Survivor], quarantines: [QuarantineFolder], writer: PartWriter, progress: BackupProgress,
+        onProgress: @escaping () -> Void
     ) throws {
         // A node that was killed while it joined has a ring, but no cluster in its identity yet.
         try Self.requireOneCluster(survivors.map { ($0.directory, $0.ring.clusterID) })
@@ -80,6 +89,7 @@ struct SalvageRun {
             throw ConfigurationError.refused("name at least one data directory")
         }
         (self.survivors, self.writer, self.progress, self.onProgress) = (survivors, writer, progress, onProgress)
+        self.quarantines = quarantines
         let intact = survivors.filter { $0.stateLoss == nil && $0.ring.epoch == ring.epoch }
         keys = SurvivingKeys(survivors, coverage: KeyCoverage(ring: ring, nodes: Set(intact.map(\.identity.nodeID))))
     }
@@ -108,6 +118,7 @@ struct SalvageRun {
 
     private mutating func warnOfNodes() {
         let ring = keys.coverage.ring
+        let named = survivors.map(\.directory) + quarantines.map(\.path)
         for survivor in survivors {
             if let reason = survivor.stateLoss {
                 report.warn("\(survivor.identity.name) had not finished recovering its data (\(reason))")
@@ -115,9 +126,9 @@ struct SalvageRun {
                 report.warn("\(survivor.identity.name) missed a change of the ring, so it may bring back deleted keys")
             }
             for quarantine in (try? Quarantine.all(in: survivor.directory)) ?? []
-            where !survivors.contains(where: { Files.isInside($0.directory, directory: quarantine.path) }) {
+            where !named.contains(where: { Files.isInside($0, directory: quarantine.path) }) {
                 report.warn(
-                    "\(quarantine.path) holds damaged data that was not read; if it has a file IDENTITY, name it too")
+                    "\(quarantine.path) holds damaged data that was not read; name it too")
             }
         }
         for warning in keys.coverage.warnings { report.warn(warning) }
@@ -158,7 +169,7 @@ struct SalvageRun {
         var doubts: [PartitionDoubt: [String]] = [:]
         for index in 0..<topic.configuration.partitions {
             let id = PartitionID(topic: topic.id, index: index)
-            let log = SurvivingLog(id, among: survivors)
+            let log = SurvivingLog(id, among: survivors, quarantined: quarantines.compactMap { $0.logs[id] })
             var parts = LogParts(firstOffset: log?.firstOffset ?? 0, writer: writer, progress: progress)
             if let lost = try log?.write(to: &parts, onProgress: onProgress) {
                 report.warn(

@@ -15,11 +15,14 @@ struct SurvivingLog {
 
     private let id: PartitionID
     private let replicas: [Replica]
+    /// Logs that their nodes have replaced. They fill the gaps of the saved log and continue it.
+    private let quarantined: [QuarantinedLog]
     /// The replica whose log is saved.
     private let best: Replica
 
     /// Returns nil if no survivor has a log of the partition.
-    init?(_ id: PartitionID, among survivors: [Survivor]) {
+    init?(_ id: PartitionID, among survivors: [Survivor], quarantined: [QuarantinedLog]) {
+        self.quarantined = quarantined
         self.id = id
         replicas = survivors.compactMap { survivor in
             survivor.logs[id].map { Replica(survivor: survivor, log: ReplicaLog($0)) }
@@ -60,6 +63,25 @@ struct SurvivingLog {
             for batch in batches { try parts.append(batch) }
             onProgress()
         }
+        // A node that was copying its log again when the others were lost has the rest only in its quarantine.
+        var epoch = best.log.epochs.last?.epoch ?? 0
+        let continuing = quarantined.filter { log in
+            guard let batch = log.firstBatch(endingAfter: max(best.log.end, 1) - 1), batch.baseOffset < best.log.end
+            else { return true }
+            return best.log.epoch(endingAt: best.log.end).map { $0 == batch.epoch } ?? true
+        }
+        while let batch = continuing.compactMap({ $0.firstBatch(endingAfter: parts.end) })
+            .filter({ $0.baseOffset >= parts.end && $0.epoch >= epoch }).min(by: { $0.baseOffset < $1.baseOffset })
+        {
+            if batch.baseOffset > parts.end, !parts.isEmpty {
+                guard let count = UInt32(exactly: batch.baseOffset - parts.end) else { break }
+                lost = ((lost?.count ?? 0) + UInt64(count), lost?.first ?? parts.end)
+                try parts.append(RecordBatch(emptyOf: count, at: parts.end))
+            }
+            try parts.append(batch)
+            epoch = batch.epoch
+            onProgress()
+        }
         return lost
     }
 
@@ -80,7 +102,8 @@ struct SurvivingLog {
             }
             if !usable.isEmpty { return Array(usable) }
         }
-        return []
+        let copies = quarantined.compactMap { $0.firstBatch(endingAfter: offset) }
+        return copies.first { $0.baseOffset == offset && $0.epoch == best.log.epoch(at: offset) }.map { [$0] } ?? []
     }
 
     /// Returns where the next batch after an unreadable offset begins; the log's end if the index is unreadable too.

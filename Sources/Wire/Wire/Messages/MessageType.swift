@@ -67,6 +67,8 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
     case reconfigured = 82
     case logQuery = 83
     case logState = 84
+    case batchQuery = 85
+    case batchCopies = 86
 
     // Ring and membership.
     case bootstrapRequest = 96
@@ -118,9 +120,9 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
         switch self {
         // generated: bodies
         case .clusterRequest, .statsRequest, .peersRequest, .featuresRequest, .offsetRequest, .offsetAnswer,
-            .elected, .subscribed, .reconfigured, .logQuery, .logState, .ringRequest, .rangesTransferred, .done,
-            .diskProbe, .diskProbed, .repairRequest, .repairStatus, .ping, .pong, .reachRequest, .aboutRequest,
-            .eventsRequest, .historyRequest, .countRequest, .traceRequest:
+            .elected, .subscribed, .reconfigured, .logQuery, .logState, .batchQuery, .ringRequest,
+            .rangesTransferred, .done, .diskProbe, .diskProbed, .repairRequest, .repairStatus, .ping, .pong,
+            .reachRequest, .aboutRequest, .eventsRequest, .historyRequest, .countRequest, .traceRequest:
             64
         case .hello, .challenge, .proof, .welcome, .error, .watchRequest, .electPrimary, .subscribe, .changeRing,
             .forgetMember, .rangeRequest, .treeRequest, .marks, .tapRequest:
@@ -133,8 +135,8 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
             1_052_672
         case .clusterState, .stats, .peers, .featureReport, .readAnswer, .writeRequest, .writeAnswer,
             .scanAnswer, .watchAnswer, .topics, .produce, .fetched, .forward, .accept, .accepted, .replicaState,
-            .replicaPage, .changedKeys, .append, .bootstrapRequest, .ringState, .ringPlan, .rangePage, .tree,
-            .collect, .collected, .reach, .about, .events, .history, .tapped, .counts, .spans:
+            .replicaPage, .changedKeys, .append, .batchCopies, .bootstrapRequest, .ringState, .ringPlan,
+            .rangePage, .tree, .collect, .collected, .reach, .about, .events, .history, .tapped, .counts, .spans:
             16_777_216
         // end of generated
         }
@@ -145,8 +147,9 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
         switch self {
         // generated: partners
         case .prepare, .accept, .replicaRead, .replicaScan, .subscribe, .changedKeys, .append, .appended,
-            .reconfigured, .logQuery, .logState, .bootstrapRequest, .bootstrapVote, .ringRequest, .ringState,
-            .rangesTransferred, .diskProbe, .diskProbed, .rangeRequest, .treeRequest, .collect, .marks:
+            .reconfigured, .logQuery, .logState, .batchQuery, .batchCopies, .bootstrapRequest, .bootstrapVote,
+            .ringRequest, .ringState, .rangesTransferred, .diskProbe, .diskProbed, .rangeRequest, .treeRequest,
+            .collect, .marks:
             true
         default: false
         // end of generated

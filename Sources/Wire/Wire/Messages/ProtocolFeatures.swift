@@ -16,6 +16,8 @@ public struct ProtocolFeatures: OptionSet, Hashable, Sendable {
     public static let hosts = ProtocolFeatures(rawValue: 1 << 4)
     /// A node takes `forward`.
     public static let forwarding = ProtocolFeatures(rawValue: 1 << 7)
+    /// The messages `batchQuery` and `batchCopies` are known.
+    public static let batchRepair = ProtocolFeatures(rawValue: 1 << 8)
     /// A `writeRequest` may carry the flag that bounds its version (frame.md).
     public static let boundedWrites = ProtocolFeatures(rawValue: 1 << 10)
     /// The messages `diskProbe` and `diskProbed` are known.
@@ -26,7 +28,7 @@ public struct ProtocolFeatures: OptionSet, Hashable, Sendable {
 
     /// What this program knows.
     public static let known: ProtocolFeatures = [
-        .traceContext, .observation, .rollback, .hosts, .forwarding,
+        .traceContext, .observation, .rollback, .hosts, .forwarding, .batchRepair,
         .boundedWrites, .diskProbes, .featureReports,
     ]
 }

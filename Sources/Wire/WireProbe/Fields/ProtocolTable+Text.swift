@@ -173,6 +173,8 @@ extension ProtocolTable {
         {"number":82,"name":"reconfigured","from":"node","between":"nodes","body":"small","fields":[{"name":"partition","type":"partition"}]},
         {"number":83,"name":"logQuery","from":"candidate","answers":["logState"],"between":"nodes","body":"small","fields":[{"name":"partition","type":"partition"},{"name":"round","type":"u64","shown":"hex"}]},
         {"number":84,"name":"logState","from":"follower","between":"nodes","body":"small","fields":[{"name":"partition","type":"partition"},{"name":"round","type":"u64","shown":"hex"},{"name":"log_id","type":"logID"},{"name":"last_epoch","type":"logEpoch"},{"name":"end","type":"offset"},{"name":"can_lead","type":"bool"}]},
+        {"number":85,"name":"batchQuery","from":"replica","answers":["batchCopies"],"between":"nodes","body":"small","fields":[{"name":"partition","type":"partition"},{"name":"offset","type":"offset"},{"name":"end","type":"offset"},{"name":"verify","type":"bool"}]},
+        {"number":86,"name":"batchCopies","from":"replica","between":"nodes","body":"full","fields":[{"name":"partition","type":"partition"},{"name":"offset","type":"offset"},{"name":"verified","type":"bool"},{"name":"batches","type":"batch","list":65536}]},
         {"number":96,"name":"bootstrapRequest","from":"initial member","answers":["bootstrapVote"],"between":"nodes","body":"full","fields":[{"name":"ring","type":"ring"}]},
         {"number":97,"name":"bootstrapVote","from":"initial member","between":"nodes","body":"keyed","fields":[{"name":"agreed","type":"bool"},{"name":"ring","type":"ring","optional":true}]},
         {"number":98,"name":"gossip","from":"member","body":"gossip","fields":[{"name":"bytes","type":"rest","max":1048576,"content":"membershipMessage"}]},

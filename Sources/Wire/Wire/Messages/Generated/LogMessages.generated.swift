@@ -216,3 +216,70 @@ public struct LogState: Hashable, Sendable {
         canLead = try reader.bool("can lead")
     }
 }
+
+/// Asks for copies of batches that are damaged in the sender's log. One-way; needs the feature `batchRepair`. A
+/// node without a log of the partition ignores it.
+public struct BatchQuery: Hashable, Sendable {
+    public var partition: PartitionID
+    /// The first damaged offset.
+    public var offset: Offset
+    /// The offset after the damaged batches.
+    public var end: Offset
+    /// Asks the receiver to read its whole log, so that a later response can say `verified`.
+    public var wantsVerification: Bool
+
+    public init(partition: PartitionID, offset: Offset, end: Offset, wantsVerification: Bool) {
+        self.partition = partition
+        self.offset = offset
+        self.end = end
+        self.wantsVerification = wantsVerification
+    }
+
+    func encode(into writer: inout ByteWriter) {
+        partition.encode(into: &writer)
+        writer.integer(offset)
+        writer.integer(end)
+        writer.bool(wantsVerification)
+    }
+
+    init(from reader: inout ByteReader) throws(WireError) {
+        partition = try PartitionID(from: &reader)
+        offset = try reader.integer("offset")
+        end = try reader.integer("end")
+        wantsVerification = try reader.bool("verify")
+    }
+}
+
+/// The first intact batches that the sender has in the range of a `batchQuery`; there may be none. One-way,
+/// like that.
+public struct BatchCopies: Hashable, Sendable {
+    public var partition: PartitionID
+    /// That of the query.
+    public var offset: Offset
+    /// Whether the sender has just read its whole log and found no damage.
+    public var isVerified: Bool
+    public var batches: [RecordBatch]
+
+    public init(partition: PartitionID, offset: Offset, isVerified: Bool, batches: [RecordBatch]) {
+        self.partition = partition
+        self.offset = offset
+        self.isVerified = isVerified
+        self.batches = batches
+    }
+
+    func encode(into writer: inout ByteWriter) {
+        partition.encode(into: &writer)
+        writer.integer(offset)
+        writer.bool(isVerified)
+        writer.list(batches) { $1.encode(into: &$0) }
+    }
+
+    init(from reader: inout ByteReader) throws(WireError) {
+        partition = try PartitionID(from: &reader)
+        offset = try reader.integer("offset")
+        isVerified = try reader.bool("verified")
+        batches = try reader.list("batches", max: 65_536, minBytes: 61) { reader throws(WireError) in
+            try RecordBatch(from: &reader)
+        }
+    }
+}

@@ -110,6 +110,10 @@ public indirect enum Message: Hashable, Sendable {
     case logQuery(LogQuery)
     /// Where a replica's log ends.
     case logState(LogState)
+    /// Asks for copies of batches that are damaged in the sender's log.
+    case batchQuery(BatchQuery)
+    /// The first intact batches that the sender has in the range of a `batchQuery`; there may be none.
+    case batchCopies(BatchCopies)
     /// Proposes the first ring.
     case bootstrapRequest(BootstrapRequest)
     /// An initial member's durable vote.
@@ -243,6 +247,8 @@ public indirect enum Message: Hashable, Sendable {
         case .reconfigured: .reconfigured
         case .logQuery: .logQuery
         case .logState: .logState
+        case .batchQuery: .batchQuery
+        case .batchCopies: .batchCopies
         case .bootstrapRequest: .bootstrapRequest
         case .bootstrapVote: .bootstrapVote
         case .gossip: .gossip
@@ -338,6 +344,8 @@ public indirect enum Message: Hashable, Sendable {
         case .reconfigured(let body): body.encode(into: &writer)
         case .logQuery(let body): body.encode(into: &writer)
         case .logState(let body): body.encode(into: &writer)
+        case .batchQuery(let body): body.encode(into: &writer)
+        case .batchCopies(let body): body.encode(into: &writer)
         case .bootstrapRequest(let body): body.encode(into: &writer)
         case .bootstrapVote(let body): body.encode(into: &writer)
         case .gossip(let bytes): writer.raw(bytes)
@@ -433,6 +441,8 @@ public indirect enum Message: Hashable, Sendable {
         case .reconfigured: self = .reconfigured(try Reconfigured(from: &reader))
         case .logQuery: self = .logQuery(try LogQuery(from: &reader))
         case .logState: self = .logState(try LogState(from: &reader))
+        case .batchQuery: self = .batchQuery(try BatchQuery(from: &reader))
+        case .batchCopies: self = .batchCopies(try BatchCopies(from: &reader))
         case .bootstrapRequest: self = .bootstrapRequest(try BootstrapRequest(from: &reader))
         case .bootstrapVote: self = .bootstrapVote(try BootstrapVote(from: &reader))
         case .gossip: self = .gossip(reader.rest())

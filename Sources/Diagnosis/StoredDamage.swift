@@ -1,0 +1,53 @@
+import Settings
+import StormoClient
+import Wire
+
+/// Finds nodes whose stored data is damaged or unreadable, or was so and is repaired.
+struct StoredDamage {
+    private let answers: ClusterAnswers
+    private let nodes: [(member: RingMember, label: String)]
+
+    init(_ answers: ClusterAnswers, _ labels: NodeLabels) {
+        self.answers = answers
+        nodes = answers.cluster.ringMembers.sorted { ($0.name, $0.id) < ($1.name, $1.id) }.map { ($0, labels[$0.id]) }
+    }
+
+    var problems: [Problem] {
+        var problems: [Problem] = []
+        for (member, label) in nodes {
+            let records = answers.statistic("records_damaged", of: member.id)
+            if records > 0 {
+                problems.append(
+                    Problem(
+                        .damagedData,
+                        "\(label) has \(Self.count(records, "damaged record", "damaged records")) to repair",
+                        fix:
+                            "its log names the partitions; start all of their replicas, and replace none. If no replica has a good copy, see 'stormo backup salvage --help'"
+                    ))
+            }
+            if answers.statistic("scrub_unreadable_parts", of: member.id) > 0 {
+                problems.append(
+                    Problem(
+                        .damagedData, "\(label) could not read a part of its stored data",
+                        fix:
+                            "check its disk and run 'stormo repair --node \(member.name)'; if the errors persist, replace the node"
+                    ))
+            }
+        }
+        return problems
+    }
+
+    /// Damage that is repaired needs no action, but it is the first sign of a failing disk.
+    var notes: [String] {
+        nodes.compactMap { member, label in
+            let batches = answers.statistic("batches_repaired_total", of: member.id)
+            guard batches > 0 else { return nil }
+            return
+                "\(label) has repaired \(Self.count(batches, "damaged batch", "damaged batches")) since its start: check its disk"
+        }
+    }
+
+    private static func count(_ number: UInt64, _ one: String, _ several: String) -> String {
+        "\(Text.grouped(Double(number))) \(number == 1 ? one : several)"
+    }
+}
