@@ -62,8 +62,6 @@ package struct Node {
         isOriginPending = origin != .unstated
     }
 
-    // MARK: Inputs
-
     /// Takes an input in. What is to be done stands in `outputs` afterwards.
     package mutating func handle(_ input: NodeInput, at time: NodeTime) {
         context.advance(to: time)
