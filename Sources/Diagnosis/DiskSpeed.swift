@@ -38,7 +38,7 @@ struct DiskSpeed {
     }
 
     private var slowSyncMs: Double? {
-        if let seconds = statistics["recent_slow_sync_seconds"] {
+        if let seconds = statistics["recent_slow_sync_intervals"] {
             return seconds >= Self.slowSecondsMin ? statistics["recent_slow_sync_ms"].map { Double($0) } : nil
         }
         guard let syncs = statistics["storage_journal_syncs_total"], syncs >= Self.syncsMin,

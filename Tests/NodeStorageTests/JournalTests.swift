@@ -262,6 +262,21 @@ import Wire
         #expect(journal.lastUse == 2)
     }
 
+    /// An almost full disk gives only small segments.
+    @Test func aMemtableGetsMoreSegmentsWhileNoFlushCanFreeOne() throws {
+        var (disk, journal) = try new(slots: 4, bytes: 16 << 10)
+        let all = (0..<6).map { entry($0, bytes: 7_000) }
+        for entry in all {
+            journal.preparationFailed()
+            try commit([entry], &journal)
+            guard let wanted = journal.wanted() else { continue }
+            try disk.prepare(wanted.number, bytes: 16 << 10)
+            journal.prepared(JournalSlot(number: wanted.number, bytes: 16 << 10))
+        }
+        #expect(journal.lastUse > 4)
+        #expect(try recover(disk.afterCrash()).entries == all)
+    }
+
     /// A new node has a small segment. What fills it does not wait until a larger one is prepared.
     @Test func theOpenSegmentGrowsWhileTheNextOneIsPrepared() throws {
         var (disk, journal) = try new(bytes: 16 << 10)

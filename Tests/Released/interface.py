@@ -78,7 +78,7 @@ def routes(document):
                 found[subject].update(f"header {name}" for name in response.get("headers", {}))
                 # OpenAPI expresses the `Accept` header as a choice between media types, not as a parameter.
                 if len(choices := response.get("content", {})) > 1:
-                    found[route].update(["header Accept optional", "header Accept:string"])
+                    found[route].update(["header Accept", "header Accept optional", "header Accept:string"])
                     found[route].update(f"header Accept={media.split(';')[0]}" for media in choices)
                 for media, content in response.get("content", {}).items():
                     found[subject].add(media.split(";")[0])

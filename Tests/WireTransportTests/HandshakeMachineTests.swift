@@ -7,9 +7,9 @@ import WireTransport
 @Suite struct HandshakeMachineTests {
     typealias Terms = HandshakeMachine.Terms
 
-    // Both bodies carry `ProtocolFeatures.known`, here 0x97: a new feature changes the codes.
-    static let connectorMAC = "a4af8238214fcf700f829b3fccfdaac5b606b3516edaf841d8e022a71f44f6bb"
-    static let listenerMAC = "4576d419228c06e2d3059d5715ddd6614ee01bff91bea2bbceb1955a44fe2549"
+    // Both bodies carry `ProtocolFeatures.known`, here 0x1D97: a new feature changes the codes.
+    static let connectorMAC = "b7b6433332a4680f8b23474c05abf02b18ea7f6ecda67fe55e9d5ef61a0de4e4"
+    static let listenerMAC = "c5298a37f48ac86ab74dfbf3c68340f81426f99088eb196f1be2549f847ff174"
 
     func terms(_ name: String, id: UInt64, incarnation: UInt64, nonce: UInt8) -> Terms {
         Terms(

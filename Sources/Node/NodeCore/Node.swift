@@ -86,10 +86,9 @@ package struct Node {
             context.peers.connect(node)
             rollback.requestMarks(of: node, &context)
             partitions.peerCameUp(node, &context)
-        case .peerIsOlder(let node):
-            context.peers.set(node, isOlder: true)
-            rollback.skipCheck(of: node, &context)
-        case .peerFeatures(let node, let features): context.peers.set(node, features: features)
+        case .peerFeatures(let node, let features):
+            context.peers.set(node, features: features)
+            if context.peers.isOlder(node) { rollback.skipCheck(of: node, &context) }
         case .peerDown(let node):
             context.peers.disconnect(node)
             partitions.peerWentDown(node)
@@ -193,7 +192,6 @@ package struct Node {
     }
 
     private mutating func check(_ marks: Marks, from node: NodeID) {
-        context.peers.set(node, isOlder: false)
         if let mark = marks.yours, rollback.isBehind(mark, context) {
             recoverFromRollback(reportedBy: "\(context.name(of: node)) remembers a later state of it", era: mark.era)
         }
@@ -316,9 +314,7 @@ package struct Node {
             receive(message, rechecked(header), from: peer, on: channel)
         case .ownRequest(let header, let message):
             let header = rechecked(header)
-            if let refusal = ageRefusal(of: header, maxMs: context.limits.operationAgeMaxMs) ?? epochRefusal(header) {
-                return takeOwn(.error(refusal), to: header.requestID)
-            }
+            if let refusal = context.refusal(ofOwn: header) { return takeOwn(.error(refusal), to: header.requestID) }
             replica.answerOwn(message, header, &context)
         case .message(let message, let node): receiveFromNode(message, node)
         case .fetch(let waiting): partitions.resume(waiting, &context)
@@ -350,19 +346,12 @@ package struct Node {
     private mutating func receive(_ message: Message, _ header: FrameHeader, from peer: NodeID, on channel: ChannelID) {
         let request = header.requestID
         if peer == .none { repair.noteClientRequest() }
-        if let refusal = refusal(of: message, header, from: peer) {
+        if let refusal = context.refusal(of: message, header, from: peer) {
             return context.refuse(channel, request, refusal.code, refusal.detail)
         }
         rings.compareEpochs(header, with: peer, &context)
-        if peer != .none, message.dependsOnDisk, !rollback.hasChecked(peer) {
-            let detail = "\(context.identity.name) has just started and waits for the progress marks of its peers"
-            return context.refuse(channel, request, .recovering, detail)
-        }
-        if message.needsSameEpoch, let refusal = epochRefusal(header) {
+        if let refusal = context.presentRefusal(of: message, header, from: peer, rollback) {
             return context.refuse(channel, request, refusal.code, refusal.detail)
-        }
-        if peer == .none, context.isWithdrawn, message.isRefusedWhenWithdrawn {
-            return context.refuse(channel, request, .notReady, context.withdrawalReason)
         }
         switch message {
         // Keys
@@ -432,49 +421,6 @@ package struct Node {
         default: return false
         }
         return true
-    }
-
-    /// Why a message is not taken from anybody, or not from its sender.
-    private mutating func refusal(of message: Message, _ header: FrameHeader, from peer: NodeID) -> ErrorMessage? {
-        guard context.witness(header.time) else {
-            context.counters.clockDriftRefused += 1
-            let ahead = header.time.milliseconds - context.wallMs
-            return ErrorMessage(
-                code: .clockDrift,
-                detail:
-                    "the sender's clock is \(ahead) ms ahead of \(context.identity.name)'s, more than \(context.limits.clockDriftMaxMs) ms: correct the wrong one"
-            )
-        }
-        // A write that its caller has given up must not replace what was written since: a node that hung finds such ones when it wakes.
-        let isOfClient = if case .writeRequest = message { peer == .none } else { false }
-        let maxMs = isOfClient ? context.limits.clientWriteAgeMaxMs : context.limits.operationAgeMaxMs
-        if let refusal = ageRefusal(of: header, maxMs: maxMs) { return refusal }
-        guard peer != .none || !message.type.isBetweenNodes else {
-            return ErrorMessage(
-                code: .invalid,
-                detail: "a \(message.type) passes between nodes only: ask a coordinator for the key or topic instead")
-        }
-        guard message.clientKey?.isLocal != true else {
-            return ErrorMessage(code: .invalid, detail: "keys that begin with two bytes of 0 are each node's own")
-        }
-        return nil
-    }
-
-    private mutating func ageRefusal(of header: FrameHeader, maxMs: UInt64) -> ErrorMessage? {
-        guard header.time.milliseconds + maxMs < context.wallMs, !Mutation.noRefusalByAge.isOn else { return nil }
-        context.counters.tooOldRefused += 1
-        return ErrorMessage(
-            code: .tooOld, detail: "the request was sent more than \(maxMs) ms ago by \(context.identity.name)'s clock")
-    }
-
-    /// Why a message that belongs to a ring epoch is not taken: an accept never runs in another epoch than its prepare.
-    private mutating func epochRefusal(_ header: FrameHeader) -> ErrorMessage? {
-        let epoch = context.epoch
-        guard header.epoch != epoch && !Mutation.epochForgotten.isOn || epoch == .none else { return nil }
-        context.counters.staleEpochRefused += 1
-        return ErrorMessage(
-            code: context.ring == nil ? .noRing : .staleEpoch,
-            detail: "the request is of ring epoch \(header.epoch), \(context.identity.name) is at \(epoch)")
     }
 }
 
@@ -566,33 +512,5 @@ extension Node {
             .init(name: "ring_joint", value: context.ring?.next != nil ? 1 : 0),
             .init(name: "databases_lost", value: context.era),
         ]
-    }
-}
-
-extension Message {
-    /// Whether it is only taken by a node of its sender's ring epoch.
-    fileprivate var needsSameEpoch: Bool {
-        switch self {
-        case .subscribe: true
-        case .rangeRequest: !Mutation.copyBeforeJointEpoch.isOn
-        default: isOfEpoch
-        }
-    }
-
-    /// Whether a node on an older image of its disk would mislead its peer by handling it.
-    fileprivate var dependsOnDisk: Bool {
-        switch self {
-        case .append, .appended, .subscribe: true
-        default: isOfEpoch
-        }
-    }
-
-    /// The key that a client asks for.
-    fileprivate var clientKey: Key? {
-        switch self {
-        case .readRequest(let read): read.key
-        case .writeRequest(let write): write.key
-        default: nil
-        }
     }
 }

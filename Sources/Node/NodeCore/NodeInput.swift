@@ -29,8 +29,6 @@ package enum NodeInput: Sendable {
     case answer(from: NodeID, FrameHeader, Message)
     /// A node can be sent to.
     case peerUp(NodeID)
-    /// A connection shows that a node runs a version without the feature `rollback`. Precedes its `peerUp` and its frames.
-    case peerIsOlder(NodeID)
     /// A connection shows which features of the protocol a node shares with this one. Precedes its `peerUp` and its frames.
     case peerFeatures(NodeID, ProtocolFeatures)
     /// A node cannot be sent to any more; what was in flight may be lost.

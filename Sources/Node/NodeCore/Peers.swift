@@ -13,9 +13,6 @@ struct Peers {
     /// The nodes that answer at the configured seeds; nil while nobody has said.
     private var seeds: [NodeID]?
 
-    /// The nodes that run a version without the feature `rollback`. They close a connection that carries its messages.
-    private var older: Set<NodeID> = []
-
     /// The features of each node's last connection.
     private var features: [NodeID: ProtocolFeatures] = [:]
 
@@ -52,10 +49,6 @@ struct Peers {
 
     mutating func set(withdrawn: [NodeID]) { self.withdrawn = withdrawn }
 
-    mutating func set(_ node: NodeID, isOlder: Bool) {
-        if isOlder { older.insert(node) } else { older.remove(node) }
-    }
-
     mutating func set(_ node: NodeID, features: ProtocolFeatures) { self.features[node] = features }
 
     mutating func forget(_ node: NodeID) {
@@ -75,8 +68,8 @@ struct Peers {
     /// Whether a node was connected at some time since this node's start.
     func wasConnected(_ node: NodeID) -> Bool { node == own || met.contains(node) }
 
-    /// Whether a node runs a version without the feature `rollback`.
-    func isOlder(_ node: NodeID) -> Bool { older.contains(node) }
+    /// Whether a node is known to lack the feature `rollback`. It closes a connection that carries that feature's messages.
+    func isOlder(_ node: NodeID) -> Bool { features[node]?.contains(.rollback) == false }
 
     /// Whether another node is known to have a feature.
     func has(_ feature: ProtocolFeatures, at node: NodeID) -> Bool { features[node]?.contains(feature) ?? false }

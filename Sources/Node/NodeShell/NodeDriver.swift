@@ -433,9 +433,6 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         if connection.purpose != .client { heardHost(connection.peerTime, of: connection.peer.id) }
         tryLinks(to: connection.peer)
         if connection.purpose == .bulk { handle(.peerFeatures(connection.peer.id, connection.features)) }
-        if connection.purpose == .bulk, !connection.features.contains(.rollback) {
-            handle(.peerIsOlder(connection.peer.id))
-        }
         switch (connection.purpose, connection.isOutgoing) {
         case (.control, let isOutgoing):
             refusals[connection.remoteAddress] = nil

@@ -42,7 +42,7 @@ struct LoneNode {
             time: NodeTime(wallMs: nowMs + Self.wallOffsetMs, monotonicMs: nowMs), randomSeed: 1)
         input(.member(MemberInfo(identity: identity, state: .alive)))
         for peer in Self.peers {
-            if peersAreOlder { input(.peerIsOlder(peer)) }
+            if peersAreOlder { input(.peerFeatures(peer, [])) }
             input(.peerUp(peer))
             if !peersAreOlder { message(from: peer, .marks(Marks(own: nil, yours: nil))) }
         }

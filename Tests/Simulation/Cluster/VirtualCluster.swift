@@ -346,7 +346,7 @@ package final class VirtualCluster {
     private func announceFeatures(to index: Int) {
         guard repairsBatches, virtualNodes[index].isUp else { return }
         for other in virtualNodes.indices where other != index {
-            input(index, .peerFeatures(other.nodeID, .batchRepair))
+            input(index, .peerFeatures(other.nodeID, [.rollback, .batchRepair]))
         }
     }
 

@@ -7,9 +7,7 @@ struct IntactLogsAreKept: Invariant {
     func check(_ event: ClusterEvent, in cluster: VirtualCluster) -> String? {
         guard case .applied(let index, .renew(let partition, _)) = event else { return nil }
         let virtual = cluster.virtualNodes[index]
-        // The counter also counts damage that is repaired, after which the log may be given up for other reasons.
-        guard virtual.store.repairs.isEmpty else { return nil }
-        guard virtual.store.damagedBatches.isEmpty, virtual.node?.counters.partitions.logsDamaged ?? 0 > 0 else {
+        guard virtual.store.damagedBatches.isEmpty, virtual.node?.counters.partitions.logsReplaced ?? 0 > 0 else {
             return nil
         }
         return "n\(index + 1) gives up its log of \(partition) as damaged, and none of its batches is"

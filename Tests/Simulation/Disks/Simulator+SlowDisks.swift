@@ -51,7 +51,9 @@ extension Simulator {
     }
 
     private func putError(at node: Int) -> ErrorCode? {
-        let change = RegisterChange.put(value: [1], ttlMs: nil, condition: .none)
+        // The invariants tell writes apart by their values.
+        cluster.run(forMs: 1)
+        let change = RegisterChange.put(value: Array("\(cluster.nowMs)".utf8), ttlMs: nil, condition: .none)
         let request = WriteRequest(key: Self.probeKey, consistency: .quorum, change: change)
         switch ask(node, .writeRequest(request), stampMs: cluster.wallMs(of: node)) {
         case .writeAnswer?: return nil

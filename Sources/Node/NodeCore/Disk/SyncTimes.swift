@@ -56,7 +56,7 @@ struct SyncTimes {
         let (count, totalMs) = slow.reduce((UInt64(0), UInt64(0))) { ($0.0 + $1.count, $0.1 + $1.totalMs) }
         return [
             .init(name: "sync_wait_ms", value: waitMs ?? 0),
-            .init(name: "recent_slow_sync_seconds", value: slow.reduce(0) { $0 + max(1, $1.totalMs / 1_000) }),
+            .init(name: "recent_slow_sync_intervals", value: slow.reduce(0) { $0 + max(1, $1.totalMs / 1_000) }),
             .init(name: "recent_slow_sync_ms", value: totalMs / max(1, count)),
         ]
     }

@@ -22,17 +22,6 @@ extension NodeContext {
     }
 }
 
-extension Message {
-    /// Whether a client's request would wait for the disk of the node that it is sent to, and any other node can serve it.
-    var isRefusedWhenWithdrawn: Bool {
-        switch self {
-        case .readRequest(let read): read.consistency != .local
-        case .writeRequest, .scanRequest, .watchRequest, .createTopic, .alterTopic, .deleteTopic, .changeRing: true
-        default: false
-        }
-    }
-}
-
 extension RegisterCoordinator {
     /// Ends a client's operation that waits for this node's slow disk and has proposed nothing. Returns whether it did.
     mutating func sendElsewhereIfWithdrawn(_ operation: Operation, _ context: inout NodeContext) -> Bool {

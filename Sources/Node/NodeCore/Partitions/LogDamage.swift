@@ -51,6 +51,7 @@ extension PartitionReplicas {
     mutating func dropDamagedLog(_ partition: Partition, _ context: inout NodeContext) {
         guard !Mutation.damagedCopyKept.isOn else { return }
         partition.isDamaged = false
+        counters.logsReplaced += 1
         dropLog(partition.id, because: "it is damaged", livesOn: true, &context)
     }
 }

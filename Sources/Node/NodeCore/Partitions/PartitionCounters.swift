@@ -27,6 +27,8 @@ extension CoreCounters {
         package internal(set) var logsDamaged: UInt64 = 0
         /// Damaged batches that were replaced by another replica's copy.
         package internal(set) var batchesRepaired: UInt64 = 0
+        /// Damaged copies of partitions that were given up whole for the primary's.
+        package internal(set) var logsReplaced: UInt64 = 0
         /// Copies of partitions given up: the topic was deleted, or others have the partition now.
         package internal(set) var logsDropped: UInt64 = 0
         /// Records deleted by retention, as primary.
@@ -65,6 +67,7 @@ extension CoreCounters {
                 .init(name: "unclean_elections_total", value: uncleanElections),
                 .init(name: "logs_damaged_total", value: logsDamaged),
                 .init(name: "batches_repaired_total", value: batchesRepaired),
+                .init(name: "logs_replaced_total", value: logsReplaced),
                 .init(name: "logs_dropped_total", value: logsDropped),
                 .init(name: "records_retired_total", value: recordsRetired),
                 .init(name: "publish_duplicates_total", value: duplicatesAnswered),

@@ -63,7 +63,7 @@ extension NodeInput {
         case .tick, .durable, .loaded, .channelClosed: .none
         case .answer(_, _, let message): message.type == .marks ? .all : .none
         case .request(_, _, _, let message): message.disturbed
-        case .peerUp, .peerIsOlder, .peerFeatures, .peerDown, .member, .seeds, .forgotten, .leaving: .all
+        case .peerUp, .peerFeatures, .peerDown, .member, .seeds, .forgotten, .leaving: .all
         }
     }
 }

@@ -5,7 +5,7 @@ import Wire
 extension RegisterCoordinator {
     /// Whether a version at this time would break the operation's bound.
     func exceedsBound(_ time: HybridTime, of operation: Operation) -> Bool {
-        time > operation.versionBound && !Mutation.versionBoundIgnored.isOn
+        operation.versionBound.map { time > $0 } == true && !Mutation.versionBoundIgnored.isOn
     }
 
     /// Refuses a write that has passed its bound and proposed nothing.

@@ -161,7 +161,7 @@ final class Operation {
     /// Whether a majority reported its highest ballot before the first version was made.
     var hasQueriedBallots = false
     /// No version that this operation makes is later.
-    var versionBound = HybridTime(.max)
+    var versionBound: HybridTime?
     /// The milliseconds by which expiry is judged.
     var stampMs: UInt64 = 0
     /// Greatest hybrid time of the answers of this round, in milliseconds.

@@ -60,7 +60,7 @@ struct RegisterCoordinator {
             id: operations.nextID(), key: key, goal: goal, requester: requester, set: set, startedMs: context.nowMs,
             deadlineMs: context.nowMs + (isTree ? context.limits.treeTimeoutMs : context.limits.operationTimeoutMs))
         operation.stampMs = context.stamp().milliseconds
-        if let versionBound { operation.versionBound = versionBound }
+        operation.versionBound = versionBound
         operations.insert(operation)
         context.operationsInFlight = operations.count
         switch goal {

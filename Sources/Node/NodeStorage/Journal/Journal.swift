@@ -44,6 +44,8 @@ package struct Journal: Sendable {
     // The last use that takes no more blocks, and the end of its durable ones.
     private var closedUse: UInt64
     private var closedEnd: Int
+    // The last use of the last sealed memtable. No flush frees a later one.
+    private var sealedUse: UInt64
     // A spare whose header may already name the next use; no other may be used for that.
     private var begun: Int?
     // The slot whose header names `lastUse`. It is never deleted, because the extent refers to it.
@@ -65,6 +67,7 @@ package struct Journal: Sendable {
         saltSeed = limits.saltSeed
         self.slots = slots.map { Slot(number: $0.slot.number, bytes: $0.slot.bytes, use: $0.use) }
         self.closedUse = closedUse
+        sealedUse = closedUse
         self.closedEnd = closedEnd
         self.newestSlot = newestSlot
     }
@@ -103,9 +106,13 @@ package struct Journal: Sendable {
     /// Whether waiting would not help a commit after a seal: it has a spare segment, or none can be prepared.
     var isReadyForSeal: Bool { growthMax == 0 }
 
-    // Short slots have a bound of their own: one memtable may need many of them before any is freed.
+    // Where space is scarce slots are small, and one memtable needs many. The bound of their number therefore holds only while a
+    // flush will free one: otherwise the seal would wait for ever behind a block without a segment.
     private var mayAddSlot: Bool {
-        slots.count { $0.bytes > Self.shortBytes(segmentBytes: segmentBytes) } < segmentsMax
+        guard slots.contains(where: { $0.use ?? .max <= sealedUse }) else {
+            return slots.reduce(0) { $0 + min($1.bytes, segmentBytes) } < segmentsMax * segmentBytes
+        }
+        return slots.count { $0.bytes > Self.shortBytes(segmentBytes: segmentBytes) } < segmentsMax
             && slots.count < segmentsMax + Self.shortSlotsMax
     }
 
@@ -155,6 +162,7 @@ package struct Journal: Sendable {
     /// Ends the present use, so that the next block begins another, and says the number of the last use.
     package mutating func seal() -> UInt64 {
         close()
+        sealedUse = closedUse
         return closedUse
     }
 

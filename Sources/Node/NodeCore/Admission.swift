@@ -1,0 +1,101 @@
+import Wire
+
+/// Which messages a node refuses before any of its parts sees them.
+extension NodeContext {
+    /// Why a message is not taken from anybody, or not from its sender.
+    mutating func refusal(of message: Message, _ header: FrameHeader, from peer: NodeID) -> ErrorMessage? {
+        guard witness(header.time) else {
+            counters.clockDriftRefused += 1
+            let ahead = header.time.milliseconds - wallMs
+            return ErrorMessage(
+                code: .clockDrift,
+                detail:
+                    "the sender's clock is \(ahead) ms ahead of \(identity.name)'s, more than \(limits.clockDriftMaxMs) ms: correct the wrong one"
+            )
+        }
+        // A write that its caller has given up must not replace what was written since: a node that hung finds such ones when it wakes.
+        let isOfClient = if case .writeRequest = message { peer == .none } else { false }
+        let maxMs = isOfClient ? limits.clientWriteAgeMaxMs : limits.operationAgeMaxMs
+        if let refusal = ageRefusal(of: header, maxMs: maxMs) { return refusal }
+        guard peer != .none || !message.type.isBetweenNodes else {
+            return ErrorMessage(
+                code: .invalid,
+                detail: "a \(message.type) passes between nodes only: ask a coordinator for the key or topic instead")
+        }
+        guard message.clientKey?.isLocal != true else {
+            return ErrorMessage(code: .invalid, detail: "keys that begin with two bytes of 0 are each node's own")
+        }
+        return nil
+    }
+
+    /// Why the node cannot take a valid message in its present state.
+    mutating func presentRefusal(
+        of message: Message, _ header: FrameHeader, from peer: NodeID, _ rollback: borrowing RollbackDetector
+    ) -> ErrorMessage? {
+        if peer != .none, message.dependsOnDisk, !rollback.hasChecked(peer) {
+            let detail = "\(identity.name) has just started and waits for the progress marks of its peers"
+            return ErrorMessage(code: .recovering, detail: detail)
+        }
+        if message.needsSameEpoch, let refusal = epochRefusal(header) { return refusal }
+        guard peer == .none, isWithdrawn, message.isRefusedWhenWithdrawn else { return nil }
+        return ErrorMessage(code: .notReady, detail: withdrawalReason)
+    }
+
+    /// Why a request of this node to its own replica is not taken after it has waited.
+    mutating func refusal(ofOwn header: FrameHeader) -> ErrorMessage? {
+        ageRefusal(of: header, maxMs: limits.operationAgeMaxMs) ?? epochRefusal(header)
+    }
+
+    private mutating func ageRefusal(of header: FrameHeader, maxMs: UInt64) -> ErrorMessage? {
+        guard header.time.milliseconds + maxMs < wallMs, !Mutation.noRefusalByAge.isOn else { return nil }
+        counters.tooOldRefused += 1
+        return ErrorMessage(
+            code: .tooOld, detail: "the request was sent more than \(maxMs) ms ago by \(identity.name)'s clock")
+    }
+
+    /// Why a message that belongs to a ring epoch is not taken: an accept never runs in another epoch than its prepare.
+    private mutating func epochRefusal(_ header: FrameHeader) -> ErrorMessage? {
+        guard header.epoch != epoch && !Mutation.epochForgotten.isOn || epoch == .none else { return nil }
+        counters.staleEpochRefused += 1
+        return ErrorMessage(
+            code: ring == nil ? .noRing : .staleEpoch,
+            detail: "the request is of ring epoch \(header.epoch), \(identity.name) is at \(epoch)")
+    }
+}
+
+extension Message {
+    /// Whether it is only taken by a node of its sender's ring epoch.
+    fileprivate var needsSameEpoch: Bool {
+        switch self {
+        case .subscribe: true
+        case .rangeRequest: !Mutation.copyBeforeJointEpoch.isOn
+        default: isOfEpoch
+        }
+    }
+
+    /// Whether a node on an older image of its disk would mislead its peer by handling it.
+    fileprivate var dependsOnDisk: Bool {
+        switch self {
+        case .append, .appended, .subscribe: true
+        default: isOfEpoch
+        }
+    }
+
+    /// Whether a client's request would wait for the disk of the node that it is sent to, and any other node can serve it.
+    fileprivate var isRefusedWhenWithdrawn: Bool {
+        switch self {
+        case .readRequest(let read): read.consistency != .local
+        case .writeRequest, .scanRequest, .watchRequest, .createTopic, .alterTopic, .deleteTopic, .changeRing: true
+        default: false
+        }
+    }
+
+    /// The key that a client asks for.
+    fileprivate var clientKey: Key? {
+        switch self {
+        case .readRequest(let read): read.key
+        case .writeRequest(let write): write.key
+        default: nil
+        }
+    }
+}
