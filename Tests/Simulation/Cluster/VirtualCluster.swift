@@ -65,6 +65,8 @@ package final class VirtualCluster {
     /// A digest of everything that has arrived anywhere, in order: equal runs have equal digests.
     private(set) var digest: UInt64 = 0
 
+    /// A node that never compacts, so that its batches differ from those of the others.
+    private let uncompactedNode: Int?
     private var queue = EventQueue<Event>()
     private var cuts = NodePairs()
     /// Both directions of those whose connection is up or being noticed.
@@ -87,8 +89,9 @@ package final class VirtualCluster {
     /// `seed` decides what the network does, `limits` bound every node, `names` replace n1, n2 and so on. Nodes take `zones` in turn.
     package init(
         count: Int, initialMembers: Int? = nil, seed: UInt64 = 1, limits: CoreLimits = CoreLimits(),
-        names: [String]? = nil, zones: Int = 1
+        names: [String]? = nil, zones: Int = 1, uncompactedNode: Int? = nil
     ) {
+        self.uncompactedNode = uncompactedNode
         network = SplitMix64(seed: seed)
         entropy = SplitMix64(seed: ~seed)
         var limits = limits
@@ -330,6 +333,8 @@ package final class VirtualCluster {
         virtual.run += 1
         virtual.loads = [:]
         virtual.tickedMs = nowMs
+        var limits = limits
+        if index == uncompactedNode { limits.partitions.compactionBytesMin = .max }
         virtual.node = Node(
             identity: virtual.identity, clusterName: "test", limits: limits, store: virtual.store, time: time(index),
             randomSeed: entropy.next(), origin: origin)
@@ -414,6 +419,7 @@ package final class VirtualCluster {
             observer?.happened(.sent(by: index, to: node, message))
             let channel = ChannelID(UInt64(virtualNodes[index].run) << 32 | UInt64(index) << 16 | UInt64(to))
             if weather.losesLogStates, message.type == .logState { return }
+            if weather.losesBatchCopies, message.type == .batchCopies { return }
             // Marks describe the moment of a connection, and no connection outlives its ends.
             let outlives = weather.outlivesEnds && message.type != .marks
             transmit(

@@ -23,4 +23,6 @@ package struct Weather: Sendable, Hashable {
     var outlivesEnds = false
     /// Whether every response to a comparison of logs is lost.
     package var losesLogStates = false
+    /// Whether every copy that would repair a damaged batch is lost.
+    var losesBatchCopies = false
 }

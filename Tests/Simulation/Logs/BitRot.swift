@@ -33,22 +33,27 @@ extension LogPlan {
 }
 
 extension Simulator {
-    /// Repeats the rot on the healthy cluster, where no other fault forbids it and only the scrub reads the followers' logs.
+    /// Repeats the rot on the healthy cluster, where no other fault forbids it and only the scrub reads the followers' logs. At first
+    /// no repair arrives, so that all replicas know of their damage at the same time.
     func rotAtRest() {
         guard let plan = scenario.logs, plan.hasBitRot else { return }
         for fault in plan.faults where fault.kind == .rot {
-            if let configuration = configuration(of: fault.partition) { rotBatch(fault, configuration) }
+            if let configuration = configuration(of: fault.partition) { rotBatch(fault, configuration, isAtRest: true) }
         }
+        cluster.weather.losesBatchCopies = true
+        cluster.run(forMs: 2 * scenario.limits.scrub.intervalMs + scenario.limits.scrub.patienceMs)
+        cluster.weather.losesBatchCopies = false
         recoverAllLogs()
     }
 
-    /// Damages a batch that all other replicas hold intact, whatever else is damaged there.
-    func rotBatch(_ fault: LogFault, _ configuration: PartitionConfiguration) {
+    /// Damages a batch that all other replicas hold intact, whatever else is damaged there. Among other faults it spares a
+    /// cluster in which another node has lost something.
+    func rotBatch(_ fault: LogFault, _ configuration: PartitionConfiguration, isAtRest: Bool = false) {
         let replicas = configuration.replicas.map(\.index)
         let node = replicas[Int((fault.draw >> 40) % UInt64(replicas.count))]
         // After a purge the repair may need a log without any damage.
         guard scenario.logs?.purgesMarkers == false, replicas.count >= 3 else { return damageBatch(fault, of: node) }
-        guard canLose(node), configuration.minInSync >= 2, configuration.target.isEmpty,
+        guard isAtRest || canLose(node), configuration.minInSync >= 2, configuration.target.isEmpty,
             configuration.inSync.count == replicas.count
         else { return }
         let (id, stores) = (logs.partitions[fault.partition], cluster.stores)

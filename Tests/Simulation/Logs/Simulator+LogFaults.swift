@@ -80,7 +80,8 @@ extension Simulator {
         }
         let store = cluster.virtualNodes[node].store
         let batches = (store.durableLog(id)?.batches ?? []).filter { batch in
-            !others.isEmpty && others.allSatisfy { $0.contains(batch) }
+            !others.isEmpty
+                && others.allSatisfy { fault.kind == .rot ? $0.contains(where: batch.isSame) : $0.contains(batch) }
         }
         guard !batches.isEmpty else { return }
         let batch = batches[Int((fault.draw >> 8) % UInt64(batches.count))]

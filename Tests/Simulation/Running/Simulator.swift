@@ -65,7 +65,7 @@ package final class Simulator: ClusterObserver {
         var network = Dice(seed: scenario.seed, Scenario.networkDice, scenario.reduction.jitter)
         cluster = VirtualCluster(
             count: scenario.allNodes, initialMembers: scenario.nodes, seed: network.number(), limits: scenario.limits,
-            zones: scenario.zones)
+            zones: scenario.zones, uncompactedNode: scenario.logs?.hasBitRot == true ? 1 : nil)
         cluster.isTracing = isTracing
         cluster.repairsBatches = scenario.logs?.hasBitRot == true
         cluster.tracesDetails = true
