@@ -209,6 +209,8 @@ package final class MemoryCluster: ApplicationCluster {
         state.withLock { $0.cells[StormoClient.lockKey(name)] = nil }
     }
 
+    package func group(_ name: String) async throws(ClientError) -> GroupState? { nil }
+
     package func ensureTopic(_ name: String, _ configuration: TopicConfiguration) async throws(ClientError) {}
 
     package func follow(

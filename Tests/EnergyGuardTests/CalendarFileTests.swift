@@ -1,5 +1,7 @@
+import ApplicationKit
 import EnergyGuardRules
 import Testing
+import Wire
 
 @testable import EnergyGuard
 
@@ -122,8 +124,8 @@ import Testing
         let calendar = try CalendarFile(Array("2026-12-24..2026-12-25 Winter\n2027-01-01".utf8), zone: nil).calendar
         #expect(try CalendarDocument(calendar).encoded() == Array(stored.utf8))
         #expect(try EnergyJSON.decode(CalendarDocument.self, Array(stored.utf8)).calendar == calendar)
-        #expect(throws: EnergyInputError.self) {
-            try EnergyJSON.decode(CalendarDocument.self, Array(#"{"holidays":[],"version":2}"#.utf8))
+        #expect(throws: DocumentError.self) {
+            try CalendarDocument.decode(Array(#"{"holidays":[],"version":2}"#.utf8), at: EnergyKeys.calendar)
         }
     }
 }

@@ -3,6 +3,7 @@ import Foundation
 import JSON
 import Settings
 import Testing
+import Wire
 
 @testable import EnergyGuard
 @testable import EnergyGuardRules
@@ -60,11 +61,10 @@ private func message(named name: String?, _ alert: AlertDocument = alert()) -> A
         let listed = #"{"address":"root","format":"email","id":"0a","position":1,"version":1}"#
         let test = #"{"at":"2026-03-02T08:30:00.000Z","detail":"it answered 404","state":"failed","version":1}"#
         for (version, isKnown) in [(":1}", true), (":2}", false)] {
-            let destination = try EnergyJSON.decode(
-                ListedDestination.self, Array(listed.replacing(":1}", with: version).utf8))
-            let result = try EnergyJSON.decode(DestinationTest.self, Array(test.replacing(":1}", with: version).utf8))
-            #expect(destination.format == .email && result.state == .failed)
-            #expect(destination.isKnownVersion == isKnown && result.isKnownVersion == isKnown)
+            let destination = try? ListedDestination.decode(
+                Array(listed.replacing(":1}", with: version).utf8), at: Key("d"))
+            let result = try? DestinationTest.decode(Array(test.replacing(":1}", with: version).utf8), at: Key("t"))
+            #expect(destination?.format == (isKnown ? .email : nil) && result?.state == (isKnown ? .failed : nil))
         }
     }
 }

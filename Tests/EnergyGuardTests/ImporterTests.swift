@@ -277,13 +277,14 @@ import Wire
         #expect(try await consumption() == [2, 2, 2, 2, 2, 2])
         let listing = try #require(await listed().first)
         #expect(listing.state == .complete && listing.floors.map { [$0.kwh, $0.exportedKwh] } == [[12, 6]])
-        #expect(HistoryRetention(keys[HistoryRetention.key.description].map { Array($0.utf8) })?.ttlMs == 86_400_000)
+        let retention = Array(try #require(keys[HistoryRetention.key.description]).utf8)
+        #expect(try HistoryRetention.decode(retention, at: HistoryRetention.key).ttlMs == 86_400_000)
         try await importer.undo(id: listing.id)
         #expect(try await history() == [9])
 
         let key = EnergyKeys.importDocument(id: listing.id)
         let later = try #require(keys[key.description]).replacing(#""version":1"#, with: #""version":2"#)
         try await cluster.put(key, Array(later.utf8), ttlMs: nil, consistency: .quorum)
-        await #expect(throws: EnergyStore.laterVersion(key)) { try await listed() }
+        await #expect(throws: ClientError.laterVersion(key)) { try await listed() }
     }
 }

@@ -1,6 +1,8 @@
+import ApplicationKit
 import EnergyGuardRules
 import Foundation
 import Testing
+import Wire
 
 @testable import EnergyGuard
 
@@ -9,16 +11,16 @@ import Testing
     private static let startMs: Int64 = 1_793_232_000_000
 
     /// The keys of a floor with a file of 4 kW until 02:00, and then a meter of 6 kW until 02:30 on the next day.
-    private func stored<Document: Decodable>(_ key: String) throws -> Document {
+    private func stored<Document: StoredDocument>(_ key: String) throws -> Document {
         let file = URL(filePath: #filePath).appending(path: "../../Released/energy-samples-1.json").standardized
         let keys = try JSONDecoder().decode([String: String].self, from: Data(contentsOf: file))
-        return try EnergyJSON.decode(Document.self, Array(try #require(keys[key]).utf8))
+        return try Document.decode(Array(try #require(keys[key]).utf8), at: Key(key))
     }
 
     @Test func `days of version 1 and a detector's document of version 2 keep their energy`() throws {
         let days: [SampleDay] = try ["samples:2026-10-29", "samples:2026-10-30"].map(stored)
         let document: DetectorDocument = try stored("detector")
-        #expect(days.allSatisfy { $0.isKnownVersion } && document.migrated == document)
+        #expect(document.migrated == document)
         let live = MeterSamples(merging: days.map(\.samples) + [document.meterSamples])
         let quarters = MeterSources(live: live, files: SampleDay.files(in: days)).quarters(
             of: .drawn, in: 0..<Int64.max)
@@ -35,6 +37,9 @@ import Testing
     }
 
     @Test func `a day of a later version is recognized`() throws {
-        #expect(try !EnergyJSON.decode(SampleDay.self, Array(#"{"version":2,"registers":{}}"#.utf8)).isKnownVersion)
+        let error = #expect(throws: DocumentError.self) {
+            try SampleDay.decode(Array(#"{"version":2,"registers":{}}"#.utf8), at: Key("day"))
+        }
+        #expect(error?.isLaterVersion == true)
     }
 }

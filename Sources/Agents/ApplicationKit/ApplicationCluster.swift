@@ -26,6 +26,8 @@ package protocol ApplicationCluster: KeyStore {
     func release(_ name: String, token: Ballot) async throws(ClientError) -> WriteAnswer
     /// Throws while a process that would read the format is too old for it.
     func require(_ format: StoredFormat) async throws(ClientError)
+    /// Returns the state of a consumer group; nil if it does not exist.
+    func group(_ name: String) async throws(ClientError) -> GroupState?
     /// Makes a topic when it does not exist.
     func ensureTopic(_ name: String, _ configuration: TopicConfiguration) async throws(ClientError)
     /// Hands over every record that comes to a topic from now on, one partition's at a time and in order, until the
@@ -49,13 +51,9 @@ extension ApplicationCluster {
     /// What follows `prefix` in the names of all keys that begin with it.
     package func names(behind prefix: String) async throws(ClientError) -> [String] {
         var names: [String] = []
-        var after: [UInt8]? = []
-        while let from = after {
-            let page = try await scan(
-                prefix: Array(prefix.utf8), after: from, limit: WireLimits.scanItemsMax, keysOnly: true,
-                isDescending: false)
-            names += page.items.map { String($0.key.description.dropFirst(prefix.count)) }
-            after = page.resumeAfter
+        var pages = KeyPages(self, prefix: prefix, keysOnly: true)
+        while let items = try await pages.next() {
+            names += items.map { String($0.key.description.dropFirst(prefix.count)) }
         }
         return names
     }

@@ -8,6 +8,8 @@ package struct DocumentError: Error, Sendable, Hashable, CustomStringConvertible
     package var problem: String
     /// Whether it is a file and not a document in the cluster; `key` is its path then.
     package var isFile: Bool
+    /// Whether the document has a later format, and must therefore be preserved.
+    package private(set) var isLaterVersion = false
 
     package init(key: String, problem: String, isFile: Bool = false) {
         self.key = key
@@ -15,9 +17,16 @@ package struct DocumentError: Error, Sendable, Hashable, CustomStringConvertible
         self.isFile = isFile
     }
 
+    /// The error of an intact document that a later release has written.
+    init(key: String, laterVersion: Int) {
+        self.init(key: key, problem: "it has version \(laterVersion), which needs a later stormo")
+        isLaterVersion = true
+    }
+
     /// One line for people.
     package var description: String {
-        isFile
+        if isLaterVersion { return "the document \(key) cannot be read: \(problem)" }
+        return isFile
             ? "\(key): \(problem)" : "the document \(key) cannot be read: \(problem); correct it, or delete its key"
     }
 }

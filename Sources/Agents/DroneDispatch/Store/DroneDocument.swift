@@ -13,6 +13,9 @@ import Wire
 /// A reader of release 0.1.0 needs a number in `battery` and refuses a `fault` that it does not know. Therefore `battery_unknown`
 /// and `suspended` are members of their own.
 package struct DroneDocument: Sendable, Hashable {
+    /// The format, which this version does not write as a member.
+    static let version = 1
+
     /// The drone.
     package var drone: Drone
 

@@ -64,7 +64,8 @@ extension FleetStore {
         if let begun = index?.registering {
             plan.drones = begun
         } else {
-            guard plan.drones > 0, try await scan(prefix: FleetNames.dronePrefix, after: [], limit: 1).items.isEmpty
+            var fleet = KeyPages(cluster, prefix: FleetNames.dronePrefix)
+            guard plan.drones > 0, try await next(of: &fleet, limit: 1)?.isEmpty ?? true
             else { return 0 }
             let mark = DronesIndex(registering: plan.drones, ids: [])
             let condition = stored.map { Condition.version($0.version) } ?? .absent

@@ -139,42 +139,37 @@ extension FleetStore {
     func updateCity(
         replacingDamaged: Bool = false, _ change: (City) throws(FleetStoreError) -> City
     ) async throws(FleetStoreError) -> City {
-        for attempt in 0..<settings.attempts {
-            if attempt > 1 { try? await Task.sleep(for: .milliseconds(UInt64.random(in: 0...settings.retryPauseMs))) }
+        let (outcome, written) = try await documents.change {
+            attempt throws(FleetStoreError) -> (city: City, document: StoredCity, previous: StoredCity?) in
             let seenBefore = cityCache.version
             let stored = try await get(FleetNames.zonesConfig)
             var present: CityCache.Entry?
-            do { present = try await load(stored, seenBefore: seenBefore) } catch {
-                guard case .damaged = error, replacingDamaged else { throw error }
+            do throws(FleetStoreError) { present = try await load(stored, seenBefore: seenBefore) } catch {
+                guard case .damaged(let cause) = error, replacingDamaged, !cause.isLaterVersion else { throw error }
             }
             let city = try change((present?.city ?? defaultCity).with(rules: rules.airspace, atMs: nowMs()))
             let document = StoredCity(city, parts: try await storeAreas(city.publishedAreas, reusing: present))
-            guard document != present?.document else { return city }
+            guard document != present?.document else { return (city, document, document) }
             if !document.hasReleasedForm, present?.document.hasReleasedForm ?? true { try await require(.airspace) }
-            guard try await replaceCity(present?.version ?? stored?.version, with: document) else { continue }
-            if !document.isReadByRelease, present?.document.isReadByRelease == true {
-                logger.warning("processes of release 0.1.0 cannot read this airspace; upgrade any that still run")
+            let bytes = StoredJSON.encode(document)
+            guard bytes.count <= WireLimits.valueBytesMax else {
+                let problem = "its zones, charge points and closures take \(bytes.count >> 10) KiB, at most 1,024"
+                throw .invalid([.init("city", problem)])
             }
-            if document.parts != present?.document.parts {
-                try? await deleteOldAreas(except: [document.parts, present?.document.parts])
-            }
-            await refreshCity()
-            return city
+            let condition: Condition = (present?.version ?? stored?.version).map { .version($0) } ?? .absent
+            do throws(ClientError) {
+                try attempt.set(
+                    bytes, formatVersion: StoredCity.latestVersion, at: FleetNames.zonesConfig, if: condition)
+            } catch { throw .cluster(error) }
+            return (city, document, present?.document)
         }
-        throw .contended(StoredCity.key)
-    }
-
-    private func replaceCity(_ version: Ballot?, with document: StoredCity) async throws(FleetStoreError) -> Bool {
-        let bytes = StoredJSON.encode(document)
-        guard bytes.count <= WireLimits.valueBytesMax else {
-            let problem = "its zones, charge points and closures take \(bytes.count >> 10) KiB, at most 1,024"
-            throw .invalid([.init("city", problem)])
+        let (city, document, previous) = outcome
+        guard written != nil else { return city }
+        if !document.isReadByRelease, previous?.isReadByRelease == true {
+            logger.warning("processes of release 0.1.0 cannot read this airspace; upgrade any that still run")
         }
-        do {
-            return try await cluster.replace(
-                FleetNames.zonesConfig, with: bytes, if: version.map { .version($0) } ?? .absent, ttlMs: nil,
-                attemptsMax: settings.unansweredMax
-            ).applied
-        } catch { throw .cluster(error) }
+        if document.parts != previous?.parts { try? await deleteOldAreas(except: [document.parts, previous?.parts]) }
+        await refreshCity()
+        return city
     }
 }

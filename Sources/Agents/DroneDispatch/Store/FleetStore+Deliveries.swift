@@ -43,11 +43,10 @@ extension FleetStore {
         var lookedAt = 0
         let prefix = reference.map(ReferenceIndex.prefix(of:)) ?? FleetNames.deliveryPrefix
         func id(_ key: Key) -> String { String(key.description.dropFirst(prefix.count)) }
-        var after: [UInt8]? = cursor.map { Array((prefix + $0).utf8) } ?? []
-        while let from = after {
-            let page = try await scan(
-                prefix: prefix, after: from, limit: pageSize, isDescending: true)
-            for item in page.items {
+        var pages = KeyPages(
+            cluster, prefix: prefix, after: cursor.map { Array((prefix + $0).utf8) } ?? [], isDescending: true)
+        while let items = try await next(of: &pages, limit: pageSize) {
+            for item in items {
                 let stored =
                     reference == nil ? VersionedValue(item.cell) : try await get(FleetNames.delivery(id(item.key)))
                 guard let delivery = readable(stored, id: id(item.key)),
@@ -57,9 +56,8 @@ extension FleetStore {
                 if found.count == wanted { return DeliveryPage(deliveries: found, nextCursor: found.last?.value.id) }
                 found.append(delivery)
             }
-            lookedAt += page.items.count
-            after = page.resumeAfter
-            if let after, lookedAt >= settings.deliveriesLookedAtMax {
+            lookedAt += items.count
+            if let after = pages.resumeAfter, lookedAt >= settings.deliveriesLookedAtMax {
                 return DeliveryPage(deliveries: found, nextCursor: id(Key(after)))
             }
         }
@@ -85,28 +83,19 @@ extension FleetStore {
     func forEachPage(
         prefix: String, after: [UInt8] = [], isPaced: Bool, _ body: ([ScanItem]) -> Bool
     ) async throws(FleetStoreError) {
-        var after = after
+        var pages = KeyPages(cluster, prefix: prefix, after: after)
         while true {
             let begunMs = SystemClock.monotonicMs
-            let page = try await scan(
-                prefix: prefix, after: after, limit: isPaced ? settings.pacedScanItems : WireLimits.scanItemsMax)
-            guard body(page.items), let next = page.resumeAfter else { return }
-            after = next
+            let items = try await next(of: &pages, limit: isPaced ? settings.pacedScanItems : WireLimits.scanItemsMax)
+            guard let items, body(items), pages.resumeAfter != nil else { return }
             guard isPaced else { continue }
             let pauseMs = Double(SystemClock.monotonicMs - begunMs) * (1 / settings.scanShare - 1)
             do { try await Task.sleep(for: .milliseconds(pauseMs)) } catch { throw .cluster(.closed) }
         }
     }
 
-    func scan(
-        prefix: String, after: [UInt8], limit: Int = WireLimits.scanItemsMax, isDescending: Bool = false
-    ) async throws(FleetStoreError) -> ScanAnswer {
-        do {
-            return try await cluster.scan(
-                prefix: Array(prefix.utf8), after: after, limit: limit, keysOnly: false, isDescending: isDescending)
-        } catch {
-            throw .cluster(error)
-        }
+    func next(of pages: inout KeyPages, limit: Int) async throws(FleetStoreError) -> [ScanItem]? {
+        do { return try await pages.next(limit: limit) } catch { throw .cluster(error) }
     }
 
     /// A listed delivery; nil, with a warning, for a document that cannot be read.
@@ -124,6 +113,7 @@ extension FleetStore {
     static func readDelivery(_ id: String) -> @Sendable (VersionedValue) throws(DocumentError) -> Delivery {
         { stored throws(DocumentError) in
             let key = FleetNames.deliveryPrefix + id
+            try StoredJSON.requireFormat(of: stored.value, at: Key(key), upTo: DeliveryDocument.version)
             let delivery = try StoredJSON.decode(DeliveryDocument.self, from: stored.value, key: key).delivery
             guard delivery.id == id else { throw DocumentError(key: key, problem: "its id is \(delivery.id)") }
             return delivery
@@ -177,7 +167,8 @@ extension FleetStore {
         _ start: Versioned<Delivery>, _ change: (Delivery) throws(DeliveryRefusal) -> Delivery?
     ) async throws(FleetStoreError) -> Versioned<Delivery> {
         try await update(
-            FleetNames.delivery(start.value.id), from: start, read: Self.readDelivery(start.value.id)
+            FleetNames.delivery(start.value.id), from: start, formatVersion: DeliveryDocument.version,
+            read: Self.readDelivery(start.value.id)
         ) { delivery throws(FleetStoreError) in
             let next: Delivery
             do throws(DeliveryRefusal) {

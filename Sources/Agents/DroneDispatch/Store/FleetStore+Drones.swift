@@ -57,6 +57,7 @@ extension FleetStore {
     static func readDrone(_ id: String) -> @Sendable (VersionedValue) throws(DocumentError) -> Drone {
         { stored throws(DocumentError) in
             let key = FleetNames.dronePrefix + id
+            try StoredJSON.requireFormat(of: stored.value, at: Key(key), upTo: DroneDocument.version)
             let drone = try StoredJSON.decode(DroneDocument.self, from: stored.value, key: key).drone
             guard drone.id == id else { throw DocumentError(key: key, problem: "its id is \(drone.id)") }
             return drone
@@ -89,7 +90,9 @@ extension FleetStore {
     ) async throws(FleetStoreError) -> (drone: Versioned<Drone>, document: [UInt8]?) {
         var written: (document: [UInt8], oldAlerts: [DroneAlert], alerts: [DroneAlert])?
         let id = start.value.id
-        let stored = try await update(FleetNames.drone(id), from: start, read: Self.readDrone(id)) {
+        let stored = try await update(
+            FleetNames.drone(id), from: start, formatVersion: DroneDocument.version, read: Self.readDrone(id)
+        ) {
             drone throws(FleetStoreError) in
             written = nil
             guard var next = try change(drone) else { return nil }

@@ -107,7 +107,7 @@ extension FleetStore {
         let register = FleetNames.idempotency(key)
         do {
             let claim = try await cluster.claim(
-                register, for: StoredJSON.encode(order), attemptsMax: settings.unansweredMax)
+                register, for: StoredJSON.encode(order), attemptsMax: settings.changes.unansweredMax)
             guard case .repeated(let stored) = claim else { return nil }
             guard let stored else { throw FleetStoreError.contended(register.description) }
             return try StoredJSON.decode(OrderRecord.self, from: stored.value, key: register.description)

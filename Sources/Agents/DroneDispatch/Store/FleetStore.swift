@@ -7,12 +7,8 @@ import WireTransport
 
 /// Bounds of ``FleetStore``.
 package struct FleetStoreSettings: Sendable, Hashable {
-    /// Tries of one change while others change the same document, as when many calls for one vehicle come at once.
-    package var attempts = 48
-    /// Tries of one write whose answer is lost.
-    package var unansweredMax = 8
-    /// The longest pause before a change is tried again, in ms; chance says how much of it, so that not all try at once.
-    package var retryPauseMs: UInt64 = 20
+    /// Many requests for one vehicle can come at once, so a change gets more attempts than usual.
+    package var changes = DocumentStore.Limits(attemptsMax: 48)
     /// How long a closed delivery is kept, in ms: a week, so that the cluster does not grow without end. Nil keeps it.
     package var closedDeliveryTtlMs: UInt64? = 7 * 86_400_000
     /// How long the city is taken as it was read, in ms: so soon a change is in force everywhere.
@@ -34,7 +30,7 @@ package struct FleetStoreSettings: Sendable, Hashable {
 }
 
 /// Why the store could not do what was asked.
-package enum FleetStoreError: Error, Sendable, Hashable, CustomStringConvertible {
+package enum FleetStoreError: ChangeFailure, Sendable, Hashable, CustomStringConvertible {
     /// There is no such document.
     case notFound(String)
     /// The input is wrong: each bad field with what is wrong with it.
@@ -111,6 +107,7 @@ package struct FleetStore<Cluster: ApplicationCluster>: Sendable {
 
     private let random: @Sendable () -> SplitMix64
     let logger: Logger
+    let documents: DocumentStore
     let cityCache = CityCache()
 
     /// A store over a cluster.
@@ -130,6 +127,7 @@ package struct FleetStore<Cluster: ApplicationCluster>: Sendable {
         self.defaultCity = defaultCity
         self.nowMs = nowMs
         self.random = random
+        documents = DocumentStore(cluster: cluster, limits: settings.changes, logger: logger)
     }
 
     /// A new id of a delivery.
@@ -182,12 +180,12 @@ package struct FleetStore<Cluster: ApplicationCluster>: Sendable {
 
     /// Replaces a document under the version that was read.
     func replace<Value>(
-        _ key: Key, _ old: Condition, with bytes: [UInt8], ttlMs: UInt64? = nil, value: Value,
+        _ key: Key, _ old: Condition, with bytes: [UInt8], value: Value,
         read: (VersionedValue) throws(DocumentError) -> Value
     ) async throws(FleetStoreError) -> Replacement<Value> {
         do {
             let answer = try await cluster.replace(
-                key, with: bytes, if: old, ttlMs: ttlMs, attemptsMax: settings.unansweredMax)
+                key, with: bytes, if: old, attemptsMax: settings.changes.unansweredMax)
             if answer.applied {
                 if let version = answer.version { return .applied(Versioned(value, version: version)) }
                 // Replaced again already: what counts now is what is there.
@@ -207,24 +205,30 @@ package struct FleetStore<Cluster: ApplicationCluster>: Sendable {
     ///   - change: the next value with its bytes, or nil to leave the document.
     /// - Returns: the document as it is afterwards.
     func update<Value>(
-        _ key: Key, from start: Versioned<Value>,
+        _ key: Key, from start: Versioned<Value>, formatVersion: Int,
         read: (VersionedValue) throws(DocumentError) -> Value,
         _ change: (Value) throws(FleetStoreError) -> (value: Value, bytes: [UInt8], ttlMs: UInt64?)?
     ) async throws(FleetStoreError) -> Versioned<Value> {
         var present = start
-        for attempt in 0..<settings.attempts {
-            // Once is chance; whoever is refused again has company.
-            if attempt > 1 { try? await Task.sleep(for: .milliseconds(UInt64.random(in: 0...settings.retryPauseMs))) }
-            guard let next = try change(present.value) else { return present }
-            let outcome = try await replace(
-                key, .version(present.version), with: next.bytes, ttlMs: next.ttlMs, value: next.value, read: read)
-            switch outcome {
-            case .applied(let stored): return stored
-            case .refused(.some(let found)): present = found
-            case .refused(nil): throw .notFound(key.description)
-            }
+        let (next, written) = try await documents.change { attempt throws(FleetStoreError) -> Value? in
+            do {
+                if attempt.isRetry {
+                    guard let found = try await attempt.value(at: key) else {
+                        throw FleetStoreError.notFound(key.description)
+                    }
+                    present = try versioned(found, read)
+                }
+                guard let next = try change(present.value) else { return nil }
+                try attempt.set(
+                    next.bytes, formatVersion: formatVersion, at: key, if: .version(present.version), ttlMs: next.ttlMs)
+                return next.value
+            } catch { throw Self.storeError(error) }
         }
-        throw .contended(key.description)
+        guard let next else { return present }
+        if let version = written?.version { return Versioned(next, version: version) }
+        // The write was applied, and has been replaced already.
+        guard let current = try await get(key) else { throw .notFound(key.description) }
+        do throws(DocumentError) { return try versioned(current, read) } catch { throw .damaged(error) }
     }
 
     private func versioned<Value>(

@@ -1,5 +1,6 @@
 package import ApplicationKit
 package import DroneDispatchRules
+import Wire
 
 /// The city as it is stored under `zones_config`, and in the fleet's history.
 ///
@@ -15,7 +16,7 @@ package struct StoredCity: Codable, Sendable, Hashable {
     }
 
     static let key = "zones_config"
-    private static let latestVersion = 2
+    static let latestVersion = 2
     /// The corners that release 0.1.0 accepts in all no-fly areas together.
     static let releasedCornersMax = 400
 
@@ -53,12 +54,7 @@ package struct StoredCity: Codable, Sendable, Hashable {
 
     /// Reads a document, and refuses one of a later version.
     package init(bytes: [UInt8]) throws(DocumentError) {
-        struct Header: Decodable { var version: Int? }
-        if let version = try StoredJSON.decode(Header.self, from: bytes, key: Self.key).version,
-            version > Self.latestVersion
-        {
-            throw DocumentError(key: Self.key, problem: "it has version \(version), which needs a later stormo")
-        }
+        try StoredJSON.requireFormat(of: bytes, at: FleetNames.zonesConfig, upTo: Self.latestVersion)
         self = try StoredJSON.decode(Self.self, from: bytes, key: Self.key)
     }
 

@@ -38,7 +38,7 @@ final class DetectorEffects: Sendable {
     func readCheckpoint(partition: UInt32) async throws -> UInt64? {
         let key = EnergyKeys.detectorCheckpoint(partition: partition)
         return try await untilReachable(pausesMs: store.settings.pausesMs, logger) { () throws(ClientError) in
-            store.decode(DetectorCheckpoint.self, try await store.client.get(key)?.value, key)?.offset
+            try await store.documents.read(DetectorCheckpoint.self, at: key)?.offset
         }
     }
 
@@ -79,15 +79,16 @@ final class DetectorEffects: Sendable {
             return .loadedBaselines(try await store.baselines(requests))
         case .store(let floor, let document, let condition):
             guard !isDryRun else { return .stored(floor: floor, version: .zero) }
-            guard let value = store.bytes(of: document) else { return nil }
-            let answer = try await store.client.replace(EnergyKeys.detector(floor: floor), with: value, if: condition)
+            guard let value = store.documents.bytes(of: document) else { return nil }
+            let answer = try await store.cluster.replace(EnergyKeys.detector(floor: floor), with: value, if: condition)
             return answer.applied ? answer.version.map { .stored(floor: floor, version: $0) } : nil
         case .deliver(let floor, let delivery):
             let baseline = try await deliver(delivery, floor: floor, isRetry: isRetry)
             return .delivered(floor: floor, delivery, baseline)
         case .checkpoint(let offset):
-            if !isDryRun, let value = store.bytes(of: DetectorCheckpoint(offset: offset)) {
-                try await store.client.put(EnergyKeys.detectorCheckpoint(partition: partition), value)
+            if !isDryRun {
+                try await store.documents.overwrite(
+                    EnergyKeys.detectorCheckpoint(partition: partition), with: DetectorCheckpoint(offset: offset))
             }
             return .checkpointed
         case .commit:

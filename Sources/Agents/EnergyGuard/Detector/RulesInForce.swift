@@ -36,7 +36,7 @@ final class RulesInForce: Sendable {
     private func find() async throws(ClientError) -> Found {
         let keys = [EnergyKeys.thresholds, EnergyKeys.silences, EnergyKeys.calendar]
         let stored = try await pipelined(keys, inFlightMax: keys.count) {
-            key throws(ClientError) in try await self.store.client.get(key)
+            key throws(ClientError) in try await self.store.documents.value(at: key)
         }
         let known = last.withLock { $0 }
         if let known, [known.thresholds, known.silences, known.calendar] == stored.map({ $0?.version }) {
@@ -51,9 +51,9 @@ final class RulesInForce: Sendable {
             logger.info(
                 "thresholds in force", metadata: ["version": "\(thresholds.map(\.description) ?? "default")"])
         }
-        let silences = store.decode(SilencesDocument.self, stored[1]?.value, EnergyKeys.silences)
+        let silences = try store.documents.decode(SilencesDocument.self, stored[1]?.value, EnergyKeys.silences)
         rules.silences = (silences?.silences ?? []).map(\.silence)
-        if known?.calendar != stored[2]?.version { rules.calendar = store.calendar(from: stored[2]?.value) }
+        if known?.calendar != stored[2]?.version { rules.calendar = try store.calendar(from: stored[2]?.value) }
         return Found(rules: rules, thresholds: thresholds, silences: stored[1]?.version, calendar: stored[2]?.version)
     }
 }

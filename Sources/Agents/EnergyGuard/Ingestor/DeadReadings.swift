@@ -1,3 +1,4 @@
+import ApplicationKit
 import Logging
 import StormoClient
 import Wire
@@ -12,7 +13,7 @@ struct DeadReadings {
 
     func send(_ dead: [IngestPlan.DeadRecord], of records: [PositionedRecord]) async throws(ClientError) {
         guard !dead.isEmpty else { return }
-        try await store.client.publish(
+        try await store.cluster.publish(
             EnergyTopics.deadReadings, Self.letters(dead, of: records, group: group))
         logger.warning(
             "records that are no readings went to \(EnergyTopics.deadReadings)",

@@ -86,7 +86,7 @@ package final class Ingestor: Service, Sendable {
             try await untilReachable(pausesMs: self.store.settings.pausesMs, self.logger) { () throws(ClientError) in
                 try await self.store.makeTopics()
                 let retention = HistoryRetention(ttlMs: self.store.settings.historyTTLMs)
-                try await self.store.client.put(HistoryRetention.key, StoredJSON.encode(retention))
+                try await self.store.documents.overwrite(HistoryRetention.key, with: retention)
             }
             try await withThrowingTaskGroup(of: Void.self) { group in
                 group.addTask {
@@ -154,7 +154,7 @@ package final class Ingestor: Service, Sendable {
     /// Writes a reading under its time.
     private func writeHistory(_ reading: Reading) async throws(ClientError) {
         let key = EnergyKeys.reading(floor: reading.piano, timestampMs: reading.timestampMs)
-        try await store.client.put(key, ReadingDocument(reading).encoded(), ttlMs: store.settings.historyTTLMs)
+        try await store.documents.overwrite(key, with: ReadingDocument(reading), ttlMs: store.settings.historyTTLMs)
     }
 
     /// Puts a floor that was removed into the list again, since its meter goes on.
@@ -166,45 +166,44 @@ package final class Ingestor: Service, Sendable {
 
     /// Sets `latest` unless what is there is as new.
     private func writeLatest(_ reading: Reading, receivedMs: Int64) async throws(ClientError) {
-        let value = ReadingDocument(reading).encoded()
         let floor = reading.piano
         let key = EnergyKeys.latest(floor: floor)
-        for _ in 0..<store.settings.casAttemptsMax {
-            let step = state.withLock {
-                $0.latest.step(
-                    floor: floor, timestampMs: reading.timestampMs, receivedMs: receivedMs, nowMs: EnergyTime.nowMs())
-            }
-            guard case .write(let condition) = step else {
-                // Old readings of a floor that was removed bring it back.
-                guard try await store.client.get(key) == nil else { return state.withLock { $0.counters.late += 1 } }
-                try await noteRemoved(floor)
-                continue
-            }
-            let answer: WriteAnswer
-            do throws(ClientError) {
-                answer = try await store.client.compareAndSet(key, value, if: condition)
-            } catch {
-                // Nothing is known about the floor until it has been asked again.
-                state.withLock { $0.latest.note(floor: floor, nil) }
-                throw error
-            }
-            if answer.applied {
-                let entry = answer.version.map {
-                    LatestCache.Entry(timestampMs: reading.timestampMs, version: $0)
-                }
-                state.withLock { $0.latest.note(floor: floor, entry) }
-                return
-            }
-            let present = VersionedValue(answer.current)
-            let entry = present.map { present in
-                // What is not a reading may be overwritten by any.
-                LatestCache.Entry(
-                    timestampMs: store.decode(ReadingDocument.self, present.value, key)?.reading.timestampMs ?? .min,
-                    version: present.version)
-            }
-            state.withLock { $0.latest.note(floor: floor, entry) }
-            if entry == nil { try await noteRemoved(floor) }
+        let written: WriteAnswer?
+        do throws(ClientError) {
+            written = try await store.documents.change { change throws(ClientError) in
+                if change.isRetry { try await remember(change.value(at: key), floor: floor) }
+                guard let condition = try await condition(forLatest: reading, receivedMs: receivedMs) else { return }
+                try change.set(ReadingDocument(reading), at: key, if: condition)
+            }.written
+        } catch {
+            // Nothing is known about the floor until it has been asked again.
+            state.withLock { $0.latest.note(floor: floor, nil) }
+            throw error
         }
-        throw .overloaded("\(key) is being changed by too many writers")
+        guard let written else { return state.withLock { $0.counters.late += 1 } }
+        let entry = written.version.map { LatestCache.Entry(timestampMs: reading.timestampMs, version: $0) }
+        state.withLock { $0.latest.note(floor: floor, entry) }
+    }
+
+    /// Returns the condition under which a reading replaces `latest`; nil for a late reading.
+    private func condition(forLatest reading: Reading, receivedMs: Int64) async throws(ClientError) -> Condition? {
+        let floor = reading.piano
+        let step = state.withLock {
+            $0.latest.step(
+                floor: floor, timestampMs: reading.timestampMs, receivedMs: receivedMs, nowMs: EnergyTime.nowMs())
+        }
+        if case .write(let condition) = step { return condition }
+        // Old readings of a floor that was removed bring it back.
+        guard try await store.documents.value(at: EnergyKeys.latest(floor: floor)) == nil else { return nil }
+        try await noteRemoved(floor)
+        return .absent
+    }
+
+    /// Caches the `latest` that a refused write has found. Any reading may replace a damaged one.
+    private func remember(_ present: VersionedValue?, floor: Int) async throws(ClientError) {
+        guard let present else { return try await noteRemoved(floor) }
+        let document = try store.documents.decode(ReadingDocument.self, present.value, EnergyKeys.latest(floor: floor))
+        let entry = LatestCache.Entry(timestampMs: document?.reading.timestampMs ?? .min, version: present.version)
+        state.withLock { $0.latest.note(floor: floor, entry) }
     }
 }

@@ -79,8 +79,8 @@ final class LatestPageWriter: Sendable {
         _ readings: [IngestPlan.Newest], to key: Key
     ) async throws(ClientError) -> [Int] {
         var added: [Int] = []
-        try await store.client.update(key, attemptsMax: store.settings.casAttemptsMax) { stored in
-            var page = store.latestPage(stored, key)
+        try await store.documents.update(LatestPage.self, at: key) { stored in
+            var page = stored ?? LatestPage()
             let before = page
             let nowMs = EnergyTime.nowMs()
             added = []
@@ -98,7 +98,7 @@ final class LatestPageWriter: Sendable {
                 }
                 page[floor: floor] = reading
             }
-            return page == before ? .keep : .set(page.encoded())
+            return page == before ? nil : page
         }
         return added
     }

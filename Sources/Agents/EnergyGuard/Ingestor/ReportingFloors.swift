@@ -50,10 +50,9 @@ final class ReportingFloors: Sendable {
         var known = state.withLock { $0.kept }
         guard known.add(wanted, most: keptMax) else { return known }
         var floors = KeptFloors()
-        try await store.client.update(EnergyKeys.floors, attemptsMax: store.settings.casAttemptsMax) { stored in
-            floors = store.decode(KeptFloors.self, stored?.value, EnergyKeys.floors) ?? KeptFloors()
-            guard floors.add(wanted, most: keptMax), let value = store.bytes(of: floors) else { return .keep }
-            return .set(value)
+        try await store.documents.update(KeptFloors.self, at: EnergyKeys.floors) { stored in
+            floors = stored ?? KeptFloors()
+            return floors.add(wanted, most: keptMax) ? floors : nil
         }
         let result = configured ?? floors
         let hadRoom = state.withLock { state in

@@ -1,3 +1,4 @@
+import ApplicationKit
 import EnergyGuardRules
 import JSON
 import StormoClient
@@ -18,7 +19,7 @@ protocol BuildingDocument: Sendable {
 }
 
 extension BuildingDocument {
-    private static var formatVersion: Int { 1 }
+    static var formatVersion: Int { 1 }
 
     /// Reads and validates a document of the API, or a stored one.
     init(json: JSONValue, limits: ReadingLimits) throws(EnergyInputError) {
@@ -81,7 +82,7 @@ extension EnergyStore {
     /// A stored document that cannot be read is an error: the default in its place would count meters twice or misprice them.
     func document<Document: BuildingDocument>(_ type: Document.Type) async throws -> (value: Document, version: Ballot?)
     {
-        guard let stored = try await client.get(Document.key) else { return (Document.unset, nil) }
+        guard let stored = try await documents.value(at: Document.key) else { return (Document.unset, nil) }
         do throws(EnergyInputError) {
             return (try Document(json: EnergyJSON.value(stored.value), limits: settings.rules.reading), stored.version)
         } catch {
@@ -95,7 +96,7 @@ extension EnergyStore {
         -> WriteAnswer
     {
         let value = document.encoded(forStorage: true)
-        if case .none = condition { return try await client.put(Document.key, value) }
-        return try await client.compareAndSet(Document.key, value, if: condition)
+        return try await documents.replace(
+            Document.key, with: value, formatVersion: Document.formatVersion, if: condition)
     }
 }

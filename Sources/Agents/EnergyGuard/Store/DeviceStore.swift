@@ -21,26 +21,17 @@ struct BrokerStatus: Equatable, Sendable, Codable {
 
 /// The documents about MQTT devices in the cluster.
 struct DeviceStore<Cluster: ApplicationCluster>: Sendable {
-    private struct Document<Content: Codable>: Codable {
-        let version: Int
+    private struct Document<Content: Codable & Sendable>: Codable, StoredDocument {
+        private var version = 1
         let content: Content
 
-        init(_ content: Content) { (version, self.content) = (1, content) }
-
-        init(from decoder: any Decoder) throws {
-            let container = try decoder.container(keyedBy: CodingKeys.self)
-            version = try container.decode(Int.self, forKey: .version)
-            guard version == 1 else {
-                throw DecodingError.dataCorruptedError(
-                    forKey: .version, in: container, debugDescription: "expected version 1, found \(version)")
-            }
-            content = try container.decode(Content.self, forKey: .content)
-        }
+        init(_ content: Content) { self.content = content }
     }
 
     let cluster: Cluster
     let logger: Logger
 
+    private var store: DocumentStore { DocumentStore(cluster: cluster, logger: logger) }
     private static var inFlightMax: Int { 64 }
 
     /// Reads the assignments. `known` saves decoding them again while their version is the same.
@@ -54,17 +45,16 @@ struct DeviceStore<Cluster: ApplicationCluster>: Sendable {
     /// Assigns a device to a floor, or with nil ends its assignment. It applies to every reading that is completed afterwards.
     /// - Throws: ``DeviceAssignments/Refusal``, ``DocumentError`` or the client's error.
     func assign(_ device: String, to floor: Int?) async throws {
-        var failure: (any Error)?
-        try await cluster.update(EnergyKeys.deviceAssignments) { stored in
+        let key = EnergyKeys.deviceAssignments
+        let failure = try await store.change { change throws(ClientError) -> (any Error)? in
+            let stored = try await change.value(at: key)
             do {
                 var assignments = try Self.assignments(in: stored)
                 try assignments.assign(device, to: floor)
-                return .set(StoredJSON.encode(Document(assignments)))
-            } catch {
-                failure = error
-                return .keep
-            }
-        }
+                try change.set(Document(assignments), at: key)
+                return nil
+            } catch { return error }
+        }.result
         if let failure { throw failure }
     }
 
@@ -89,35 +79,21 @@ struct DeviceStore<Cluster: ApplicationCluster>: Sendable {
 
     /// Stores a session's status, which expires with its agent.
     func save(_ status: BrokerStatus, session: String, ttlMs: UInt64) async throws(ClientError) {
-        let value = StoredJSON.encode(Document(status))
-        try await cluster.put(Key(EnergyKeys.brokersPrefix + session), value, ttlMs: ttlMs, consistency: .quorum)
+        try await store.overwrite(Key(EnergyKeys.brokersPrefix + session), with: Document(status), ttlMs: ttlMs)
     }
 
     private static func assignments(in stored: VersionedValue?) throws(DocumentError) -> DeviceAssignments {
         guard let stored else { return DeviceAssignments() }
-        let key = EnergyKeys.deviceAssignments.description
-        return try StoredJSON.decode(Document<DeviceAssignments>.self, from: stored.value, key: key).content
+        return try Document<DeviceAssignments>.decode(stored.value, at: EnergyKeys.deviceAssignments).content
     }
 
     /// The readable documents under a prefix, by the rest of their keys.
-    private func documents<Content: Codable>(_ prefix: String) async throws(ClientError) -> [String: Content] {
+    private func documents<Content: Codable & Sendable>(_ prefix: String) async throws(ClientError) -> [String: Content]
+    {
         var documents: [String: Content] = [:]
-        var after: [UInt8]? = []
-        while let from = after {
-            let page = try await cluster.scan(
-                prefix: Array(prefix.utf8), after: from, limit: WireLimits.scanItemsMax, keysOnly: false,
-                isDescending: false)
-            for item in page.items {
-                guard let value = VersionedValue(item.cell)?.value else { continue }
-                let name = String(decoding: item.key.bytes.dropFirst(prefix.utf8.count), as: UTF8.self)
-                do throws(DocumentError) {
-                    documents[name] = try StoredJSON.decode(Document<Content>.self, from: value, key: prefix + name)
-                        .content
-                } catch {
-                    logger.warning("skipped a stored document", metadata: ["error": "\(error)"])
-                }
-            }
-            after = page.resumeAfter
+        try await store.forEach(Document<Content>.self, in: KeyPages(cluster, prefix: prefix)) { key, document in
+            documents[String(decoding: key.bytes.dropFirst(prefix.utf8.count), as: UTF8.self)] = document.content
+            return true
         }
         return documents
     }

@@ -85,8 +85,8 @@ extension EnergyStore {
         let done = try await pipelined(steps, inFlightMax: steps.count) { alert throws(ClientError) in
             guard var alert else { return try await publish(alerts) }
             alert.isUnpublished = true
-            if let value = bytes(of: alert) {
-                _ = try await client.compareAndSet(EnergyKeys.alert(id: alert.id), value, if: .absent)
+            if let value = documents.bytes(of: alert) {
+                _ = try await cluster.compareAndSet(EnergyKeys.alert(id: alert.id), value, if: .absent, ttlMs: nil)
             }
             return RaisedAlerts()
         }
@@ -104,13 +104,13 @@ extension EnergyStore {
     private func store(_ change: AlertDocument) async throws(ClientError) -> StoredChange {
         let key = EnergyKeys.alert(id: change.id)
         var current = change
-        let update = try await client.update(key, attemptsMax: settings.casAttemptsMax) { stored in
+        let isChanged = try await documents.update(AlertDocument.self, at: key) { stored in
             current = change
             var isEvent = change.cause.isEvent
-            if let present = decode(AlertDocument.self, stored?.value, key) {
+            if let present = stored {
                 guard present.revision < change.revision else {
                     current = present
-                    return .keep
+                    return nil
                 }
                 current.follow(present)
                 // Who has not heard that it is back has heard that it is over.
@@ -119,11 +119,10 @@ extension EnergyStore {
                 current.isSilenced = change.cause == .silenced
             }
             current.isUnpublished = isEvent && !current.isSilenced && !current.repeatsWhatIsAcknowledged
-            guard let value = bytes(of: current) else { return .keep }
-            return .set(value)
+            return current
         }
         if current.isUnpublished { return .unpublished(current) }
-        guard update.isChanged else { return .done(RaisedAlerts(repeated: 1)) }
+        guard isChanged else { return .done(RaisedAlerts(repeated: 1)) }
         return .done(change.cause == .silenced ? RaisedAlerts(silenced: 1) : RaisedAlerts())
     }
 
@@ -133,7 +132,7 @@ extension EnergyStore {
         var events: [Record] = []
         for var alert in marked {
             alert.isUnpublished = false
-            guard let event = bytes(of: alert) else { continue }
+            guard let event = documents.bytes(of: alert) else { continue }
             published.append(alert)
             events.append(
                 Record(
@@ -141,7 +140,7 @@ extension EnergyStore {
                     timestampMs: UInt64(clamping: EnergyTime.nowMs())))
         }
         guard !events.isEmpty else { return RaisedAlerts() }
-        try await client.publish(EnergyTopics.alerts, events)
+        try await cluster.publish(EnergyTopics.alerts, events)
         return RaisedAlerts(published: published)
     }
 
@@ -170,10 +169,10 @@ extension EnergyStore {
         var marked = alert
         marked.isUnpublished = !alert.isSilenced
         let key = EnergyKeys.alert(id: alert.id)
-        guard let value = bytes(of: marked) else { return RaisedAlerts() }
-        let answer = try await client.compareAndSet(key, value, if: .absent)
+        guard let value = documents.bytes(of: marked) else { return RaisedAlerts() }
+        let answer = try await cluster.compareAndSet(key, value, if: .absent, ttlMs: nil)
         if !answer.applied {
-            guard let present = decode(AlertDocument.self, VersionedValue(answer.current)?.value, key),
+            guard let present = try documents.decode(AlertDocument.self, VersionedValue(answer.current)?.value, key),
                 present.isUnpublished
             else { return RaisedAlerts(repeated: 1) }
             marked = present
@@ -188,13 +187,12 @@ extension EnergyStore {
     private func admit(_ alert: AlertDocument) async throws(ClientError) -> LastAlert.Decision {
         let key = EnergyKeys.lastAlert(floor: alert.piano, type: alert.type)
         let mark = LastAlert(id: alert.id, timestampMs: alert.timestampMs, isSilenced: alert.isSilenced)
-        guard let value = bytes(of: mark) else { return .suppress }
         var decision = LastAlert.Decision.suppress
-        try await client.update(key, attemptsMax: settings.casAttemptsMax) { stored in
+        try await documents.update(LastAlert.self, at: key) { last in
             decision = LastAlert.decide(
                 id: alert.id, timestampMs: alert.timestampMs, isSilenced: alert.isSilenced,
-                last: decode(LastAlert.self, stored?.value, key), windowMs: settings.rules.notifications.suppressMs)
-            return decision == .accept ? .set(value) : .keep
+                last: last, windowMs: settings.rules.notifications.suppressMs)
+            return decision == .accept ? mark : nil
         }
         return decision
     }
@@ -245,8 +243,7 @@ extension EnergyStore {
     /// One alert by its id.
     package func notification(id: String) async throws(ClientError) -> AlertDocument? {
         guard AlertID(id) != nil else { return nil }
-        let key = EnergyKeys.alert(id: id)
-        var document = decode(AlertDocument.self, try await client.get(key)?.value, key)
+        var document = try await documents.read(AlertDocument.self, at: EnergyKeys.alert(id: id))
         document?.isUnpublished = false
         return document
     }
@@ -275,26 +272,26 @@ extension EnergyStore {
     ) async throws(ClientError) -> (document: AlertDocument?, changed: Bool) {
         let key = EnergyKeys.alert(id: id)
         var document: AlertDocument?
-        let update = try await client.update(key, attemptsMax: settings.casAttemptsMax) { stored in
-            document = decode(AlertDocument.self, stored?.value, key)
-            guard var changed = document, change(&changed), let value = bytes(of: changed) else { return .keep }
+        let isChanged = try await documents.update(AlertDocument.self, at: key) { stored in
+            document = stored
+            guard var changed = stored, change(&changed) else { return nil }
             document = changed
-            return .set(value)
+            return changed
         }
         document?.isUnpublished = false
-        return (document, update.isChanged)
+        return (document, isChanged)
     }
 
     /// The newest alerts, as many as are kept. All are looked at, since their keys are in the order of floors.
     func newestAlerts() async throws(ClientError) -> [AlertDocument] {
         var newest: [AlertDocument] = []
-        try await client.forEachPage(prefix: EnergyKeys.alertsPrefix) { items throws(ClientError) in
-            newest += items.compactMap { item in
-                guard
-                    var document = VersionedValue(item.cell).flatMap({ decode(AlertDocument.self, $0.value, item.key) })
-                else { return nil }
-                document.isUnpublished = false
-                return document
+        var pages = KeyPages(cluster, prefix: EnergyKeys.alertsPrefix)
+        while let items = try await pages.next() {
+            for item in items {
+                guard var alert = try documents.decode(AlertDocument.self, VersionedValue(item.cell)?.value, item.key)
+                else { continue }
+                alert.isUnpublished = false
+                newest.append(alert)
             }
             newest = NotificationList.newest(
                 newest, kept: settings.notificationsMax, lasting: settings.lastingNotificationsMax)

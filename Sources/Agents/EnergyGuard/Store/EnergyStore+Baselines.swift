@@ -24,8 +24,8 @@ extension EnergyStore {
     func storedFloors(_ floors: [Int]) async throws(ClientError) -> [StoredFloor] {
         try await pipelined(floors, inFlightMax: settings.inFlightMax) { floor throws(ClientError) in
             let key = EnergyKeys.detector(floor: floor)
-            let stored = try await client.get(key)
-            let document = decode(DetectorDocument.self, stored?.value, key)
+            let stored = try await documents.value(at: key)
+            let document = try documents.decode(DetectorDocument.self, stored?.value, key)
             return StoredFloor(floor: floor, document: document?.migrated, version: stored?.version)
         }
     }
@@ -43,10 +43,13 @@ extension EnergyStore {
     func learned(floor: Int, weekdays: [Int]) async throws(ClientError) -> StoredBaseline {
         let keys = [EnergyKeys.baseline(floor: floor)] + weekdays.map { EnergyKeys.baseline(floor: floor, weekday: $0) }
         let found = try await pipelined(keys, inFlightMax: keys.count) { key throws(ClientError) in
-            try await client.get(key)
+            try await documents.value(at: key)
         }
-        let days = zip(keys, found).dropFirst().compactMap { decode(LearnedDay.self, $1?.value, $0) }
-        let baseline = LearnedBaseline.joined(decode(LearnedBaseline.self, found[0]?.value, keys[0]), days)
+        let days = try zip(keys, found).dropFirst().map { key, stored throws(ClientError) in
+            try documents.decode(LearnedDay.self, stored?.value, key)
+        }
+        let baseline = LearnedBaseline.joined(
+            try documents.decode(LearnedBaseline.self, found[0]?.value, keys[0]), days.compactMap { $0 })
         let versions = zip(keys, found).compactMap { key, value in value.map { (key, $0.version) } }
         return StoredBaseline(baseline: baseline, versions: Dictionary(uniqueKeysWithValues: versions))
     }
@@ -77,7 +80,7 @@ extension EnergyStore {
         let zone = settings.rules.baseline.zone
         let changed = (observations + past).map { Baseline.Place(ms: $0.timestampMs, zone: zone).weekday }
         let key = EnergyKeys.baseline(floor: floor)
-        for _ in 0..<settings.casAttemptsMax {
+        return try await documents.change { change throws(ClientError) -> LearnedBaseline? in
             let stored = try await learned(floor: floor, weekdays: weekdays.union(changed).sorted())
             if let known = stored.baseline, known.baseline.zoneName != zone.name {
                 logger.notice(
@@ -85,27 +88,12 @@ extension EnergyStore {
             }
             let learned = LearnedBaseline.adding(observations, past: past, to: stored.baseline, settings.rules)
             guard let learned, learned != stored.baseline else { return learned }
-            if try await replace(stored, by: learned, floor: floor) { return learned }
-        }
-        throw .overloaded("\(key) is being changed by too many writers")
-    }
-
-    private func replace(_ stored: StoredBaseline, by learned: LearnedBaseline, floor: Int) async throws(ClientError)
-        -> Bool
-    {
-        for day in learned.days(changedSince: stored.baseline) {
-            let key = EnergyKeys.baseline(floor: floor, weekday: day.weekday)
-            guard try await store(day, key, if: stored.condition(key)) else { return false }
-        }
-        let key = EnergyKeys.baseline(floor: floor)
-        return try await store(learned, key, if: stored.condition(key))
-    }
-
-    /// Numbers that are no JSON cannot come of validated readings; what cannot be written is not tried for ever.
-    private func store(
-        _ document: some Encodable, _ key: Key, if condition: Condition
-    ) async throws(ClientError) -> Bool {
-        guard let value = bytes(of: document) else { return true }
-        return try await client.compareAndSet(key, value, if: condition).applied
+            for day in learned.days(changedSince: stored.baseline) {
+                let key = EnergyKeys.baseline(floor: floor, weekday: day.weekday)
+                try change.set(day, at: key, if: stored.condition(key))
+            }
+            try change.set(learned, at: key, if: stored.condition(key))
+            return learned
+        }.result
     }
 }

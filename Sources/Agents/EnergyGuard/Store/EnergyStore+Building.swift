@@ -75,7 +75,7 @@ extension EnergyStore {
             for reading in readings { samples.insert(reading, atMs: reading.timestampMs) }
             try await archive(samples, floor: floor, generation: detectorDocument(floor: floor)?.state.removedMs)
         }
-        guard try await client.get(MeterTreeDocument.key) == nil else { return }
+        guard try await documents.value(at: MeterTreeDocument.key) == nil else { return }
         for (floor, name) in SampleSite.names {
             try await listFloor(floor)
             _ = try await changeFloor(floor) { $0.name = $0.name ?? name }

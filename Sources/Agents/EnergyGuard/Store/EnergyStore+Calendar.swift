@@ -1,3 +1,4 @@
+import ApplicationKit
 import EnergyGuardRules
 import StormoClient
 import Wire
@@ -16,9 +17,8 @@ struct CalendarDocument: Equatable, Sendable, Codable {
     }
 
     static let bytesMax = 128 << 10
-    private static let currentVersion = 1
 
-    private var version = currentVersion
+    private var version = 1
     private var holidays: [Series] = []
 
     init(_ calendar: HolidayCalendar) {
@@ -29,16 +29,6 @@ struct CalendarDocument: Equatable, Sendable, Codable {
             holidays[index].steps.append(Int32(holiday.day - previous))
             known[holiday.name] = (index, holiday.day)
         }
-    }
-
-    init(from decoder: any Decoder) throws {
-        let container = try decoder.container(keyedBy: CodingKeys.self)
-        version = try container.decode(Int.self, forKey: .version)
-        guard version == Self.currentVersion else {
-            throw DecodingError.dataCorruptedError(
-                forKey: .version, in: container, debugDescription: "version \(version) needs a later release")
-        }
-        holidays = try container.decode([Series].self, forKey: .holidays)
     }
 
     var calendar: HolidayCalendar {
@@ -65,16 +55,18 @@ struct CalendarDocument: Equatable, Sendable, Codable {
 
 extension EnergyStore {
     func calendar() async throws(ClientError) -> HolidayCalendar {
-        calendar(from: try await client.get(EnergyKeys.calendar)?.value)
+        try calendar(from: await documents.value(at: EnergyKeys.calendar)?.value)
     }
 
-    /// Parses the key's value. The calendar is empty if that is absent or unreadable.
-    func calendar(from value: [UInt8]?) -> HolidayCalendar {
-        decode(CalendarDocument.self, value, EnergyKeys.calendar)?.calendar ?? HolidayCalendar()
+    /// Parses the key's value. The calendar is empty if that is absent or damaged.
+    func calendar(from value: [UInt8]?) throws(ClientError) -> HolidayCalendar {
+        try documents.decode(CalendarDocument.self, value, EnergyKeys.calendar)?.calendar ?? HolidayCalendar()
     }
 
     /// Replaces the calendar. It applies from the next reading.
     func setCalendar(_ calendar: HolidayCalendar) async throws {
-        try await client.put(EnergyKeys.calendar, CalendarDocument(calendar).encoded())
+        try await documents.replace(
+            EnergyKeys.calendar, with: CalendarDocument(calendar).encoded(),
+            formatVersion: CalendarDocument.formatVersion)
     }
 }

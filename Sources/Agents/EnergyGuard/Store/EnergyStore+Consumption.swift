@@ -4,27 +4,18 @@ package import StormoClient
 import Wire
 
 extension EnergyStore {
-    static func laterVersion(_ key: Key) -> ClientError {
-        .refused(.wrongVersion, "a later release wrote \(key): upgrade this process")
-    }
-
     /// Merges samples into a floor's stored days. Repeating the call changes nothing.
     func archive(_ samples: MeterSamples, floor: Int, generation: Int64?) async throws(ClientError) {
         _ = try await pipelined(Array(samples.days), inFlightMax: settings.sampleDaysInFlightMax) {
             day, samples throws(ClientError) in
             let key = EnergyKeys.samples(floor: floor, atMs: day * CivilTime.dayMs)
-            var isKnownVersion = true
-            try await client.update(key, attemptsMax: settings.casAttemptsMax) { stored in
-                let known = decode(SampleDay.self, stored?.value, key)
-                isKnownVersion = known?.isKnownVersion ?? true
-                guard isKnownVersion, known?.generation ?? 0 <= generation ?? 0 else { return .keep }
+            try await documents.update(SampleDay.self, at: key) { known in
+                guard known?.generation ?? 0 <= generation ?? 0 else { return nil }
                 var merged =
                     known.flatMap { $0.generation == generation ? $0 : nil } ?? SampleDay(generation: generation)
                 merged.merge(samples)
-                guard merged != known, let value = bytes(of: merged) else { return .keep }
-                return .set(value)
+                return merged == known ? nil : merged
             }
-            guard isKnownVersion else { throw Self.laterVersion(key) }
         }
     }
 
@@ -97,18 +88,9 @@ extension EnergyStore {
     private func forEachSampleDay(
         floor: Int, after: [UInt8], isDescending: Bool, pageLimit: Int = 16, _ body: (Key, SampleDay) -> Bool
     ) async throws(ClientError) {
-        var after: [UInt8]? = after
-        while let from = after {
-            let page = try await client.scan(
-                prefix: Array(EnergyKeys.samplesPrefix(floor: floor).utf8), after: from, limit: pageLimit,
-                isDescending: isDescending)
-            for item in page.items {
-                guard let day = decode(SampleDay.self, VersionedValue(item.cell)?.value, item.key) else { continue }
-                guard day.isKnownVersion else { throw Self.laterVersion(item.key) }
-                guard body(item.key, day) else { return }
-            }
-            after = page.resumeAfter
-        }
+        let pages = KeyPages(
+            cluster, prefix: EnergyKeys.samplesPrefix(floor: floor), after: after, isDescending: isDescending)
+        try await documents.forEach(SampleDay.self, in: pages, pageLimit: pageLimit, body)
     }
 
     private func releasedConsumption(
@@ -118,10 +100,10 @@ extension EnergyStore {
         let prefix = EnergyKeys.releasedConsumptionPrefix(floor: floor)
         let (first, last) = (EnergyTime.text(range.lowerBound).prefix(7), EnergyTime.text(range.upperBound).prefix(7))
         var months: [ReleasedConsumption.Quarters] = []
-        try await client.forEachPage(prefix: prefix) { items in
-            months += items.filter { (Key(prefix + first)...Key(prefix + last)).contains($0.key) }.compactMap {
-                decode(ReleasedConsumption.Quarters.self, VersionedValue($0.cell)?.value, $0.key)
-            }
+        try await documents.forEach(ReleasedConsumption.Quarters.self, in: KeyPages(cluster, prefix: prefix)) {
+            key, month in
+            if key >= Key(prefix + first), key <= Key(prefix + last) { months.append(month) }
+            return true
         }
         return ReleasedConsumption(months: months, baseline: baseline, waiting: waiting)
     }

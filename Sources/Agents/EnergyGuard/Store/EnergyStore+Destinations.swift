@@ -25,8 +25,6 @@ struct ListedDestination: Equatable, Codable, Sendable {
         (id, format, address) = (destination.id, destination.format, destination.description)
         self.position = position
     }
-
-    var isKnownVersion: Bool { version == 1 }
 }
 
 /// The newest test of a destination. A gateway requests it, and one detector claims it and stores the result.
@@ -60,17 +58,15 @@ struct DestinationTest: Equatable, Codable, Sendable {
         (self.state, self.detail) = (state, detail)
         at = EnergyTime.text(EnergyTime.nowMs())
     }
-
-    var isKnownVersion: Bool { version == 1 }
 }
 
 extension EnergyStore {
     /// Lists a detector's destinations for the next ``ListedDestination/lifetimeMs``.
     func list(_ destinations: [Destination]) async throws(ClientError) {
         for (position, destination) in destinations.enumerated() {
-            try await client.put(
+            try await documents.overwrite(
                 Key(EnergyKeys.destinationsPrefix + destination.id),
-                StoredJSON.encode(ListedDestination(destination, position: position)),
+                with: ListedDestination(destination, position: position),
                 ttlMs: ListedDestination.lifetimeMs)
         }
     }
@@ -78,15 +74,17 @@ extension EnergyStore {
     /// Returns the destinations of the running detectors, in the order of their settings.
     func destinations() async throws(ClientError) -> [ListedDestination] {
         var found: [ListedDestination] = []
-        try await client.forEachPage(prefix: EnergyKeys.destinationsPrefix) { items in
-            found += items.compactMap { decode(ListedDestination.self, VersionedValue($0.cell)?.value, $0.key) }
+        try await documents.forEach(
+            ListedDestination.self, in: KeyPages(cluster, prefix: EnergyKeys.destinationsPrefix)
+        ) {
+            found.append($1)
+            return true
         }
-        return found.filter(\.isKnownVersion).sorted { ($0.position, $0.id) < ($1.position, $1.id) }
+        return found.sorted { ($0.position, $0.id) < ($1.position, $1.id) }
     }
 
     func newestTest(of id: String) async throws(ClientError) -> DestinationTest? {
-        let key = EnergyKeys.destinationTest(id: id)
-        return test(in: try await client.get(key), key)
+        try await documents.read(DestinationTest.self, at: EnergyKeys.destinationTest(id: id))
     }
 
     /// Requests a test, or joins the one that is running, and waits for its result.
@@ -109,22 +107,17 @@ extension EnergyStore {
     }
 
     func finishTest(of id: String, with result: DestinationTest) async throws(ClientError) {
-        try await client.put(
-            EnergyKeys.destinationTest(id: id), StoredJSON.encode(result), ttlMs: result.state.lifetimeMs)
+        try await documents.overwrite(EnergyKeys.destinationTest(id: id), with: result, ttlMs: result.state.lifetimeMs)
     }
 
     @discardableResult
     private func moveTest(
         of id: String, to state: DestinationTest.State, if isDue: (DestinationTest.State?) -> Bool
     ) async throws(ClientError) -> Bool {
-        let key = EnergyKeys.destinationTest(id: id)
-        return try await client.update(key, attemptsMax: settings.casAttemptsMax) { stored in
-            guard isDue(test(in: stored, key)?.state) else { return .keep }
-            return .set(StoredJSON.encode(DestinationTest(state)), ttlMs: state.lifetimeMs)
-        }.isChanged
-    }
-
-    private func test(in stored: VersionedValue?, _ key: Key) -> DestinationTest? {
-        decode(DestinationTest.self, stored?.value, key).flatMap { $0.isKnownVersion ? $0 : nil }
+        try await documents.update(
+            DestinationTest.self, at: EnergyKeys.destinationTest(id: id), ttlMs: state.lifetimeMs
+        ) {
+            isDue($0?.state) ? DestinationTest(state) : nil
+        }
     }
 }

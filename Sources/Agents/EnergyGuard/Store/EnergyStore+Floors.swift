@@ -11,47 +11,39 @@ extension EnergyStore {
         -> [ListedFloor]
     {
         var found: [ListedFloor] = []
-        var after: [UInt8]? = floor.map { EnergyKeys.floor($0).bytes } ?? []
-        while let from = after, found.count < limit {
-            let page = try await client.scan(
-                prefix: Array(EnergyKeys.floorsPrefix.utf8), after: from,
-                limit: text == nil ? limit - found.count : settings.listMax)
-            found += page.items.compactMap { item in
-                guard let piano = Int(item.key.description.dropFirst(EnergyKeys.floorsPrefix.count)) else { return nil }
-                let document = VersionedValue(item.cell).flatMap { decode(FloorDocument.self, $0.value, item.key) }
-                return ListedFloor(piano: piano, document: document ?? FloorDocument())
+        var pages = KeyPages(
+            cluster, prefix: EnergyKeys.floorsPrefix, after: floor.map { EnergyKeys.floor($0).bytes } ?? [])
+        while found.count < limit,
+            let items = try await pages.next(limit: text == nil ? limit - found.count : settings.listMax)
+        {
+            for item in items {
+                guard let piano = Int(item.key.description.dropFirst(EnergyKeys.floorsPrefix.count)) else { continue }
+                let document = try documents.decode(FloorDocument.self, VersionedValue(item.cell)?.value, item.key)
+                let listed = ListedFloor(piano: piano, document: document ?? FloorDocument())
+                if text.map(listed.isCalled) ?? true { found.append(listed) }
             }
-            .filter { text.map($0.isCalled) ?? true }
-            after = page.resumeAfter
         }
         return Array(found.prefix(limit))
     }
 
     /// Those of some floors that have reported, in the given order.
     package func floors(numbers: [Int]) async throws(ClientError) -> [ListedFloor] {
-        let found = try await pipelined(numbers, inFlightMax: settings.inFlightMax) { floor throws(ClientError) in
-            try await client.get(EnergyKeys.floor(floor))
-        }
-        return zip(numbers, found).compactMap { piano, stored in
-            guard let stored else { return nil }
-            let document = decode(FloorDocument.self, stored.value, EnergyKeys.floor(piano))
-            return ListedFloor(piano: piano, document: document ?? FloorDocument())
-        }
+        try await pipelined(numbers, inFlightMax: settings.inFlightMax) { floor throws(ClientError) -> ListedFloor? in
+            guard let stored = try await documents.value(at: EnergyKeys.floor(floor)) else { return nil }
+            let document = try documents.decode(FloorDocument.self, stored.value, EnergyKeys.floor(floor))
+            return ListedFloor(piano: floor, document: document ?? FloorDocument())
+        }.compactMap { $0 }
     }
 
     /// The numbers of all floors that have reported, ascending.
     func listedFloors() async throws(ClientError) -> [Int] {
-        var floors: [Int] = []
-        try await client.forEachPage(prefix: EnergyKeys.floorsPrefix, keysOnly: true) { items in
-            floors += items.compactMap { Int($0.key.description.dropFirst(EnergyKeys.floorsPrefix.count)) }
-        }
-        return floors
+        try await cluster.names(behind: EnergyKeys.floorsPrefix).compactMap { Int($0) }
     }
 
     /// Puts a floor that reports for the first time into the list.
     func listFloor(_ floor: Int) async throws(ClientError) {
-        guard let value = bytes(of: FloorDocument()) else { return }
-        _ = try await client.compareAndSet(EnergyKeys.floor(floor), value, if: .absent)
+        guard let value = documents.bytes(of: FloorDocument()) else { return }
+        _ = try await cluster.compareAndSet(EnergyKeys.floor(floor), value, if: .absent, ttlMs: nil)
     }
 
     /// Names, hides or shows a floor; nil when it has never reported.
@@ -59,15 +51,13 @@ extension EnergyStore {
         _ floor: Int, _ change: (inout FloorDocument) -> Void
     ) async throws(ClientError) -> FloorDocument? {
         let key = EnergyKeys.floor(floor)
-        var document: FloorDocument?
-        try await client.update(key, attemptsMax: settings.casAttemptsMax) { stored in
-            guard let stored else { return .keep }
-            var next = decode(FloorDocument.self, stored.value, key) ?? FloorDocument()
+        return try await documents.change { attempt throws(ClientError) -> FloorDocument? in
+            guard try await attempt.value(at: key) != nil else { return nil }
+            var next = try await attempt.read(FloorDocument.self, at: key) ?? FloorDocument()
             change(&next)
-            document = next
-            return bytes(of: next).map { .set($0) } ?? .keep
-        }
-        return document
+            try attempt.set(next, at: key)
+            return next
+        }.result
     }
 
     /// Takes a floor whose meter is gone out of the list, with all that is known of it; its alerts stay, and those that last end. False
@@ -75,24 +65,25 @@ extension EnergyStore {
     package func removeFloor(_ floor: Int) async throws(ClientError) -> Bool {
         // Also for a floor that is not listed yet: its first readings may be on their way.
         try await waitForAgents()
-        guard try await client.get(EnergyKeys.floor(floor)) != nil else { return false }
+        guard try await documents.value(at: EnergyKeys.floor(floor)) != nil else { return false }
         try await imports.remove(floor: floor)
         // In place of the state, so that a detector neither stores the one that it has in memory nor rebuilds it from the topic.
         let stateKey = EnergyKeys.detector(floor: floor)
         let tombstone = DetectorDocument(partition: 0, offset: 0, state: FloorState(removedMs: EnergyTime.nowMs()))
-        if let value = bytes(of: tombstone) { try await client.put(stateKey, value) }
+        try await documents.overwrite(stateKey, with: tombstone)
         try await deleteKeys(prefix: EnergyKeys.floorPrefix(floor), except: stateKey)
         try await removeFromLatestPage(floor: floor)
-        try await client.delete(EnergyKeys.floor(floor))
+        try await cluster.delete(EnergyKeys.floor(floor), if: .none)
         try await resolveFiringAlerts(floor: floor)
         return true
     }
 
     func deleteKeys(prefix: String, except kept: Key? = nil) async throws(ClientError) {
-        try await client.forEachPage(prefix: prefix, keysOnly: true) { items throws(ClientError) in
+        var pages = KeyPages(cluster, prefix: prefix, keysOnly: true)
+        while let items = try await pages.next() {
             let keys = items.map(\.key).filter { $0 != kept }
             _ = try await pipelined(keys, inFlightMax: settings.inFlightMax) { key throws(ClientError) in
-                try await client.delete(key)
+                try await cluster.delete(key, if: .none)
             }
         }
     }

@@ -22,7 +22,7 @@ extension EnergyStore {
     ) async throws(ClientError) -> [(reading: ReadingDocument?, hasHistory: Bool)] {
         let pages = try await latestPages(of: floors)
         return try await pipelined(floors, inFlightMax: settings.inFlightMax) { floor throws(ClientError) in
-            let own = try await ownLatest(floor: floor)
+            let own = try await documents.read(ReadingDocument.self, at: EnergyKeys.latest(floor: floor))
             let shared = newer(in: pages, than: own, floor: floor)
             return (shared ?? own, shared == nil)
         }
@@ -34,15 +34,10 @@ extension EnergyStore {
         return found.hasHistory ? nil : found.reading
     }
 
-    private func ownLatest(floor: Int) async throws(ClientError) -> ReadingDocument? {
-        let key = EnergyKeys.latest(floor: floor)
-        return decode(ReadingDocument.self, try await client.get(key)?.value, key)
-    }
-
     private func latestPages(of floors: [Int]) async throws(ClientError) -> [Key: LatestPage] {
         let keys = Array(Set(floors.map { EnergyKeys.latestPage(floor: $0) }))
         let pages = try await pipelined(keys, inFlightMax: settings.inFlightMax) { key throws(ClientError) in
-            latestPage(try await client.get(key), key)
+            try await documents.read(LatestPage.self, at: key) ?? LatestPage()
         }
         return Dictionary(uniqueKeysWithValues: zip(keys, pages))
     }
@@ -55,24 +50,12 @@ extension EnergyStore {
         return ReadingDocument(shared)
     }
 
-    /// A page as it is stored; an empty one when there is none, or something else.
-    func latestPage(_ stored: VersionedValue?, _ key: Key) -> LatestPage {
-        guard let stored else { return LatestPage() }
-        do throws(EnergyInputError) { return try LatestPage(parsing: stored.value) } catch {
-            logger.warning(
-                "skipped a stored document that cannot be read", metadata: ["key": "\(key)", "error": "\(error)"])
-            return LatestPage()
-        }
-    }
-
     /// Takes a floor out of its page.
     func removeFromLatestPage(floor: Int) async throws(ClientError) {
-        let key = EnergyKeys.latestPage(floor: floor)
-        try await client.update(key, attemptsMax: settings.casAttemptsMax) { stored in
-            var page = latestPage(stored, key)
-            guard page[floor: floor] != nil else { return .keep }
+        try await documents.update(LatestPage.self, at: EnergyKeys.latestPage(floor: floor)) { stored in
+            guard var page = stored, page[floor: floor] != nil else { return nil }
             page[floor: floor] = nil
-            return .set(page.encoded())
+            return page
         }
     }
 }

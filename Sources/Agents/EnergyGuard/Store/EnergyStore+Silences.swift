@@ -1,3 +1,4 @@
+import ApplicationKit
 package import EnergyGuardRules
 import Logging
 package import StormoClient
@@ -12,8 +13,7 @@ struct SilencesDocument: Equatable, Sendable, Codable {
 extension EnergyStore {
     /// The silences in force, in the order in which they were made.
     package func silences() async throws(ClientError) -> [SilenceDocument] {
-        Self.inForce(
-            decode(SilencesDocument.self, try await client.get(EnergyKeys.silences)?.value, EnergyKeys.silences))
+        Self.inForce(try await documents.read(SilencesDocument.self, at: EnergyKeys.silences))
     }
 
     static func inForce(_ document: SilencesDocument?) -> [SilenceDocument] {
@@ -57,11 +57,9 @@ extension EnergyStore {
     private func changeSilences(
         _ change: (inout [SilenceDocument]) -> Bool
     ) async throws(ClientError) -> Bool {
-        let key = EnergyKeys.silences
-        return try await client.update(key, attemptsMax: settings.casAttemptsMax) { stored in
-            var silences = Self.inForce(decode(SilencesDocument.self, stored?.value, key))
-            guard change(&silences), let value = bytes(of: SilencesDocument(silences: silences)) else { return .keep }
-            return .set(value)
-        }.isChanged
+        try await documents.update(SilencesDocument.self, at: EnergyKeys.silences) { stored in
+            var silences = Self.inForce(stored)
+            return change(&silences) ? SilencesDocument(silences: silences) : nil
+        }
     }
 }

@@ -20,21 +20,17 @@ extension EnergyStore {
         var present: [AlertDocument] = []
         var versions: [String: Ballot] = [:]
         var (keptCount, removed) = (0, 0)
-        var after: [UInt8]? = []
-        while let from = after {
+        var pages = KeyPages(cluster, prefix: EnergyKeys.alertsPrefix)
+        while pages.resumeAfter != nil {
             let isPaced = await pace.wait(slackMs: deadlineMs - EnergyTime.nowMs())
-            let page = try await client.scan(
-                prefix: Array(EnergyKeys.alertsPrefix.utf8), after: from,
-                limit: isPaced ? settings.trimScannedPerStep : settings.listMax)
-            after = page.resumeAfter
-            for item in page.items {
+            for item in try await pages.next(limit: isPaced ? settings.trimScannedPerStep : settings.listMax) ?? [] {
                 guard let stored = VersionedValue(item.cell),
-                    let alert = decode(AlertDocument.self, stored.value, item.key)
+                    let alert = try documents.decode(AlertDocument.self, stored.value, item.key)
                 else { continue }
                 present.append(alert)
                 versions[alert.id] = stored.version
             }
-            guard after == nil || present.count >= keptCount + settings.listMax else { continue }
+            guard pages.resumeAfter == nil || present.count >= keptCount + settings.listMax else { continue }
             let (kept, surplus) = NotificationList.divided(
                 present, kept: settings.notificationsMax, lasting: settings.lastingNotificationsMax)
             (present, keptCount) = (kept, kept.count)
@@ -52,7 +48,7 @@ extension EnergyStore {
         try await pace.spread(alerts, groupMax: settings.trimRemovedPerStep, deadlineMs: { _ in untilMs }) {
             group throws(ClientError) in
             removed += try await pipelined(group, inFlightMax: settings.inFlightMax) { alert throws(ClientError) in
-                try await client.delete(EnergyKeys.alert(id: alert.id), if: .version(alert.version)).applied
+                try await cluster.delete(EnergyKeys.alert(id: alert.id), if: .version(alert.version)).applied
             }.count { $0 }
         }
         return removed

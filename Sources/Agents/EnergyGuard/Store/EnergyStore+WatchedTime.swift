@@ -1,3 +1,4 @@
+import ApplicationKit
 import StormoClient
 import Wire
 
@@ -8,10 +9,10 @@ extension EnergyStore {
         let nowMs = EnergyTime.nowMs()
         let key = EnergyKeys.detectorWatched
         if let known, nowMs - known.untilMs < settings.watchedEveryMs { return known }
-        let last = known == nil ? decode(WatchedTime.self, try await client.get(key)?.value, key) : known
+        let last = known == nil ? try await documents.read(WatchedTime.self, at: key) : known
         var watched = last ?? WatchedTime(nowMs: nowMs)
         watched.extend(nowMs: nowMs, breakMaxMs: settings.watchBreakMaxMs)
-        if let value = bytes(of: watched) { try await client.put(key, value) }
+        try await documents.overwrite(key, with: watched)
         return watched
     }
 }

@@ -1,4 +1,4 @@
-import ApplicationKit
+package import ApplicationKit
 package import EnergyGuardRules
 package import Logging
 package import StormoClient
@@ -8,11 +8,11 @@ import WireTransport
 
 /// The documents of the energy application in the cluster, as agents and gateways read and write them.
 ///
-/// A document that somebody has overwritten with something else is treated as if it were not there, and logged: one
-/// bad value does not stop a scan or an agent.
+/// ``DocumentStore`` has the rules for damaged documents and for those of later releases.
 package struct EnergyStore: Sendable {
     /// The cluster.
-    package let client: StormoClient
+    let cluster: any ApplicationCluster
+    let documents: DocumentStore
 
     /// Every number that the documents are kept by.
     package let settings: EnergyAgentSettings
@@ -20,18 +20,27 @@ package struct EnergyStore: Sendable {
     let raisedSinceTrim: RaisedCounter
 
     /// A store over a client.
-    package init(client: StormoClient, settings: EnergyAgentSettings = EnergyAgentSettings(), logger: Logger) {
-        self.client = client
+    package init(client: any ApplicationCluster, settings: EnergyAgentSettings = EnergyAgentSettings(), logger: Logger)
+    {
+        cluster = client
+        documents = DocumentStore(cluster: client, limits: .init(attemptsMax: settings.casAttemptsMax), logger: logger)
         self.settings = settings
         self.logger = logger
         raisedSinceTrim = RaisedCounter()
+    }
+
+    /// The connection, for the agents that consume topics.
+    /// - Precondition: the store was made with one. Documents need none.
+    package var client: StormoClient {
+        guard let client = cluster as? StormoClient else { preconditionFailure("consuming needs a real cluster") }
+        return client
     }
 
     /// Makes the three topics where they do not exist yet.
     package func makeTopics() async throws(ClientError) {
         let configuration = TopicConfiguration(partitions: settings.partitions)
         for topic in [EnergyTopics.readings, EnergyTopics.alerts, EnergyTopics.deadReadings] {
-            _ = try await client.topic(topic, creating: configuration)
+            try await cluster.ensureTopic(topic, configuration)
         }
     }
 
@@ -45,7 +54,7 @@ package struct EnergyStore: Sendable {
     package func publish(_ readings: [Reading], isReplay: Bool = false, importRevision: String? = nil)
         async throws(ClientError)
     {
-        if !readings.allSatisfy(\.isComplete) { try await client.require(.partialReadings) }
+        if !readings.allSatisfy(\.isComplete) { try await cluster.require(.partialReadings) }
         var records: [Record] = []
         records.reserveCapacity(readings.count)
         // When they were received: a meter's own clock may be wrong.
@@ -59,7 +68,7 @@ package struct EnergyStore: Sendable {
                     headers: !isReplay && nowMs - reading.timestampMs > settings.historyAgeMs ? history + marks : marks,
                     timestampMs: UInt64(clamping: nowMs)))
         }
-        try await client.publish(EnergyTopics.readings, records)
+        try await cluster.publish(EnergyTopics.readings, records)
     }
 
     /// Readings in the order of time, in which no two of a floor that differ have the same time: of those the later ones would count as
@@ -106,7 +115,7 @@ package struct EnergyStore: Sendable {
     func wait(
         forGroup name: String, untilMs: UInt64, while isBehind: (GroupState) -> Bool
     ) async throws(ClientError) -> Bool {
-        while let group = try await client.group(name), isBehind(group) {
+        while let group = try await cluster.group(name), isBehind(group) {
             guard !group.members.isEmpty, SystemClock.monotonicMs < untilMs,
                 (try? await Task.sleep(for: .milliseconds(settings.catchUpCheckMs))) != nil
             else { return false }
@@ -116,8 +125,7 @@ package struct EnergyStore: Sendable {
 
     /// A floor's reading of one moment, ms since 1970.
     package func reading(floor: Int, timestampMs: Int64) async throws(ClientError) -> ReadingDocument? {
-        let key = EnergyKeys.reading(floor: floor, timestampMs: timestampMs)
-        return decode(ReadingDocument.self, try await client.get(key)?.value, key)
+        try await documents.read(ReadingDocument.self, at: EnergyKeys.reading(floor: floor, timestampMs: timestampMs))
     }
 
     /// A floor's readings, newest first, at most `limit` (and at most 1,000). Bounds are inclusive, ms since 1970. Of a floor whose history is
@@ -127,9 +135,9 @@ package struct EnergyStore: Sendable {
     ) async throws(ClientError) -> [ReadingDocument] {
         let limit = min(limit, settings.listMax)
         let items = try await history(floor: floor, limit: limit, sinceMs: sinceMs, untilMs: untilMs, keysOnly: false)
-        let kept = items.compactMap { item in
-            VersionedValue(item.cell).flatMap { decode(ReadingDocument.self, $0.value, item.key) }
-        }
+        let kept = try items.map { item throws(ClientError) in
+            try documents.decode(ReadingDocument.self, VersionedValue(item.cell)?.value, item.key)
+        }.compactMap { $0 }
         guard kept.isEmpty, let newest = try await latestFromPage(floor: floor) else { return kept }
         let atMs = newest.reading.timestampMs
         return atMs >= sinceMs ?? .min && atMs <= untilMs ?? .max ? [newest] : []
@@ -147,17 +155,16 @@ package struct EnergyStore: Sendable {
         floor: Int, limit: Int, sinceMs: Int64?, untilMs: Int64?, keysOnly: Bool
     ) async throws(ClientError) -> [ScanItem] {
         let first = sinceMs.map { EnergyKeys.reading(floor: floor, timestampMs: max(0, $0)) }
-        var after: [UInt8]? = EnergyKeys.behindReadings(floor: floor, untilMs: untilMs)
+        var pages = KeyPages(
+            cluster, prefix: EnergyKeys.floorPrefix(floor),
+            after: EnergyKeys.behindReadings(floor: floor, untilMs: untilMs),
+            keysOnly: keysOnly, isDescending: true)
         var found: [ScanItem] = []
-        while let from = after, found.count < limit {
-            let page = try await client.scan(
-                prefix: Array(EnergyKeys.floorPrefix(floor).utf8), after: from, limit: limit - found.count,
-                keysOnly: keysOnly, isDescending: true)
-            for item in page.items {
+        while found.count < limit, let items = try await pages.next(limit: limit - found.count) {
+            for item in items {
                 if let first, item.key < first { return found }
                 found.append(item)
             }
-            after = page.resumeAfter
         }
         return found
     }
@@ -166,7 +173,8 @@ package struct EnergyStore: Sendable {
 
     /// The limits in force, and their version; without a version they are the defaults, since nobody has set any.
     package func thresholds() async throws(ClientError) -> (thresholds: Thresholds, version: Ballot?) {
-        guard let stored = try await client.get(EnergyKeys.thresholds) else { return (Thresholds(), nil) }
+        guard let stored = try await documents.value(at: EnergyKeys.thresholds) else { return (Thresholds(), nil) }
+        try documents.requireFormat(of: stored.value, at: EnergyKeys.thresholds, upTo: ThresholdsDocument.version)
         do {
             return (
                 try ThresholdsDocument.parse(EnergyJSON.value(stored.value), limits: settings.rules.reading),
@@ -185,48 +193,12 @@ package struct EnergyStore: Sendable {
     package func setThresholds(
         _ thresholds: Thresholds, if condition: Condition = .none
     ) async throws(ClientError) -> WriteAnswer {
-        guard let value = bytes(of: ThresholdsDocument(thresholds)) else {
+        guard let value = try? EnergyJSON.encode(ThresholdsDocument(thresholds)) else {
             throw .refused(.invalid, "thresholds with a number that is not finite")
         }
-        if ThresholdsDocument(thresholds).hasAddedLimits { try await client.require(.addedLimits) }
-        if case .none = condition { return try await client.put(EnergyKeys.thresholds, value) }
-        return try await client.compareAndSet(EnergyKeys.thresholds, value, if: condition)
-    }
-
-    // MARK: Documents
-
-    /// A document's bytes; nil, and logged, for one with a number that JSON does not know. Validation keeps those out.
-    func bytes(of document: some Encodable) -> [UInt8]? {
-        do {
-            return try EnergyJSON.encode(document)
-        } catch {
-            logger.error("a document cannot be written as JSON and is left out", metadata: ["error": "\(error)"])
-            return nil
-        }
-    }
-
-    /// A document from its bytes; nil when there are none or they are something else.
-    func decode<Document: Decodable>(_ type: Document.Type, _ bytes: [UInt8]?, _ key: Key) -> Document? {
-        read(bytes, key) { bytes throws(EnergyInputError) in try EnergyJSON.decode(type, bytes) }
-    }
-
-    /// The same of an alert.
-    func decode(_ type: AlertDocument.Type, _ bytes: [UInt8]?, _ key: Key) -> AlertDocument? {
-        read(bytes, key) { bytes throws(EnergyInputError) in try AlertDocument(stored: EnergyJSON.value(bytes)) }
-    }
-
-    private func read<Document>(
-        _ bytes: [UInt8]?, _ key: Key, _ decode: ([UInt8]) throws(EnergyInputError) -> Document
-    ) -> Document? {
-        guard let bytes else { return nil }
-        do {
-            return try decode(bytes)
-        } catch {
-            logger.warning(
-                "skipped a stored document that cannot be read",
-                metadata: ["key": "\(key)", "error": "\(error)"])
-            return nil
-        }
+        if ThresholdsDocument(thresholds).hasAddedLimits { try await cluster.require(.addedLimits) }
+        return try await documents.replace(
+            EnergyKeys.thresholds, with: value, formatVersion: ThresholdsDocument.version, if: condition)
     }
 }
 

@@ -4,7 +4,7 @@ import Wire
 
 /// The newest readings of many floors in one document, so that a large building does not need a write for each reading. A floor whose
 /// history is kept has a key of its own.
-struct LatestPage: Equatable {
+struct LatestPage: Equatable, Sendable {
     private var newest: [Int: Reading] = [:]
 
     /// A page without readings.

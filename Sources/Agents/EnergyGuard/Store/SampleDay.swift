@@ -9,18 +9,14 @@ struct SampleDay: Equatable, Sendable, Codable {
     /// Precedes the time of the import in the name of a file's summed register. Such registers are read and preserved, and no new ones
     /// are written: see ``ImportMonth``.
     private static let filePrefix = "file:"
-    private static let currentVersion = 1
 
-    private var version = currentVersion
+    private var version = 1
     /// ``FloorState/removedMs`` of the state that wrote it. Samples that a detector writes late do not survive a floor's removal.
     let generation: Int64?
     private(set) var registers: [String: RegisterSamples] = [:]
     private var power: PowerSamples?
 
     init(generation: Int64?) { self.generation = generation }
-
-    /// False for a day of a later release, which this one would misread, and damage by writing it.
-    var isKnownVersion: Bool { version == Self.currentVersion }
 
     /// The names of files' registers, the newest import first.
     var files: [String] { registers.keys.filter { $0.hasPrefix(Self.filePrefix) }.sorted(by: >) }

@@ -8,7 +8,7 @@ package import JSON
 /// stored form therefore keeps everything else under `added`, so that an older detector still applies the five.
 package struct ThresholdsDocument: Equatable, Sendable, Encodable {
     /// The version of a stored document that has `added`. One without a version is of version 1.
-    private static let version = 2
+    static let version = 2
 
     package var thresholds: Thresholds
 

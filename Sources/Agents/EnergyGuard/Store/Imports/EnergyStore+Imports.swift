@@ -4,9 +4,9 @@ import StormoClient
 import Wire
 
 extension EnergyStore {
-    var imports: ImportCatalog { ImportCatalog(cluster: client) }
+    var imports: ImportCatalog { ImportCatalog(cluster: cluster) }
 
-    var importer: Importer { Importer(cluster: client, target: self, settings: settings, logger: logger) }
+    var importer: Importer { Importer(cluster: cluster, target: self, settings: settings, logger: logger) }
 
     /// Lists up to `limit` imports whose floors pass a test, the newest first, beginning after the import `id`.
     func listImports(after id: String? = nil, limit: Int, where isIncluded: ([Int]) -> Bool)
@@ -54,14 +54,12 @@ extension EnergyStore: ImportTarget {
         let key = EnergyKeys.detector(floor: floor)
         var state = FloorState()
         // A running detector fails its next compare-and-set, and continues from this document.
-        try await client.update(key, attemptsMax: settings.casAttemptsMax) { stored in
-            var document =
-                decode(DetectorDocument.self, stored?.value, key)?.migrated
-                ?? DetectorDocument(partition: 0, offset: 0, state: FloorState())
+        try await documents.update(DetectorDocument.self, at: key) { stored in
+            var document = stored?.migrated ?? DetectorDocument(partition: 0, offset: 0, state: FloorState())
             document.state.undoImport(revision: revision, isOnlyData: isOnlyData)
             if isOnlyData { (document.alerts, document.waiting, document.past) = (nil, nil, nil) }
             state = document.state
-            return bytes(of: document).map { .set($0) } ?? .keep
+            return document
         }
         if state.clock.lastMs == nil { try await resolveFiringAlerts(floor: floor) }
         if isOnlyData { try await deleteKeys(prefix: EnergyKeys.baseline(floor: floor).description) }
@@ -74,8 +72,10 @@ extension EnergyStore: ImportTarget {
 
     private func rewriteFloor(_ floor: Int, _ change: (FloorDocument?) -> FloorDocument?) async throws(ClientError) {
         let key = EnergyKeys.floor(floor)
-        try await client.rewrite(key, from: client.get(key)) { stored in
-            change(decode(FloorDocument.self, stored, key)).map { StoredJSON.encode($0) }
+        try await documents.change { attempt throws(ClientError) in
+            let present = try await attempt.value(at: key)?.value
+            let next = change(try await attempt.read(FloorDocument.self, at: key)).map { StoredJSON.encode($0) }
+            if next != present { try attempt.set(next, formatVersion: FloorDocument.formatVersion, at: key) }
         }
     }
 }

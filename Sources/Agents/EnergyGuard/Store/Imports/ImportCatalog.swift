@@ -1,19 +1,17 @@
 import ApplicationKit
 import EnergyGuardRules
+import Logging
 import StormoClient
 import Wire
-
-/// A stored document that says which version of its format it has.
-protocol VersionedDocument: Decodable {
-    static var currentVersion: Int { get }
-    var version: Int { get }
-}
 
 /// Reads and writes the documents and the months of imports.
 struct ImportCatalog: Sendable {
     private static let inFlightMax = 32
 
     let cluster: any ApplicationCluster
+
+    /// It logs nothing, because the catalog reports damage as an error.
+    private var documentStore: DocumentStore { DocumentStore(cluster: cluster, logger: Logger(label: "imports")) }
 
     // MARK: Documents
 
@@ -27,16 +25,19 @@ struct ImportCatalog: Sendable {
     @discardableResult
     func change(id: String, _ change: (inout ImportDocument) -> Void) async throws(ClientError) -> ImportDocument {
         let key = EnergyKeys.importDocument(id: id)
-        var document = ImportDocument(id: id)
-        try await cluster.rewrite(key, from: cluster.get(key, consistency: .quorum)) { stored throws(ClientError) in
-            let before: ImportDocument = try Self.decode(stored, key) ?? ImportDocument(id: id)
-            document = before
+        return try await documentStore.change { attempt throws(ClientError) -> ImportDocument in
+            let before: ImportDocument =
+                try Self.decode(await attempt.value(at: key)?.value, key) ?? ImportDocument(id: id)
+            var document = before
             change(&document)
-            guard document != before else { return stored }
+            guard document != before else { return document }
             document.updatedMs = EnergyTime.nowMs()
-            return document.isEmpty ? nil : StoredJSON.encode(document)
-        }
-        return document
+            let bytes = document.isEmpty ? nil : StoredJSON.encode(document)
+            if try await attempt.value(at: key)?.value != bytes {
+                try attempt.set(bytes, formatVersion: ImportDocument.formatVersion, at: key)
+            }
+            return document
+        }.result
     }
 
     /// Returns up to `limit` documents that pass a test, the newest first, beginning after the import `id`.
@@ -44,16 +45,13 @@ struct ImportCatalog: Sendable {
         async throws(ClientError) -> [ImportDocument]
     {
         var found: [ImportDocument] = []
-        var after: [UInt8]? = id.map { EnergyKeys.importDocument(id: $0).bytes } ?? []
-        while let from = after, found.count < limit {
-            let page = try await cluster.scan(
-                prefix: Array(EnergyKeys.importsPrefix.utf8), after: from, limit: 100, keysOnly: false,
-                isDescending: true)
-            for item in page.items {
+        let after = id.map { EnergyKeys.importDocument(id: $0).bytes } ?? []
+        var pages = KeyPages(cluster, prefix: EnergyKeys.importsPrefix, after: after, isDescending: true)
+        while found.count < limit, let items = try await pages.next(limit: 100) {
+            for item in items {
                 let document: ImportDocument? = try Self.decode(VersionedValue(item.cell)?.value, item.key)
                 if let document, isIncluded(document) { found.append(document) }
             }
-            after = page.resumeAfter
         }
         return Array(found.prefix(limit))
     }
@@ -151,40 +149,12 @@ struct ImportCatalog: Sendable {
     }
 
     /// Refuses a damaged or later document, because a sum that silently lacks it would be wrong.
-    private static func decode<Document: VersionedDocument>(_ bytes: [UInt8]?, _ key: Key) throws(ClientError)
+    private static func decode<Document: StoredDocument>(_ bytes: [UInt8]?, _ key: Key) throws(ClientError)
         -> Document?
     {
         guard let bytes else { return nil }
-        let document: Document
-        do { document = try StoredJSON.decode(Document.self, from: bytes, key: key.description) } catch {
-            throw .refused(.invalid, error.description)
+        do throws(DocumentError) { return try Document.decode(bytes, at: key) } catch {
+            throw error.isLaterVersion ? .laterVersion(key) : .refused(.invalid, error.description)
         }
-        guard document.version == Document.currentVersion else { throw EnergyStore.laterVersion(key) }
-        return document
-    }
-}
-
-extension ApplicationCluster {
-    /// Replaces a key's value by compare-and-set, and starts again after a conflict. Unlike `update` it can delete the key (`change`
-    /// returns nil), and it begins with a value that the caller has read or assumes.
-    func rewrite(
-        _ key: Key, from assumed: VersionedValue?, ttlMs: UInt64? = nil,
-        _ change: ([UInt8]?) throws(ClientError) -> [UInt8]?
-    ) async throws(ClientError) {
-        var present = assumed
-        for _ in 0..<16 {
-            let next = try change(present?.value)
-            guard next != present?.value else { return }
-            let condition: Condition = present.map { .version($0.version) } ?? .absent
-            let answer =
-                if let next {
-                    try await replace(key, with: next, if: condition, ttlMs: ttlMs)
-                } else {
-                    try await delete(key, if: condition)
-                }
-            if answer.applied { return }
-            present = VersionedValue(answer.current)
-        }
-        throw .overloaded("\(key) is being changed by too many writers")
     }
 }

@@ -8,10 +8,9 @@ import Wire
 /// The document is the import's commit point. A file's samples are stored under the name of a revision, and count only while that
 /// revision is `current`. One compare-and-set therefore imports, replaces or undoes a whole file. The document also records the work
 /// that follows that step, so that another process can finish it.
-struct ImportDocument: Equatable, Sendable, Codable, VersionedDocument {
-    static let currentVersion = 1
+struct ImportDocument: Equatable, Sendable, Codable {
 
-    private(set) var version = currentVersion
+    private(set) var version = 1
     let id: String
     /// The revision whose samples are being stored.
     private(set) var staged: ImportRevision?

@@ -2,8 +2,7 @@ import EnergyGuardRules
 import Wire
 
 /// The samples of one floor and month (UTC) in one revision of an import. It is written once.
-struct ImportMonth: Equatable, Sendable, Codable, VersionedDocument {
-    static let currentVersion = 1
+struct ImportMonth: Equatable, Sendable, Codable {
 
     /// The parts of a month's key, `energy:imported:{floor}:{yyyy-mm}:{import}:{revision}`. A floor's keys are its index of imports.
     struct Name: Hashable, Sendable {
@@ -19,7 +18,7 @@ struct ImportMonth: Equatable, Sendable, Codable, VersionedDocument {
         var key: Key { Key(Self.prefix(floor: floor) + "\(month):\(importID):\(revision)") }
     }
 
-    private(set) var version = currentVersion
+    private(set) var version = 1
     var samples = MeterSamples()
 }
 

@@ -1,5 +1,6 @@
 import ApplicationKit
 import EnergyGuardRules
+import Logging
 import StormoClient
 import Wire
 
@@ -11,20 +12,14 @@ struct HistoryRetention: Equatable, Sendable, Codable {
     let ttlMs: UInt64
 
     init(ttlMs: UInt64) { self.ttlMs = ttlMs }
-
-    /// Returns nil for a document that is absent, damaged or of a later version.
-    init?(_ bytes: [UInt8]?) {
-        guard let stored = bytes.flatMap({ try? EnergyJSON.decode(Self.self, $0) }), stored.version == 1 else {
-            return nil
-        }
-        self = stored
-    }
 }
 
 /// Adds imported readings to the floors' histories and `latest` keys, and takes them out again. Every call can be repeated.
 struct ImportedHistory: Sendable {
     let cluster: any ApplicationCluster
     let settings: EnergyAgentSettings
+
+    private var documents: DocumentStore { DocumentStore(cluster: cluster, logger: Logger(label: "imports")) }
 
     /// Returns the reading under a floor's `latest` key.
     func latest(floor: Int) async throws(ClientError) -> Reading? {
@@ -33,14 +28,14 @@ struct ImportedHistory: Sendable {
 
     /// Adds readings, which are in the order of time for each floor.
     func add(_ readings: [Reading], revision: String) async throws(ClientError) {
-        let retention = HistoryRetention(try await cluster.get(HistoryRetention.key, consistency: .quorum)?.value)
+        let retention = try await documents.read(HistoryRetention.self, at: HistoryRetention.key)
         let ttlMs = retention?.ttlMs ?? settings.historyTTLMs
         let newest = Dictionary(readings.map { ($0.piano, $0) }) { _, later in later }
         let writes: [(Key, Reading, UInt64?)] =
             readings.map { (EnergyKeys.reading(floor: $0.piano, timestampMs: $0.timestampMs), $0, ttlMs) }
             + newest.map { (EnergyKeys.latest(floor: $0), $1, nil) }
         _ = try await pipelined(writes, inFlightMax: settings.inFlightMax) { key, reading, ttlMs throws(ClientError) in
-            try await cluster.rewrite(key, from: nil, ttlMs: ttlMs) {
+            try await rewrite(key, from: nil, ttlMs: ttlMs) {
                 HistoryEntry.adding(reading, revision: revision, to: $0)
             }
         }
@@ -51,23 +46,35 @@ struct ImportedHistory: Sendable {
         let latest = EnergyKeys.latest(floor: part.floor)
         try await remove(revision, from: latest, cluster.get(latest, consistency: .quorum))
         let last = EnergyKeys.reading(floor: part.floor, timestampMs: part.span.upperBound)
-        var after: [UInt8]? = EnergyKeys.behindReadings(floor: part.floor, untilMs: part.span.lowerBound - 1)
-        while let from = after, Key(from) < last {
-            let page = try await cluster.scan(
-                prefix: Array(EnergyKeys.floorPrefix(part.floor).utf8), after: from,
-                limit: min(settings.listMax, part.readings + 16), keysOnly: false, isDescending: false)
-            _ = try await pipelined(page.items.filter { $0.key <= last }, inFlightMax: settings.inFlightMax) {
+        var pages = KeyPages(
+            cluster, prefix: EnergyKeys.floorPrefix(part.floor),
+            after: EnergyKeys.behindReadings(floor: part.floor, untilMs: part.span.lowerBound - 1))
+        while let from = pages.resumeAfter, Key(from) < last,
+            let items = try await pages.next(limit: min(settings.listMax, part.readings + 16))
+        {
+            _ = try await pipelined(items.filter { $0.key <= last }, inFlightMax: settings.inFlightMax) {
                 item throws(ClientError) in try await remove(revision, from: item.key, VersionedValue(item.cell))
             }
-            progress(page.items.count)
-            after = page.resumeAfter
+            progress(items.count)
         }
     }
 
     private func remove(_ revision: String, from key: Key, _ stored: VersionedValue?) async throws(ClientError) {
         let remainingMs = stored?.expiryMs.map { UInt64(max(1, Int64(clamping: $0) - EnergyTime.nowMs())) }
-        try await cluster.rewrite(key, from: stored, ttlMs: remainingMs) {
+        try await rewrite(key, from: stored, ttlMs: remainingMs) {
             HistoryEntry.removing(revision: revision, from: $0)
+        }
+    }
+
+    /// Replaces or deletes an entry, beginning with the value that the caller has read or expects.
+    private func rewrite(_ key: Key, from assumed: VersionedValue?, ttlMs: UInt64?, _ next: ([UInt8]?) -> [UInt8]?)
+        async throws(ClientError)
+    {
+        try await documents.change(assuming: [key: assumed]) { change throws(ClientError) in
+            let present = try await change.value(at: key)?.value
+            let bytes = next(present)
+            guard bytes != present else { return }
+            try change.set(bytes, formatVersion: ReadingDocument.formatVersion, at: key, ttlMs: ttlMs)
         }
     }
 }

@@ -1,0 +1,79 @@
+package import StormoClient
+package import Wire
+
+/// One attempt of a change: the values that it has read, and the writes that it intends.
+package struct DocumentChange: Sendable {
+    /// A conditional write; without a value it deletes the key.
+    struct Write {
+        let key: Key
+        let value: [UInt8]?
+        let condition: Condition
+        let ttlMs: UInt64?
+    }
+
+    private let store: DocumentStore
+    private var known: [Key: VersionedValue?]
+    private(set) var writes: [Write] = []
+    /// Whether an earlier attempt had a conflict. Reading the contested key then takes no request.
+    package let isRetry: Bool
+
+    init(store: DocumentStore, known: [Key: VersionedValue?], isRetry: Bool) {
+        (self.store, self.known, self.isRetry) = (store, known, isRetry)
+    }
+
+    /// Returns a key's value from before this attempt's writes.
+    package mutating func value(at key: Key) async throws(ClientError) -> VersionedValue? {
+        if let value = known[key] { return value }
+        let value = try await store.value(at: key)
+        known[key] = .some(value)
+        return value
+    }
+
+    /// Returns a document by the rules of ``DocumentStore/decode(_:_:_:)``.
+    package mutating func read<Document: StoredDocument>(_ type: Document.Type, at key: Key)
+        async throws(ClientError) -> Document?
+    {
+        let bytes = try await value(at: key)?.value
+        return try store.decode(type, bytes, key)
+    }
+
+    /// Writes a document, provided that the key is still as it was read. A key that was not read must be absent, unless the
+    /// caller knows a better `condition`.
+    package mutating func set<Document: StoredDocument>(
+        _ document: Document, at key: Key, if condition: Condition? = nil, ttlMs: UInt64? = nil
+    ) throws(ClientError) {
+        guard let bytes = store.bytes(of: document) else { return }
+        try set(bytes, formatVersion: Document.formatVersion, at: key, if: condition, ttlMs: ttlMs)
+    }
+
+    /// Writes an encoded document likewise, or with nil deletes it. Throws if the key was read with a later format.
+    package mutating func set(
+        _ bytes: [UInt8]?, formatVersion: Int, at key: Key, if condition: Condition? = nil, ttlMs: UInt64? = nil
+    ) throws(ClientError) {
+        let present = known[key] ?? nil
+        try store.requireFormat(of: present?.value, at: key, upTo: formatVersion)
+        let condition = condition ?? present.map { .version($0.version) } ?? .absent
+        writes.append(Write(key: key, value: bytes, condition: condition, ttlMs: ttlMs))
+    }
+}
+
+/// The error type of a change's body, which also reports the failures of the change itself.
+package protocol ChangeFailure: Error {
+    /// A request failed.
+    static func cluster(_ error: ClientError) -> Self
+    /// Every attempt had a conflict, the last one on this key.
+    static func contended(_ key: String) -> Self
+}
+
+extension ClientError: ChangeFailure {
+    /// The error itself.
+    package static func cluster(_ error: ClientError) -> ClientError { error }
+
+    /// An overload, which callers retry.
+    package static func contended(_ key: String) -> ClientError { .overloaded("others keep changing \(key)") }
+
+    /// The refusal of a document that a later release has written.
+    package static func laterVersion(_ key: Key) -> ClientError {
+        .refused(.wrongVersion, "a later release wrote \(key): upgrade this process")
+    }
+}

@@ -1,0 +1,64 @@
+import JSON
+package import Wire
+
+/// A value that an application stores under one key. A `Codable` type only declares the conformance.
+///
+/// The member `version` of the stored JSON object numbers its format, and counts as 1 if it is absent.
+package protocol StoredDocument: Sendable {
+    /// The latest format that this release reads.
+    static var formatVersion: Int { get }
+    /// Parses a document of ``formatVersion`` or of an earlier format.
+    init(storedBytes: [UInt8]) throws
+    /// The value of the key. Throws for a number that is not finite.
+    func storedBytes() throws -> [UInt8]
+}
+
+extension StoredDocument {
+    /// The first format.
+    package static var formatVersion: Int { 1 }
+
+    /// Parses a key's value. The error tells a later format from damage.
+    package static func decode(_ bytes: [UInt8], at key: Key) throws(DocumentError) -> Self {
+        try StoredJSON.requireFormat(of: bytes, at: key, upTo: formatVersion)
+        do { return try Self(storedBytes: bytes) } catch {
+            let problem = (error as? DecodingError).map(JSONDocument.problem) ?? "\(error)"
+            throw DocumentError(key: key.description, problem: problem)
+        }
+    }
+}
+
+extension StoredDocument where Self: Decodable {
+    /// Decodes JSON.
+    package init(storedBytes: [UInt8]) throws { self = try JSONDocument.decode(Self.self, from: storedBytes) }
+}
+
+extension StoredDocument where Self: Encodable {
+    /// JSON with sorted members, so that equal documents are equal bytes.
+    package func storedBytes() throws -> [UInt8] { try JSONDocument.encode(self) }
+}
+
+extension StoredJSON {
+    private static let versionName = Array(#""version""#.utf8)
+
+    /// Throws if the document's `version` is above `known`, whatever its other members are.
+    package static func requireFormat(of bytes: [UInt8], at key: Key, upTo known: Int) throws(DocumentError) {
+        struct Header: Decodable { let version: Int }
+        guard mentionsVersion(above: known, in: bytes),
+            let version = try? JSONDocument.decode(Header.self, from: bytes).version, version > known
+        else { return }
+        throw DocumentError(key: key.description, laterVersion: version)
+    }
+
+    /// Whether any member `version`, at any depth, is above `known`. This search spares most documents a second parse.
+    private static func mentionsVersion(above known: Int, in bytes: [UInt8]) -> Bool {
+        var index = 0
+        while index + versionName.count < bytes.count {
+            defer { index += 1 }
+            guard bytes[index + 1] == UInt8(ascii: "v"), bytes[index...].starts(with: versionName) else { continue }
+            let digits = bytes[(index + versionName.count)...].drop { $0 == UInt8(ascii: ":") || $0 <= 0x20 }
+                .prefix { (UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) }
+            if Int(String(decoding: digits, as: UTF8.self)) ?? 0 > known { return true }
+        }
+        return false
+    }
+}

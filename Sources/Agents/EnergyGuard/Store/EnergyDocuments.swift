@@ -1,0 +1,40 @@
+import ApplicationKit
+
+// The formats of the documents that ``EnergyStore`` keeps. A conformance without members is JSON of version 1.
+
+extension CalendarDocument: StoredDocument {}
+extension DestinationTest: StoredDocument {}
+extension DetectorCheckpoint: StoredDocument {}
+extension FloorDocument: StoredDocument {}
+extension HistoryRetention: StoredDocument {}
+extension ImportDocument: StoredDocument {}
+extension ImportMonth: StoredDocument {}
+extension KeptFloors: StoredDocument {}
+extension LastAlert: StoredDocument {}
+extension LearnedBaseline: StoredDocument {}
+extension LearnedDay: StoredDocument {}
+extension ListedDestination: StoredDocument {}
+extension ReleasedConsumption.Quarters: StoredDocument {}
+extension SampleDay: StoredDocument {}
+extension SilencesDocument: StoredDocument {}
+extension WatchedTime: StoredDocument {}
+
+extension DetectorDocument: StoredDocument {
+    static var formatVersion: Int { 2 }
+}
+
+extension AlertDocument: StoredDocument {
+    /// Parses the JSON once, because lists have thousands of alerts.
+    package init(storedBytes: [UInt8]) throws { try self.init(stored: EnergyJSON.value(storedBytes)) }
+}
+
+extension ReadingDocument: StoredDocument {
+    /// The same bytes as in the topic of readings.
+    package func storedBytes() -> [UInt8] { encoded() }
+}
+
+extension LatestPage: StoredDocument {
+    init(storedBytes: [UInt8]) throws { try self.init(parsing: storedBytes) }
+
+    func storedBytes() -> [UInt8] { encoded() }
+}
