@@ -57,17 +57,10 @@ package struct CSVRecords: Sequence, IteratorProtocol {
 
     private var text: [UInt8]
     private let separator: UInt8
-    private var position: Position
-
-    /// Reads the output of a ``TextDecoder`` from the start of a line.
-    init(_ text: [UInt8], separator: UInt8, from position: Position) {
-        self.text = text
-        self.separator = separator
-        self.position = position
-    }
+    private var position = Position()
 
     /// Reads the output of a ``TextDecoder``, which ``append(_:)`` may continue.
-    package init(_ text: [UInt8] = [], separator: UInt8) { self.init(text, separator: separator, from: Position()) }
+    package init(_ text: [UInt8] = [], separator: UInt8) { (self.text, self.separator) = (text, separator) }
 
     /// The bytes that have not been read. A caller that streams keeps this above the length of the longest record.
     package var bytesAhead: Int { text.count - position.offset }
@@ -77,19 +70,6 @@ package struct CSVRecords: Sequence, IteratorProtocol {
         text.removeFirst(position.offset)
         position.offset = 0
         text += more
-    }
-
-    /// The first lines of `text` that are not blank, regardless of quotes.
-    static func firstLines(of text: [UInt8], count: Int) -> [(start: Position, text: String)] {
-        var reader = CSVRecords(text, separator: 0x0A, from: Position())
-        var lines: [(start: Position, text: String)] = []
-        while lines.count < count, reader.position.offset < text.count {
-            let start = reader.position
-            let line = trimmed(reader.readUnquoted())
-            if !line.isEmpty { lines.append((start, line)) }
-            reader.skipLineEnd()
-        }
-        return lines
     }
 
     /// Reads the next record; nil at the end of the text.

@@ -31,10 +31,11 @@ package struct Table: Sendable {
     /// The cells above the header that are not empty, row by row.
     package var preamble: [[String]] { header?.preamble.map { $0.record.fields.filter { !$0.isEmpty } } ?? [] }
 
-    /// Finds the header and profiles the columns. `marks` decides where the numbers themselves do not.
+    /// Finds the header and profiles the columns. `marks` decides where the numbers themselves do not. Unless
+    /// `refusesTruncated` is false, a file that ends in the middle of a row is an error.
     package init(
         _ source: any RowSource, marks: NumberText.Marks? = nil, header known: KnownHeader? = nil,
-        progress: ByteSource.Progress
+        refusesTruncated: Bool = true, progress: ByteSource.Progress
     ) throws {
         self.source = source
         hasAmbiguousCommas = source.separator == UInt8(ascii: ",") && marks != .point
@@ -53,7 +54,7 @@ package struct Table: Sendable {
                 index: index, name: index < names.count ? names[index] : "",
                 notes: noted.map { $0[index] }.filter { !$0.isEmpty })
         }
-        try profile(progress: progress)
+        try profile(refusesTruncated: refusesTruncated, progress: progress)
         let verdicts = NumberEvidence.verdicts(
             columns.map(\.evidence), isCommaSeparated: separator == UInt8(ascii: ","))
         for (index, verdict) in verdicts.enumerated() {
@@ -98,7 +99,7 @@ package struct Table: Sendable {
         return columns.first { $0.name == name } ?? columns.first { words($0.name) == words(name) }
     }
 
-    private mutating func profile(progress: ByteSource.Progress) throws {
+    private mutating func profile(refusesTruncated: Bool, progress: ByteSource.Progress) throws {
         var (columns, sample, count, narrowest) = (columns, sample, 0, Int.max)
         var (shortestLast, shortLastCell): (Int, String?) = (.max, nil)
         var narrowestFull: Int?
@@ -108,7 +109,8 @@ package struct Table: Sendable {
             var startsLikeData: Bool {
                 row[0].first?.isNumber == true || columns.first?.values.contains(row[0]) == true
             }
-            if !record.isTerminated, count > 0,
+            let mayBeCut = refusesTruncated && !record.isTerminated
+            if mayBeCut, count > 0,
                 record.hasUnclosedQuote || record.fields.count < min(narrowest, columns.count) && startsLikeData
             {
                 throw FileProblem.truncated("line \(record.line) ends in the middle of a row")
@@ -121,7 +123,7 @@ package struct Table: Sendable {
             }
             let last = record.fields.count - 1
             for index in 0..<min(columns.count, record.fields.count) {
-                columns[index].add(row, mayBeCut: !record.isTerminated && index == last && count > 1)
+                columns[index].add(row, mayBeCut: mayBeCut && index == last && count > 1)
             }
             guard last >= 0, last == columns.count - 1, case let length = row[last].utf8.count else { return }
             if !record.isTerminated, count > Self.rowsToCompareMin, length < shortestLast { shortLastCell = row[last] }

@@ -16,8 +16,8 @@ import Testing
         #expect(series.format == .household && series.lines.bad == 0 && series.lines.missing == 4)
         #expect(series.samples.count == 21_992)
         #expect(abs(series.totalKwh - 696.888) < 0.000_5)
-        #expect(series.samples.map(\.kw).max() == 9.132 && series.samples.map(\.amp).max() == 39.4)
-        #expect(series.samples.map(\.volt).min() == 228.2 && series.samples.map(\.volt).max() == 251.7)
+        #expect(series.samples.compactMap(\.kw).max() == 9.132 && series.samples.compactMap(\.amp).max() == 39.4)
+        #expect(series.samples.compactMap(\.volt).min() == 228.2 && series.samples.compactMap(\.volt).max() == 251.7)
     }
 
     @Test(

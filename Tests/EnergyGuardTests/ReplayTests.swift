@@ -1,12 +1,13 @@
 import EnergyGuardRules
 import Foundation
+import Tables
 import Testing
 
 @testable import EnergyGuard
 
 extension MeterSeries {
     init(text: String, settings: ReplaySettings = ReplaySettings()) throws {
-        try self.init(Array(text.utf8), settings: settings)
+        try self.init(ByteSource(Array(text.utf8)), settings: settings)
     }
 }
 
@@ -47,10 +48,10 @@ func householdText() -> String {
         #expect(series.lines.missing == 2)
         #expect(series.lines.reported.map(\.number) == [2_125, 2_126])
         #expect(abs(series.totalKwh - 55.9028) < 0.000_05)
-        #expect(series.samples.map(\.kw).max() == 5.563)
-        #expect(series.samples.map(\.amp).max() == 24.1)
-        #expect(series.samples.map(\.volt).min() == 228.24)
-        #expect(series.samples.map(\.volt).max() == 251.83)
+        #expect(series.samples.compactMap(\.kw).max() == 5.563)
+        #expect(series.samples.compactMap(\.amp).max() == 24.1)
+        #expect(series.samples.compactMap(\.volt).min() == 228.24)
+        #expect(series.samples.compactMap(\.volt).max() == 251.83)
     }
 
     @Test func theShippedFileHasNoBadLines() throws {
@@ -81,7 +82,7 @@ func householdText() -> String {
                 2/3/2026;9:03:00;4.5;0.1;230;19.5;0;0;20
                 2/3/2026;9:09:00;6;0.1;230;26;0;0;20
                 """)
-        #expect(series.samples.map(\.kw) == [4.5, 6])
+        #expect(series.samples.compactMap(\.kw) == [4.5, 6])
         #expect(series.lines.bad == 5)
         #expect(series.lines.missing == 1)
         #expect(series.lines.reported.map(\.number) == [3, 4, 5, 7, 8, 9])
@@ -119,7 +120,7 @@ func householdText() -> String {
             1000000600000,2666.6666,4
             1000001200000,3333.3333,5
             1000001800000,4000,6
-            1000009000000,4000,6
+            1000009000001,4000,6
             """)
         #expect(abs(series.totalKwh - 1.5) < 1e-6)
     }
@@ -146,10 +147,29 @@ func householdText() -> String {
         }
     }
 
+    @Test func `a last line that is cut short costs only itself`() throws {
+        let series = try parse("t_ms,power_w,current_a\n1700000000000,1400,2\n1700000030000,1410,2\n17000000")
+        #expect(series.samples.count == 2 && series.lines.reported.map(\.number) == [4])
+    }
+
+    @Test func `a file that an import reads is replayed without values that it lacks`() throws {
+        let rows = (0..<24).map { "2025-10-20T\($0 < 10 ? "0" : "")\($0):00:00Z;\(100 + 2 * $0),5" }
+        let series = try parse((["Zeit;Zählerstand (kWh)"] + rows + [""]).joined(separator: "\n"))
+        #expect(series.format == .inferred && series.samples.count == 24 && series.totalKwh == 46)
+        var replay = try MeterReplay(series: series, floors: [7], startMs: 0, speed: 1, stamps: .original)
+        let last = replay.handle(nowMs: 86_400_000).last
+        #expect(last?.piano == 7 && last?.kwh == 1_046 && last?.kw == 2 && last?.amp == nil && last?.volt == nil)
+
+        let lines = ["Etage", "floor;Zeit;Zählerstand (kWh)"] + rows.map { "4;\($0)" } + ["4;2025-13-45;1,5", ""]
+        let named = try parse(lines.joined(separator: "\n"))
+        #expect(named.format == .readings && named.samples.allSatisfy { $0.piano == 4 } && named.totalKwh == 46)
+        #expect(named.lines.bad == 1 && named.warnings.contains { $0.hasPrefix("line 27: ") })
+    }
+
     @Test func whatIsNoMeterFileIsRefused() {
         let unknown = #expect(throws: MeterFileError.self) { try parse("a,b,c\n1,2,3\n") }
         #expect(unknown?.description.contains(#"found the line "a,b,c""#) == true)
-        #expect(throws: MeterFileError.unknownFormat("is empty")) { try parse("") }
+        #expect(throws: MeterFileError.unknownFormat("the file is empty")) { try parse("") }
         #expect(throws: MeterFileError.self) { try parse(householdHeader + "?;?;?\n") }
     }
 }
@@ -176,7 +196,7 @@ func householdText() -> String {
         let replay = try MeterReplay(
             series: series, floors: [1, 2], startMs: start, speed: 3_600, stamps: .original)
         let first = play(replay).map(\.reading).filter { $0.piano == 1 }
-        #expect(first.map(\.kw) == series.samples.map(\.kw))
+        #expect(first.map(\.kw) == series.samples.compactMap(\.kw))
         #expect(first.map(\.timestampMs) == series.samples.map(\.timestampMs))
         #expect(abs((first.last?.kwh ?? 0) - 1_055.9028) < 0.000_05)
     }

@@ -1,4 +1,5 @@
 import CSV
+import Tables
 import TimeZones
 
 @testable import JSON
@@ -20,11 +21,15 @@ enum TextTargets {
 
     /// The input is a CSV file.
     static func csv(_ bytes: [UInt8]) {
-        guard let table = try? CSVTable(bytes, headers: [["a"], ["time", "weight_kg"], ["piano"]]) else { return }
-        check(zip(table.rows, table.rows.dropFirst()).allSatisfy { $0.line < $1.line }, "line numbers ascend")
-        for row in table.rows {
-            for column in table.names.indices.prefix(64) {
-                check(row.number(column)?.isFinite != false, "numbers are finite")
+        guard let table = try? Table(ByteSource(bytes), headers: [["a"], ["time", "weight_kg"], ["piano"]]) else {
+            return
+        }
+        var line = 0
+        try? table.scan(progress: { _ in }) { row in
+            check(line < row.record.line, "line numbers ascend")
+            line = row.record.line
+            for column in table.columns.prefix(64) {
+                check(column.number(in: row)?.isFinite != false, "numbers are finite")
             }
         }
     }

@@ -18,6 +18,8 @@ package struct DelimitedText: RowSource {
         delimiter = CSVRecords.separators.map { ($0, score($0)) }.max { $0.1 < $1.1 }?.0 ?? UInt8(ascii: ",")
     }
 
+    init(_ source: ByteSource, separator: UInt8) { (self.source, delimiter) = (source, separator) }
+
     package var separator: UInt8? { delimiter }
 
     package var format: String {

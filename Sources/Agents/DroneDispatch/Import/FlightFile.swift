@@ -1,6 +1,5 @@
-import CSV
 package import DroneDispatchRules
-import FoundationEssentials
+import Tables
 
 /// Measured flights as a CSV file: `payload_g` and, for each of `takeoff`, `cruise` and `landing`, its `_s` and `_wh`.
 package enum FlightFile {
@@ -13,30 +12,27 @@ package enum FlightFile {
     package static func flights(
         path: String, emptyMassKg: Double
     ) throws(OrderFileError) -> (flights: [MeasuredFlight], skipped: Int) {
-        let data: Data
-        do { data = try Data(contentsOf: URL(filePath: path)) } catch {
-            throw OrderFileError(path: path, problem: "cannot be read: is it there, and may you read it?")
-        }
-        guard data.count <= bytesMax else {
-            throw OrderFileError(path: path, problem: "has \(data.count) bytes; at most \(bytesMax) are read")
-        }
-        let wanted = ["payload_g"] + phases.flatMap { ["\($0.name)_s", "\($0.name)_wh"] }
-        let table: CSVTable
-        do throws(CSVError) { table = try CSVTable(Array(data), headers: [wanted]) } catch {
-            throw OrderFileError(path: path, problem: error.description)
-        }
-        let columns = table.columns(wanted)
-        var flights: [MeasuredFlight] = []
-        for row in table.rows where row.problem == nil {
-            let numbers = columns.compactMap { row.number($0) }
-            guard numbers.count == columns.count, numbers.allSatisfy({ $0 >= 0 }) else { continue }
-            var measured: [FlightPhase: MeasuredFlight.Phase] = [:]
-            for (place, phase) in phases.enumerated() {
-                measured[phase.phase] = .init(seconds: numbers[1 + place * 2], wattHours: numbers[2 + place * 2])
+        try OrderFileError.naming(path) {
+            let source = try ByteSource(path: path)
+            guard source.count <= bytesMax else {
+                throw FileProblem("has \(source.count) bytes; at most \(bytesMax) are read")
             }
-            flights.append(MeasuredFlight(massKg: emptyMassKg + numbers[0] / 1_000, phases: measured))
+            let wanted = ["payload_g"] + phases.flatMap { ["\($0.name)_s", "\($0.name)_wh"] }
+            let table = try Table(source, headers: [wanted])
+            let columns = wanted.compactMap(table.column(named:))
+            var flights: [MeasuredFlight] = []
+            try table.scan(progress: { _ in }) { row in
+                let numbers = columns.compactMap { $0.number(in: row) }
+                guard table.problem(in: row) == nil, numbers.count == wanted.count, numbers.allSatisfy({ $0 >= 0 })
+                else { return }
+                var measured: [FlightPhase: MeasuredFlight.Phase] = [:]
+                for (place, phase) in phases.enumerated() {
+                    measured[phase.phase] = .init(seconds: numbers[1 + place * 2], wattHours: numbers[2 + place * 2])
+                }
+                flights.append(MeasuredFlight(massKg: emptyMassKg + numbers[0] / 1_000, phases: measured))
+            }
+            guard !flights.isEmpty else { throw FileProblem("no row holds a flight") }
+            return (flights, table.rowCount - flights.count)
         }
-        guard !flights.isEmpty else { throw OrderFileError(path: path, problem: "no row holds a flight") }
-        return (flights, table.rows.count - flights.count)
     }
 }

@@ -1,3 +1,4 @@
+import ApplicationKit
 import ArgumentParser
 import CommandKit
 import EnergyGuardRules
@@ -19,7 +20,9 @@ struct EnergyBackfillCommand: AsyncParsableCommand {
     var floors: String?
     @Option(help: "Days to fill.") var days = 60
     @Option(help: "Minutes between two readings.") var every = 30
-    @Option(help: "Meter file (CSV) to take the readings from.") var file: String?
+    @Option(help: "Meter file to take the readings from.") var file: String?
+    @Option(help: "Time zone of the file's times without an offset, as in Europe/Rome. Default: UTC+01:00.")
+    var timeZone: String?
     @Flag(help: "Also fill from each floor's newest reading to now, as after an interrupted backfill.") var resume =
         false
     @OptionGroup var flags: ClientFlags
@@ -40,7 +43,10 @@ struct EnergyBackfillCommand: AsyncParsableCommand {
             throw ValidationError("--floors: expected \(FloorList.expected)")
         }
         let (spanMs, everyMs) = (Int64(days) * 86_400_000, Int64(every) * 60_000)
-        let series = try file.map { try SensorSource.meterFile(path: $0) }
+        var settings = ReplaySettings()
+        if let timeZone { settings.zone = try ZoneFile.zone(named: timeZone) }
+        let series = try file.map { try SensorSource.meterFile(path: $0, settings: settings) }
+        for warning in series?.warnings ?? [] { Console.error(warning) }
         if let lines = series?.lines, lines.bad + lines.missing > 0 {
             for line in lines.reported.prefix(10) { Console.error("\(line)") }
             Console.error("\(lines.bad + lines.missing) lines of the file are skipped")

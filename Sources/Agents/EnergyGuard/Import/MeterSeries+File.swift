@@ -1,22 +1,57 @@
 import CSV
 package import EnergyGuardRules
+package import Tables
 
 extension MeterSeries {
-    /// Reads a file to replay. Its header selects a ``MeterFormat``.
-    package init(_ bytes: [UInt8], settings: ReplaySettings = ReplaySettings()) throws(MeterFileError) {
-        guard bytes.count(where: { $0 == 0x0A }) <= settings.maxRows + 1 else {
-            throw .tooManyRows(most: settings.maxRows)
+    /// Reads a file to replay: by the fixed columns of a ``MeterFormat`` if it has them, and otherwise as an import without flags does.
+    ///
+    /// Fixed columns bypass the import's inference, which refuses or shifts rows that a replay must play as they are.
+    package init(_ source: ByteSource, settings: ReplaySettings = ReplaySettings()) throws {
+        let table: Table
+        do { table = try Table(source, headers: MeterFormat.allCases.compactMap(\.columns)) } catch let problem {
+            do { try self.init(inferring: source, settings) } catch let refusal as MeterFileRefusal {
+                let other =
+                    refusal.reason == "\(problem)" ? "" : "; an import without flags refuses it too: \(refusal.reason)"
+                throw MeterFileError.unknownFormat("\(problem)\(other)")
+            }
+            return
         }
-        let headers = MeterFormat.allCases.map { $0.columns.map { $0.lowercased() } }
-        let table: CSVTable
-        do { table = try CSVTable(bytes, headers: headers) } catch { throw .unknownFormat(error.description) }
-        let format = MeterFormat.allCases[headers.firstIndex(where: table.has) ?? 0]
-        var meter = NamedColumns(format, hasRegister: table.has(["energy_wh"]), settings: settings)
+        try self.init(table, settings)
+    }
+
+    private init(inferring source: ByteSource, _ settings: ReplaySettings) throws {
+        let (file, namesFloors) = try Self.imported(source, zone: settings.zone)
+        guard file.summary.floors.reduce(0, { $0 + $1.readings }) <= settings.maxRows else {
+            throw MeterFileError.tooManyRows(most: settings.maxRows)
+        }
+        var (readings, samples) = (file.readings(), [MeterSample]())
+        while let batch = try readings.next() {
+            samples += batch.compactMap { MeterSample($0, namesFloor: namesFloors) }
+        }
+        guard !samples.isEmpty else { throw MeterFileRefusal("a replay needs energy or power, and no row has them") }
+        let lines = LineReport(maxReported: 0, bad: file.summary.skipped + file.summary.withoutRegister)
+        try self.init(sorting: samples, namesFloors ? .readings : .inferred, lines, hasRegister: true)
+        warnings = file.summary.warnings
+    }
+
+    /// A file that does not name its floors is read as one meter.
+    private static func imported(_ source: ByteSource, zone: CivilZone) throws -> (file: MeterFile, namesFloors: Bool) {
+        var options = try MeterFileOptions(zone: zone)
+        do { return (try MeterFile(source, options: options, nowMs: EnergyTime.nowMs()), true) } catch {
+            guard error == .withoutFloor else { throw error }
+        }
+        options.floor = 1
+        return (try MeterFile(source, options: options, nowMs: EnergyTime.nowMs()), false)
+    }
+
+    private init(_ table: Table, _ settings: ReplaySettings) throws {
+        guard table.rowCount <= settings.maxRows + 1 else { throw MeterFileError.tooManyRows(most: settings.maxRows) }
+        let columns = Dictionary(table.columns.map { ($0.name.lowercased(), $0) }) { first, _ in first }
+        let format = MeterFormat.allCases.first { $0.columns?.allSatisfy { columns[$0] != nil } == true } ?? .readings
+        var meter = NamedColumns(format, hasRegister: columns["energy_wh"] != nil, settings: settings)
         if format != .household {
             // Ten digits are seconds: as milliseconds they would be in the spring of 1970.
-            let first = table.rows.first.flatMap { row in
-                table.columns(meter.time).first.flatMap { Int64(row[$0]) }
-            }
+            let first = columns[meter.time[0]].flatMap { Int64(table.sample.first?[$0.index] ?? "") }
             meter.timeUnitMs = (1_000_000_000..<10_000_000_000).contains(first ?? 0) ? 1_000 : 1
         }
         // A replay moves the file to the present, so its times may be any.
@@ -24,9 +59,11 @@ extension MeterSeries {
         limits.earliestMs = 0
         var lines = LineReport(maxReported: settings.maxReportedLines)
         var samples: [MeterSample] = []
-        for row in table.rows {
+        try table.scan(progress: { _ in }) { row in
+            let line = row.record.line
             do throws(NamedColumns.Problem) {
-                var reading = try meter.reading(row, of: table)
+                if let problem = table.problem(in: row) { throw .init(description: problem) }
+                var reading = try meter.reading(row, columns: columns)
                 if format == .floors { reading.volt = settings.nominalVolt }
                 if let kw = reading.kw { reading.fill(kw: kw) }
                 // The register of a format without one is summed below.
@@ -37,16 +74,20 @@ extension MeterSeries {
                 samples.append(try MeterSample(reading, after: samples.last, format, meter, settings))
             } catch {
                 if error.isOfWholeFile {
-                    throw .unknownFormat("has the month first in line \(row.line); expected dd/mm/yyyy")
+                    throw MeterFileError.unknownFormat("line \(line) has the month first; expected dd/mm/yyyy")
                 }
-                let isMissing = format == .household && table.names.indices.contains { row[$0] == "?" }
-                lines.add(isMissing ? "marked as missing (?)" : error.description, line: row.line, isMissing: isMissing)
+                let isMissing = format == .household && row.record.fields.prefix(table.columns.count).contains("?")
+                lines.add(isMissing ? "marked as missing (?)" : error.description, line: line, isMissing: isMissing)
             }
         }
+        try self.init(sorting: samples, format, lines, hasRegister: meter.energy != nil)
+    }
+
+    private init(sorting samples: [MeterSample], _ format: MeterFormat, _ lines: LineReport, hasRegister: Bool) throws {
         // Several floors may follow one another in a file. The sort is stable.
-        samples.sort { $0.timestampMs < $1.timestampMs }
-        guard let first = samples.first else { throw .noRows(format: format, lines: lines) }
-        self.init(format: format, samples: samples, lines: lines, initialKwh: meter.energy == nil ? 0 : first.kwh)
+        let samples = samples.sorted { $0.timestampMs < $1.timestampMs }
+        guard let first = samples.first else { throw MeterFileError.noRows(format: format, lines: lines) }
+        self.init(format: format, samples: samples, lines: lines, initialKwh: hasRegister ? first.kwh : 0)
     }
 }
 
@@ -55,7 +96,7 @@ extension NamedColumns {
         self.init()
         zone = settings.zone
         switch format {
-        case .readings:
+        case .readings, .inferred:
             voltage?.isRequired = true
         case .household:
             (floor, time, energy) = (0, ["date", "time"], nil)
@@ -68,12 +109,11 @@ extension NamedColumns {
         }
     }
 
-    fileprivate mutating func reading(_ row: CSVTable.Row, of table: CSVTable) throws(Problem) -> Reading {
-        if let problem = row.problem { throw Problem(description: problem) }
-        return try reading(nowMs: 0) { [time] name in
-            guard let column = table.names.firstIndex(of: name) else { return "" }
+    fileprivate mutating func reading(_ row: TableRow, columns: [String: TableColumn]) throws(Problem) -> Reading {
+        try reading(nowMs: 0) { [time] name in
+            guard let column = columns[name] else { return "" }
             // A time of digits alone is not a number.
-            return time.contains(name) ? String(row[column]) : row.number(column).map { "\($0)" } ?? String(row[column])
+            return time.contains(name) ? row[column.index] : column.number(in: row).map { "\($0)" } ?? row[column.index]
         }
     }
 }
@@ -84,7 +124,7 @@ extension MeterSample {
         _ reading: Reading, after last: MeterSample?, _ format: MeterFormat, _ meter: NamedColumns,
         _ settings: ReplaySettings
     ) throws(NamedColumns.Problem) {
-        guard let sample = MeterSample(reading, namesFloor: format == .readings) else {
+        guard let sample = MeterSample(reading, namesFloor: format == .readings), let kw = sample.kw else {
             throw .init(description: "the register is missing, negative or not a number")
         }
         self = sample
@@ -93,7 +133,7 @@ extension MeterSample {
         if let elapsedMs, elapsedMs <= 0 {
             throw .init(description: elapsedMs == 0 ? "the same time as the row before" : "time runs backwards")
         }
-        if format == .floors, amp >= settings.minDerivableAmp {
+        if format == .floors, let amp, amp >= settings.minDerivableAmp {
             // The phase voltage of a three-phase meter with per-phase current is P / (3·I·cos φ).
             let band = settings.nominalVolt * settings.derivedVoltBand
             let derived = kw * 1_000 / (3 * amp * settings.powerFactor)
@@ -103,8 +143,8 @@ extension MeterSample {
         kwh = last?.kwh ?? 0
         if format == .household {
             kwh += kw * Double(settings.householdRowMs) / 3_600_000
-        } else if let last, let elapsedMs, elapsedMs <= settings.maxIntegrationGapMs {
-            kwh += (kw + last.kw) / 2 * Double(elapsedMs) / 3_600_000
+        } else if let before = last?.kw, let elapsedMs {
+            kwh += PowerStep(fromKw: before, toKw: kw, elapsedMs: elapsedMs)?.drawnKwh ?? 0
         }
     }
 }

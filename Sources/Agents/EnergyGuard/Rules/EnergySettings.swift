@@ -172,9 +172,6 @@ package struct ReplaySettings: Equatable, Sendable {
     /// Time that one row of the household format stands for, ms: its power is the mean of one minute.
     package var householdRowMs: Int64 = 60_000
 
-    /// Longest time between two rows over which power is integrated, ms: over a longer gap nothing is known.
-    package var maxIntegrationGapMs: Int64 = 600_000
-
     /// Nominal voltage of a file without a voltage column, V.
     package var nominalVolt = 230.0
 

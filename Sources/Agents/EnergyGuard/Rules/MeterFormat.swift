@@ -10,10 +10,14 @@ package enum MeterFormat: String, Sendable, CaseIterable {
     /// Our own readings: `piano,sensore1_kwh,sensore2_kw,sensore3_corrente,sensore3_tensione,timestamp`.
     case readings
 
-    /// The columns that a file of this format must have, in any order and among others.
-    package var columns: [String] {
+    /// Any other file of one meter that an import reads. If it names its floors, it counts as ``readings``.
+    case inferred
+
+    /// The columns that a file of this format must have, in any order and among others; nil if they are not fixed.
+    package var columns: [String]? {
         switch self {
-        case .household: ["Date", "Time", "Global_active_power", "Voltage", "Global_intensity"]
+        case .inferred: nil
+        case .household: ["date", "time", "global_active_power", "voltage", "global_intensity"]
         case .floors: ["t_ms", "power_w", "current_a"]
         case .readings:
             ["piano", "sensore1_kwh", "sensore2_kw", "sensore3_corrente", "sensore3_tensione", "timestamp"]
@@ -23,7 +27,7 @@ package enum MeterFormat: String, Sendable, CaseIterable {
 
 /// Why a file is no meter file at all. (Single bad lines are never fatal: see ``MeterSeries/lines``.)
 package enum MeterFileError: Error, Equatable, CustomStringConvertible {
-    /// The file is not a table with the columns of a known format. The text follows the words "the file".
+    /// The file is in no format that is read. The text says why.
     case unknownFormat(String)
     /// Not one line could be used.
     case noRows(format: MeterFormat, lines: LineReport)
@@ -34,7 +38,7 @@ package enum MeterFileError: Error, Equatable, CustomStringConvertible {
     package var description: String {
         switch self {
         case .unknownFormat(let problem):
-            return "the meter file \(problem)"
+            return "cannot read the meter file: \(problem)"
         case .noRows(let format, let lines):
             let first = lines.reported.first.map { ", the first: \($0)" } ?? ""
             return
@@ -69,9 +73,9 @@ package struct LineReport: Equatable, Sendable {
 
     let maxReported: Int
 
-    /// Creates a report that keeps the reasons of `maxReported` lines.
-    package init(maxReported: Int) {
-        self.maxReported = maxReported
+    /// Creates a report that keeps the reasons of `maxReported` lines, with `bad` lines whose reasons are told elsewhere.
+    package init(maxReported: Int, bad: Int = 0) {
+        (self.maxReported, self.bad) = (maxReported, bad)
     }
 
     /// Counts a line that cannot be used.

@@ -192,7 +192,8 @@ package struct MeterReplay: Sendable {
         }
         return Reading(
             piano: meter.piano, kwh: rounded(meter.baseKwh + meter.factor * (sample.kwh - initialKwh), 1_000_000),
-            kw: rounded(meter.factor * sample.kw, 1_000), amp: rounded(meter.factor * sample.amp, 1_000),
-            volt: rounded(sample.volt, 100), timestampMs: stamp)
+            kw: sample.kw.map { rounded(meter.factor * $0, 1_000) },
+            amp: sample.amp.map { rounded(meter.factor * $0, 1_000) },
+            volt: sample.volt.map { rounded($0, 100) }, timestampMs: stamp)
     }
 }

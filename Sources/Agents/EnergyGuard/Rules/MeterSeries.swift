@@ -7,21 +7,19 @@ package struct MeterSample: Equatable, Sendable {
     /// Time of the row, ms since 1970 UTC.
     package var timestampMs: Int64
     /// Active power, kW.
-    package var kw: Double
+    package var kw: Double?
     /// Current, A.
-    package var amp: Double
-    /// Voltage, V; derived where the file has none.
-    package var volt: Double
+    package var amp: Double?
+    /// Voltage, V; derived in the format ``MeterFormat/floors``.
+    package var volt: Double?
     /// The register, kWh: the file's own, or the energy summed up since its beginning.
     package var kwh: Double
 
-    /// Takes a reading's values, and with `namesFloor` its floor; nil unless it has all four and no error code.
+    /// Takes a reading's values, and with `namesFloor` its floor; nil unless it has a register without an error code.
     package init?(_ reading: Reading, namesFloor: Bool) {
-        guard let kwh = reading.registerKwh, let kw = reading.kw, let amp = reading.amp, let volt = reading.volt else {
-            return nil
-        }
+        guard let kwh = reading.registerKwh else { return nil }
         piano = namesFloor ? reading.piano : nil
-        (timestampMs, self.kw, self.amp, self.volt, self.kwh) = (reading.timestampMs, kw, amp, volt, kwh)
+        (timestampMs, kw, amp, volt, self.kwh) = (reading.timestampMs, reading.kw, reading.amp, reading.volt, kwh)
     }
 }
 
@@ -35,6 +33,9 @@ package struct MeterSeries: Equatable, Sendable {
 
     /// The lines that could not be used.
     package let lines: LineReport
+
+    /// What an import would warn of, for a file whose columns are inferred.
+    package var warnings: [String] = []
 
     /// The register before the first row, kWh: energies are counted from here.
     package let initialKwh: Double

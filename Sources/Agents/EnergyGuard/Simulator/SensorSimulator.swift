@@ -142,6 +142,7 @@ package final class SensorSimulator: Service, Sendable {
                 "missing_lines": "\(series.lines.missing)",
             ])
         for line in series.lines.reported { logger.warning("\(line)") }
+        for warning in series.warnings { logger.warning("\(warning)") }
         if let newestMs, newestMs >= replay.firstStampMs {
             logger.warning(
                 "there are newer readings than the replay's first: until it has passed them, it only fills history",

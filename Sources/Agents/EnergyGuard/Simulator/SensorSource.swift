@@ -1,5 +1,5 @@
 package import EnergyGuardRules
-import FoundationEssentials
+import Tables
 
 /// Where the simulator's readings come from.
 package enum SensorSource: Sendable {
@@ -24,13 +24,9 @@ package enum SensorSource: Sendable {
     package static func meterFile(
         path: String, settings: ReplaySettings = ReplaySettings()
     ) throws -> MeterSeries {
-        let data: Data
-        do {
-            data = try Data(contentsOf: URL(fileURLWithPath: path))
-        } catch {
-            throw MeterFileUnreadable(path: path, reason: ReadFailure(error).description)
+        do { return try MeterSeries(ByteSource(path: path), settings: settings) } catch let problem as FileProblem {
+            throw MeterFileUnreadable(path: path, reason: problem.description)
         }
-        return try MeterSeries(Array(data), settings: settings)
     }
 }
 

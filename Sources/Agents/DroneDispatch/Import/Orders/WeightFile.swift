@@ -20,14 +20,15 @@ package enum WeightFile {
     /// The same for a file that was read already.
     package static func weights(bytes: [UInt8], path: String) throws(OrderFileError) -> WeightTable {
         try OrderFileError.naming(path) {
-            let table = try CSVTable(bytes, headers: [names])
-            let columns = table.columns(names)
-            let rows = try table.rows.map { row in
-                guard row.problem == nil, let percent = row.number(columns[0]), let grams = row.number(columns[1])
-                else {
-                    throw FileProblem("line \(row.line): \(row.problem ?? "expected two numbers")")
+            let table = try Table(ByteSource(bytes), headers: [names])
+            let columns = names.compactMap(table.column(named:))
+            var rows: [WeightTable.Row] = []
+            try table.scan(progress: { _ in }) { row in
+                let (problem, numbers) = (table.problem(in: row), columns.compactMap { $0.number(in: row) })
+                guard problem == nil, numbers.count == 2 else {
+                    throw FileProblem("line \(row.record.line): \(problem ?? "expected two numbers")")
                 }
-                return WeightTable.Row(percent: percent, grams: grams)
+                rows.append(WeightTable.Row(percent: numbers[0], grams: numbers[1]))
             }
             guard let weights = WeightTable(rows) else {
                 throw FileProblem("expected two rows or more, rising in percentile and in weight")

@@ -19,7 +19,8 @@ struct ReadingBuilder: Sendable {
         var isSummed: Bool { form != nil && form != .register }
 
         func warning(gaps: Int) -> String {
-            let what = intervals == nil ? "gaps of over an hour have no samples" : "intervals have no row"
+            let what =
+                intervals == nil ? "gaps of over \(PowerStep.gapMaxText) have no samples" : "intervals have no row"
             return "\(gaps) \(what): they count as if nothing had been used."
         }
     }
@@ -32,9 +33,6 @@ struct ReadingBuilder: Sendable {
         /// Intervals without a row, and longer times between samples of power. The register stands still in them.
         var gaps = 0
     }
-
-    /// Samples of power that are further apart say nothing about the time between them.
-    private static let sampleGapMs: Int64 = 3_600_000
 
     private let conversion: Conversion
     private let limits = ReadingLimits()
@@ -114,11 +112,13 @@ struct ReadingBuilder: Sendable {
 
     private mutating func integrate(_ reading: inout Reading, _ output: inout Output) {
         if let last, let before = last.kw, let now = reading.kw ?? last.kw {
-            let elapsedMs = reading.timestampMs - last.timestampMs
-            let energy =
-                (1...Self.sampleGapMs).contains(elapsedMs) ? (before + now) / 2 * Double(elapsedMs) / 3_600_000 : 0
-            if elapsedMs > Self.sampleGapMs { output.gaps += 1 } else if !hasEmitted { emit(last, to: &output) }
-            (kwh, exportedKwh, reading.kw) = (kwh + max(0, energy), exportedKwh + max(0, -energy), now)
+            if let step = PowerStep(fromKw: before, toKw: now, elapsedMs: reading.timestampMs - last.timestampMs) {
+                if !hasEmitted { emit(last, to: &output) }
+                (kwh, exportedKwh) = (kwh + step.drawnKwh, exportedKwh + step.exportedKwh)
+            } else {
+                output.gaps += 1
+            }
+            reading.kw = now
         }
         reading = withRegisters(reading, atMs: reading.timestampMs)
     }

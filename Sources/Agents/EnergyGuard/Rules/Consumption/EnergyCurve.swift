@@ -17,8 +17,6 @@ package struct EnergyCurve: Sendable {
     private static let sameMeterGapMs = CivilTime.dayMs
     /// The mean power over such a gap may be this many times the highest power shown.
     private static let peakFactor = 10.0
-    /// Power is not integrated over a longer gap.
-    private static let powerGapMs = 2 * measuredGapMs
 
     /// Ascending in time, and never descending in `usedKwh`.
     private var points: [Point] = []
@@ -52,7 +50,7 @@ package struct EnergyCurve: Sendable {
         for sample in cumulative { append(sample, usedKwh: sample.kwh, peakKw: 0) }
     }
 
-    /// Integrates power by the trapezoidal rule. A meter whose power is never negative has no curve of exported energy.
+    /// Integrates power. A meter whose power is never negative has no curve of exported energy.
     init(integrating power: PowerSamples, _ flow: EnergyFlow) {
         guard let first = power.samples.first, flow == .drawn || power.samples.contains(where: { $0.kw < 0 }) else {
             return
@@ -60,10 +58,9 @@ package struct EnergyCurve: Sendable {
         var usedKwh = 0.0
         points = [Point(atMs: first.atMs, usedKwh: 0, shownKwh: 0)]
         for (from, to) in zip(power.samples, power.samples.dropFirst()) {
-            let meanKw = (from.kw + to.kw) / (flow == .drawn ? 2 : -2)
-            let isJoined = to.atMs - from.atMs <= Self.powerGapMs
-            if isJoined { usedKwh += max(0, meanKw) * Double(to.atMs - from.atMs) / 3_600_000 }
-            points.append(Point(atMs: to.atMs, usedKwh: usedKwh, shownKwh: usedKwh, isJoined: isJoined))
+            let step = PowerStep(fromKw: from.kw, toKw: to.kw, elapsedMs: to.atMs - from.atMs)
+            if let step { usedKwh += flow == .drawn ? step.drawnKwh : step.exportedKwh }
+            points.append(Point(atMs: to.atMs, usedKwh: usedKwh, shownKwh: usedKwh, isJoined: step != nil))
         }
     }
 

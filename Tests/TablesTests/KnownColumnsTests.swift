@@ -1,15 +1,38 @@
+import CSV
+import Tables
 import Testing
 
-@testable import CSV
+/// The rows of a table with known columns, in memory.
+private struct ReadTable {
+    struct Row {
+        let table: Table
+        let cells: TableRow
+        var line: Int { cells.record.line }
+        var problem: String? { table.problem(in: cells) }
+        func number(_ column: Int) -> Double? { table.columns[column].number(in: cells) }
+    }
+
+    let table: Table
+    var rows: [Row] = []
+    var unclearNumbers: [String: String] {
+        table.columns.reduce(into: [:]) { $0[$1.name] = $1.verdict.unclearExample }
+    }
+
+    init(_ bytes: [UInt8], headers: [[String]]) throws {
+        let table = try Table(ByteSource(bytes), headers: headers)
+        self.table = table
+        try table.scan(progress: { _ in }) { rows.append(Row(table: table, cells: $0)) }
+    }
+}
 
 /// One table in all the ways in which people and spreadsheets save it.
-struct CSVTableTests {
+struct KnownColumnsTests {
     private static let headers = [["place", "weight"]]
 
     private func values(_ bytes: [UInt8]) throws -> [String] {
-        let table = try CSVTable(bytes, headers: Self.headers)
-        let columns = table.columns(Self.headers[0])
-        return table.rows.map { "\($0[columns[0]]):\($0.number(columns[1]).map { "\($0)" } ?? "-")" }
+        let table = try ReadTable(bytes, headers: Self.headers)
+        let columns = Self.headers[0].compactMap { table.table.column(named: $0)?.index }
+        return table.rows.map { "\($0.cells[columns[0]]):\($0.number(columns[1]).map { "\($0)" } ?? "-")" }
     }
 
     private func utf16(_ text: String, isLittleEndian: Bool) -> [UInt8] {
@@ -42,13 +65,13 @@ struct CSVTableTests {
     @Test func aColumnWithDecimalCommasHasPointsBetweenThousands() throws {
         let text = "place;weight;x\na;1.234;1.234\nb;1.234,5;0.5\nc;1.5;2.5\n"
         #expect(try values(Array(text.utf8)) == ["a:1234.0", "b:1234.5", "c:1.5"])
-        let table = try CSVTable(Array(text.utf8), headers: [["x"]])
+        let table = try ReadTable(Array(text.utf8), headers: [["x"]])
         #expect(table.rows.map { $0.number(2) } == [1.234, 0.5, 2.5])
     }
 
     @Test func commasMayPartThousands() throws {
         func second(_ text: String) throws -> [Double?] {
-            try CSVTable(Array(text.utf8), headers: [["v", "w"]]).rows.map { $0.number(1) }
+            try ReadTable(Array(text.utf8), headers: [["v", "w"]]).rows.map { $0.number(1) }
         }
         #expect(
             try second("v,w\n1,998\n2,\"9,999\"\n3,\"9,998.5\"\n4,\"1,234,567\"\n") == [998, 9_999, 9_998.5, 1_234_567])
@@ -59,7 +82,7 @@ struct CSVTableTests {
 
     @Test func whatPointsMeanIsSeenInTheOtherColumns() throws {
         func second(_ text: String) throws -> [Double?] {
-            try CSVTable(Array(text.utf8), headers: [["v", "w"]]).rows.map { $0.number(1) }
+            try ReadTable(Array(text.utf8), headers: [["v", "w"]]).rows.map { $0.number(1) }
         }
         #expect(try second("v;w\n230,5;850\n231,0;1.250\n") == [850, 1_250])
         #expect(try second("v;w\n230,5;0.850\n231,0;1.250\n") == [0.85, 1.25])
@@ -68,7 +91,7 @@ struct CSVTableTests {
 
     @Test func numbersThatCountUpShowWhetherPointsPartThousands() throws {
         func read(_ text: String) throws -> (numbers: [Double?], unclear: [String: String]) {
-            let table = try CSVTable(Array(text.utf8), headers: [["v", "w"]])
+            let table = try ReadTable(Array(text.utf8), headers: [["v", "w"]])
             return (table.rows.map { $0.number(1) }, table.unclearNumbers)
         }
         #expect(try read("v;w\n230;990\n230;1.005\n230;12.345\n").numbers == [990, 1_005, 12_345])
@@ -95,14 +118,14 @@ struct CSVTableTests {
     }
 
     @Test func aRowWithMoreFieldsThanColumnsSaysSo() throws {
-        let table = try CSVTable(Array("place,weight\na,1,5\nb,2,\nc,3\nd\n".utf8), headers: Self.headers)
+        let table = try ReadTable(Array("place,weight\na,1,5\nb,2,\nc,3\nd\n".utf8), headers: Self.headers)
         #expect(
             table.rows.map(\.problem) == ["it has 1 more than the 2 columns of the header", nil, nil, nil])
     }
 
     @Test func aDecimalCommaBeforeAnEmptyLastFieldIsNoticed() throws {
         func problems(_ text: String) throws -> [Bool] {
-            try CSVTable(Array(text.utf8), headers: Self.headers).rows.map { $0.problem?.contains("1,5 may") == true }
+            try ReadTable(Array(text.utf8), headers: Self.headers).rows.map { $0.problem?.contains("1,5 may") == true }
         }
         #expect(try problems("place,weight,note\na,1,5,\nb,2,\nc,3,x,\n") == [true, false, false])
         #expect(try problems("place,weight,count\na,1,5,\nb,2,3,\n") == [false, false])
@@ -116,6 +139,7 @@ struct CSVTableTests {
     @Test func whatIsNoNumberIsNone() throws {
         let text = "place,weight\na,nan\nb,0x10\nc,\nd,1.2.3\ne,inf\nf\n"
         #expect(try values(Array(text.utf8)) == ["a:-", "b:-", "c:-", "d:-", "e:-", "f:-"])
+        #expect(try values(Array("place,weight\na,5 kg\n".utf8)) == ["a:-"])
         // A comma in a table of commas may stand between thousands: nobody guesses.
         #expect(try values(Array("place,weight\na,\"1,234\"\n".utf8)) == ["a:-"])
     }
@@ -133,9 +157,9 @@ struct CSVTableTests {
             ([0x1F, 0x8B, 8], "gunzip"), ([0x50, 0x4B, 3, 4], "workbook"),
         ] {
             do {
-                _ = try CSVTable(bytes, headers: Self.headers)
+                _ = try ReadTable(bytes, headers: Self.headers)
                 Issue.record("read \(bytes)")
-            } catch { #expect(error.description.contains(why), "\(error)") }
+            } catch { #expect("\(error)".contains(why), "\(error)") }
         }
     }
 
@@ -144,14 +168,14 @@ struct CSVTableTests {
         let lines = ["\"free", "text\",place,weight", ",\"a,1", "", "\"\"b\"\"\" ,2", ",c,3"]
         let bytes = Array(lines.joined(separator: end).utf8)
         #expect(try values(bytes) == ["a,1\n\n\"b\":2.0", "c:3.0"])
-        #expect(try CSVTable(bytes, headers: Self.headers).rows.map(\.line) == [3, 6])
+        #expect(try ReadTable(bytes, headers: Self.headers).rows.map(\.line) == [3, 6])
     }
 
     @Test func aStrayQuoteCostsItsOwnRowAtMost() throws {
         let bytes = Array("place,weight\n5\" pipe,1\n\"open,2\nc,3\n\"d\",4\ne,\"5".utf8)
         #expect(try values(bytes) == ["5\" pipe:1.0", "\"open:2.0", "c:3.0", "d:4.0", "e:-"])
         let unclosed = "it has a quote that is not closed"
-        #expect(try CSVTable(bytes, headers: Self.headers).rows.map(\.problem) == [nil, unclosed, nil, nil, unclosed])
+        #expect(try ReadTable(bytes, headers: Self.headers).rows.map(\.problem) == [nil, unclosed, nil, nil, unclosed])
     }
 
     @Test func onlyCarriageReturnAndLineFeedEndARow() throws {
@@ -162,7 +186,7 @@ struct CSVTableTests {
     }
 
     @Test func anUnclearNumberBeyondTheHeaderIsAProblemOfItsRow() throws {
-        let table = try CSVTable(Array("place;weight\na;1;1.250\n".utf8), headers: Self.headers)
+        let table = try ReadTable(Array("place;weight\na;1;1.250\n".utf8), headers: Self.headers)
         #expect(table.unclearNumbers.isEmpty && table.rows[0].problem != nil)
     }
 }
