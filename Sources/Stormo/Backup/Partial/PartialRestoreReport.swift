@@ -81,6 +81,9 @@ struct PartialRestoreReport: Encodable, Sendable {
         lines += keys?.lines ?? []
         lines += topics.map { $0.line("topic") }
         lines += queues.map { $0.line("queue") }
-        return lines + warnings.map { "warning: \($0)" }
+        let losses = topics.filter { $0.action == .replaced }.map {
+            "replacing topic \($0.target) deletes its records that the backup does not have"
+        }
+        return lines + (losses + warnings).map { "warning: \($0)" }
     }
 }
