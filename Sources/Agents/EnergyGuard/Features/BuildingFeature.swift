@@ -46,7 +46,7 @@ extension EnergyGuardSettings {
         "Share of synthetic readings that contain an anomaly.")
     static let replay = Setting.path(
         .energy, "replay",
-        "Meter file (CSV) to replay instead of synthetic meters; deploy/sample-data/meter.csv is an example.")
+        "Meter file to replay instead of synthetic meters; deploy/sample-data/meter.csv is an example.")
     static let stamps = Setting.choice(
         .energy, "stamps", default: "shifted", of: ["shifted", "original"],
         "Timestamps of replayed readings: shifted so that the last one is now, or the original ones.")
