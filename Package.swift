@@ -45,14 +45,14 @@ func library(
         name: name, dependencies: dependencies, path: "Sources/\(path)", resources: resources, swiftSettings: settings)
 }
 
-/// An application in `Sources/Agents/NAME`, with its tests in `Tests/NAMETests`.
+/// An application in `Sources/Agents/NAME`, with its tests in `Tests/Agents/NAMETests`.
 struct Application {
     let name: String
     /// Dependencies beyond those of every application.
     var uses: [Target.Dependency] = []
 }
 
-/// The applications of the program; `Sources/Stormo/Applications.swift` lists the same.
+/// The applications of the program; `Sources/Stormo/Stormo/Applications.swift` lists the same.
 let applications = [
     Application(name: "DroneDispatch", uses: [yams]),
     Application(name: "EnergyGuard", uses: ["CMosquitto", deque, nioCore, nioPosix, nioHTTP1, nioSSL]),
@@ -76,17 +76,18 @@ func targets(of application: Application) -> [Target] {
         .target(
             name: name, dependencies: common + own + application.uses, path: "Sources/Agents/\(name)",
             exclude: ["Rules"], resources: [.copy("Web")], swiftSettings: settings),
-        tests("\(name)Tests", common + [.target(name: name), "ApplicationTestKit", "RealData", "SampleData"]),
+        tests("Agents/\(name)Tests", common + [.target(name: name), "ApplicationTestKit", "RealData", "SampleData"]),
     ]
 }
 
-/// A target of tests, in the folder of its name.
+/// A target of tests, named like the last folder of its path.
 func tests(
-    _ name: String, _ dependencies: [Target.Dependency], exclude: [String] = [], resources: [Resource]? = nil,
+    _ path: String, _ dependencies: [Target.Dependency], exclude: [String] = [], resources: [Resource]? = nil,
     settings: [SwiftSetting] = testSettings
 ) -> Target {
     .testTarget(
-        name: name, dependencies: dependencies, path: "Tests/\(name)", exclude: exclude, resources: resources,
+        name: String(path.drop { $0 != "/" }.dropFirst()), dependencies: dependencies, path: "Tests/\(path)",
+        exclude: exclude, resources: resources,
         swiftSettings: settings)
 }
 
@@ -143,26 +144,27 @@ let package = Package(
             ]),
 
         // JSON: one parser and one writer for gateway, applications and commands.
-        library("JSON", "JSON"),
+        library("JSON", "Shared/JSON"),
 
         // CSV: tables as spreadsheets write them, for the applications' files.
-        library("CSV", "CSV"),
+        library("CSV", "Agents/CSV"),
 
         // TimeZones: what the clocks of a place show, from the bytes of its zone file.
-        library("TimeZones", "TimeZones", ["Wire"]),
+        library("TimeZones", "Agents/TimeZones", ["Wire"]),
 
         // Tables: CSV, workbooks, JSON and XML of any size, and what their columns hold.
         .systemLibrary(
-            name: "CExpat", path: "Sources/CExpat", pkgConfig: "expat", providers: [.apt(["libexpat1-dev"])]),
+            name: "CExpat", path: "Sources/Agents/CExpat", pkgConfig: "expat", providers: [.apt(["libexpat1-dev"])]),
         .systemLibrary(
-            name: "CMinizip", path: "Sources/CMinizip", pkgConfig: "minizip", providers: [.apt(["libminizip-dev"])]),
-        library("Tables", "Tables", ["CSV", "JSON", "Wire", "CExpat", "CMinizip"]),
+            name: "CMinizip", path: "Sources/Agents/CMinizip", pkgConfig: "minizip",
+            providers: [.apt(["libminizip-dev"])]),
+        library("Tables", "Agents/Tables", ["CSV", "JSON", "Wire", "CExpat", "CMinizip"]),
 
         // Telemetry: what processes count, as Prometheus reads it.
-        library("Telemetry", "Telemetry", ["Wire"]),
+        library("Telemetry", "Shared/Telemetry", ["Wire"]),
 
         // Diagnosis: what is wrong with a cluster, for commands and pages.
-        library("Diagnosis", "Diagnosis", ["Wire", "StormoClient", "Settings"]),
+        library("Diagnosis", "Shared/Diagnosis", ["Wire", "StormoClient", "Settings"]),
 
         // Gateway: the cluster as HTTP. It knows no application.
         library(
@@ -175,11 +177,11 @@ let package = Package(
             resources: [.copy("Web")]),
 
         // Settings: one definition each, from which flags, environment names and the reference are made.
-        library("Settings", "Settings", ["Wire"]),
+        library("Settings", "Shared/Settings", ["Wire"]),
 
         // CommandKit: what a command needs to find the cluster and print its result.
         library(
-            "CommandKit", "CommandKit",
+            "CommandKit", "Stormo/CommandKit",
             ["Settings", "JSON", "Wire", "ClusterAccess", "WireTransport", "StormoClient", arguments, logging, yams]),
 
         // Agents: the applications. Each has its rules, its agents, and what it adds to gateways and settings.
@@ -189,7 +191,7 @@ let package = Package(
                 "Gateway", "Settings", "JSON", "StormoClient", "TimeZones", "Wire", "WireTransport", arguments, logging,
                 lifecycle, nioCore, nioPosix, nioHTTP1, nioSSL,
             ]),
-        .systemLibrary(name: "CMosquitto", path: "Sources/CMosquitto", providers: [.apt(["libmosquitto-dev"])]),
+        .systemLibrary(name: "CMosquitto", path: "Sources/Agents/CMosquitto", providers: [.apt(["libmosquitto-dev"])]),
 
         // The command: arguments, configuration, composition. The program is its main function.
         .target(
@@ -203,10 +205,11 @@ let package = Package(
                 nioCore, nioPosix,
                 .product(name: "Histogram", package: "hdrhistogram-swift"),
             ],
-            path: "Sources/Stormo", exclude: ["Program"],
+            path: "Sources/Stormo/Stormo",
             swiftSettings: settings),
         .systemLibrary(
-            name: "CJemalloc", path: "Sources/CJemalloc", pkgConfig: "jemalloc", providers: [.apt(["libjemalloc-dev"])]),
+            name: "CJemalloc", path: "Sources/Stormo/CJemalloc", pkgConfig: "jemalloc",
+            providers: [.apt(["libjemalloc-dev"])]),
         .executableTarget(
             name: "StormoProgram", dependencies: ["Stormo", "CJemalloc"], path: "Sources/Stormo/Program",
             swiftSettings: settings,
@@ -214,57 +217,60 @@ let package = Package(
 
         // The simulator: the core under faults on virtual time. Its own folder, since it is no production code.
         .target(
-            name: "Simulation", dependencies: ["NodeCore", "Membership", "QueueCore", "Wire"], path: "Tests/Simulation",
+            name: "Simulation", dependencies: ["NodeCore", "Membership", "QueueCore", "Wire"],
+            path: "Tests/Simulation/Simulation",
             exclude: ["Command"], swiftSettings: settings),
         .executableTarget(
-            name: "stormo-sim", dependencies: ["Simulation", "NodeCore", arguments], path: "Tests/Simulation/Command",
+            name: "stormo-sim", dependencies: ["Simulation", "NodeCore", arguments],
+            path: "Tests/Simulation/Simulation/Command",
             swiftSettings: settings),
 
         // The data that ships with the project is made; that of others is only read, where it is there.
         .target(
-            name: "SampleData", dependencies: ["Wire"], path: "Tests/SampleData",
+            name: "SampleData", dependencies: ["Wire"], path: "Tests/Support/SampleData",
             exclude: ["Command"],
             swiftSettings: settings),
         .executableTarget(
-            name: "stormo-sample-data", dependencies: ["SampleData", arguments], path: "Tests/SampleData/Command",
+            name: "stormo-sample-data", dependencies: ["SampleData", arguments],
+            path: "Tests/Support/SampleData/Command",
             swiftSettings: settings),
-        .target(name: "RealData", path: "Tests/RealData", swiftSettings: settings),
+        .target(name: "RealData", path: "Tests/Support/RealData", swiftSettings: settings),
         .target(
             name: "ApplicationTestKit", dependencies: ["ApplicationKit", "StormoClient", "Wire", logging],
-            path: "Tests/ApplicationTestKit", swiftSettings: settings),
-        .target(name: "TestKit", path: "Tests/TestKit", swiftSettings: settings),
+            path: "Tests/Support/ApplicationTestKit", swiftSettings: settings),
+        .target(name: "TestKit", path: "Tests/Support/TestKit", swiftSettings: settings),
 
-        tests("WireTests", ["Wire"]),
-        tests("QueueCoreTests", ["QueueCore", "Wire"]),
-        tests("CSVTests", ["CSV"]),
-        tests("TablesTests", ["Tables", "CSV", "CMinizip"]),
-        tests("WireTransportTests", ["WireTransport", "Certificates", "Wire", "TestKit", nioCore, nioPosix]),
+        tests("Wire/WireTests", ["Wire"]),
+        tests("Wire/QueueCoreTests", ["QueueCore", "Wire"]),
+        tests("Agents/CSVTests", ["CSV"]),
+        tests("Agents/TablesTests", ["Tables", "CSV", "CMinizip"]),
+        tests("Wire/WireTransportTests", ["WireTransport", "Certificates", "Wire", "TestKit", nioCore, nioPosix]),
         tests(
-            "StormoClientTests",
+            "Wire/StormoClientTests",
             [
                 "StormoClient", "ClusterAccess", "Certificates", "Wire", "WireTransport", "TestKit", nioCore, nioPosix,
                 nioEmbedded, logging,
             ]),
-        tests("MembershipTests", ["Membership", "Wire"]),
-        tests("NodeCoreTests", ["NodeCore", "Simulation", "Membership", "Wire"], exclude: ["Golden"]),
+        tests("Node/MembershipTests", ["Membership", "Wire"]),
+        tests("Node/NodeCoreTests", ["NodeCore", "Simulation", "Membership", "Wire"], exclude: ["Golden"]),
         tests(
-            "SimulationTests", ["Simulation", "NodeCore", "Membership", "Wire", "RealData"],
+            "Simulation/SimulationTests", ["Simulation", "NodeCore", "Membership", "Wire", "RealData"],
             resources: [.copy("Fixtures")]),
-        tests("NodeStorageTests", ["NodeStorage", "NodeCore", "Wire", "CSQLite"]),
-        tests("NodeShellTests", ["NodeShell", "NodeCore", "Membership", "Wire"]),
+        tests("Node/NodeStorageTests", ["NodeStorage", "NodeCore", "Wire", "CSQLite"]),
+        tests("Node/NodeShellTests", ["NodeShell", "NodeCore", "Membership", "Wire"]),
         tests(
-            "GatewayTests",
+            "Gateway/GatewayTests",
             applicationModules + [
                 "JSON", "Gateway", "ApplicationKit", "GuestBook", "Settings", "StormoClient", "NodeShell", "NodeCore",
                 "Wire",
                 "WireTransport", "TestKit", httpTypes, nioCore, nioHTTP1, nioEmbedded, logging, lifecycle,
             ]),
-        tests("SampleDataTests", ["SampleData"]),
-        tests("JSONTests", ["JSON"]),
-        tests("WireProbeTests", ["WireProbe", "Wire", "JSON"]),
-        tests("SpecTests", ["Wire", "WireTransport", "WireProbe", "JSON"]),
+        tests("Support/SampleDataTests", ["SampleData"]),
+        tests("Shared/JSONTests", ["JSON"]),
+        tests("Wire/WireProbeTests", ["WireProbe", "Wire", "JSON"]),
+        tests("Wire/SpecTests", ["Wire", "WireTransport", "WireProbe", "JSON"]),
         tests(
-            "StormoTests",
+            "Stormo/StormoTests",
             [
                 "Stormo", "JSON", "WireProbe", "Wire", "Certificates", "WireTransport", "StormoClient", "Membership",
                 "NodeCore",
@@ -273,13 +279,13 @@ let package = Package(
                 .product(name: "Histogram", package: "hdrhistogram-swift"),
             ]),
         tests(
-            "ProcessTests",
+            "Process/ProcessTests",
             applicationModules + [
                 "Stormo", "CommandKit", "StormoClient", "Simulation", "Settings", "Telemetry", "Wire", "Certificates",
                 "WireTransport",
                 "RealData",
                 nioCore, nioPosix, logging,
             ], exclude: ["Hosts"]),
-        tests("TidyTests", []),
+        tests("Support/TidyTests", []),
     ]
 )
