@@ -39,9 +39,9 @@ TEST := Tests/run swift test -c release --skip-build
 DECISIONS := '^(WireTests|QueueCoreTests|SpecTests|MembershipTests|NodeCoreTests|SimulationTests|SampleDataTests|TidyTests)\.'
 
 MUTANTS := .build/mutants/release/stormo-sim mutants
-RECORDED := Tests/SimulationTests/Fixtures/mutants.csv
+RECORDED := Tests/Simulation/SimulationTests/Fixtures/mutants.csv
 # The simulator's sources, and their checksum at the last run on this machine that caught every mutant.
-CORE := Sources/Wire/Wire Sources/Wire/QueueCore Sources/Node/Membership Sources/Node/NodeCore Tests/Simulation
+CORE := Sources/Wire/Wire Sources/Wire/QueueCore Sources/Node/Membership Sources/Node/NodeCore Tests/Simulation/Simulation
 CAUGHT := .build/mutants-caught
 
 # Suites that start whole clusters, break them, and open pages.
@@ -142,7 +142,7 @@ endif
 
 # These start the program that users run: the release build. The first build of the outside package can take longer than a test may.
 test-long: tests
-	! grep -Eq $(PROCESSES) <<< ProcessTests.SwiftPackageTests/ || Tests/SwiftClient/build.py
+	! grep -Eq $(PROCESSES) <<< ProcessTests.SwiftPackageTests/ || Tests/Process/SwiftClient/build.py
 	STORMO_BINARY=$(CURDIR)/$(RELEASE) Tests/run-lanes --lanes $(LANES) .build/release/stormoPackageTests.xctest $(PROCESSES)
 
 test-tools: test-packages
@@ -182,7 +182,7 @@ sim-long: packages
 
 .PHONY: fuzz
 fuzz: packages
-	Tests/Fuzz/run.sh $(FUZZ_SECONDS) $(FUZZ_TARGETS)
+	Tests/Support/Fuzz/run.sh $(FUZZ_SECONDS) $(FUZZ_TARGETS)
 
 bench: release
 	@for what in "kv put" "kv get" "kv cas" "topic publish" "topic consume"; do $(RELEASE) bench $$what $(ARGS) || exit 1; echo; done

@@ -54,7 +54,7 @@ time.sleep(5)
 begin, before, gaps[:], bytes_before = time.monotonic(), usage(), [], streamed
 frames = None
 if options.page:
-    sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "Tests/BrowserTests"))
+    sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "Tests/Process/BrowserTests"))
     from browser import Browser
     with Browser(1920, 1080) as page:
         page.open(f"{options.gateway}/fleet")

@@ -13,7 +13,7 @@ from collections import Counter
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
-SAMPLES = Path(__file__).parent.parent / "MeterFiles"
+SAMPLES = Path(__file__).parent.parent / "Agents/MeterFiles"
 TOLERANCE_KWH = 0.003
 
 

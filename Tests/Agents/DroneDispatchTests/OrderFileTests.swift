@@ -125,7 +125,7 @@ struct OrderFileTests {
 
     @Test func theShippedOrdersCanAllBeCarried() throws {
         var folder = URL(filePath: #filePath)
-        for _ in 0..<3 { folder.deleteLastPathComponent() }
+        for _ in 0..<4 { folder.deleteLastPathComponent() }
         let path = folder.appending(path: "deploy/sample-data/orders.csv").path()
         let settings = FleetSettings()
         let contents = try OrderFile(path: path).orders(over: .rome, rules: settings, weights: .marketplace, seed: 1)

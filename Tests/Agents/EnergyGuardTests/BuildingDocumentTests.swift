@@ -17,7 +17,8 @@ import Wire
     }
 
     @Test func `documents of version 1 open whole, and a later version is refused`() throws {
-        let file = URL(filePath: #filePath).appending(path: "../../Released/energy-building-1.json").standardized
+        let file = URL(filePath: #filePath).appending(path: "../../../Process/Released/energy-building-1.json")
+            .standardized
         let keys = try JSONDecoder().decode([String: String].self, from: Data(contentsOf: file))
         let tree = try read(MeterTreeDocument.self, try #require(keys[MeterTreeDocument.key.description]))
         let entries: [MeterTree.Entry] = [

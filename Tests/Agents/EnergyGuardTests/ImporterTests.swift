@@ -269,7 +269,8 @@ import Wire
 
     /// The keys of an import of floor 1 that draws 2 kW and exports 1 kW for six hours, over a live reading.
     @Test func `an import of version 1 opens whole, and one of a later version is refused`() async throws {
-        let fixture = URL(filePath: #filePath).appending(path: "../../Released/energy-imports-1.json").standardized
+        let fixture = URL(filePath: #filePath).appending(path: "../../../Process/Released/energy-imports-1.json")
+            .standardized
         let keys = try JSONDecoder().decode([String: String].self, from: Data(contentsOf: fixture))
         for (key, value) in keys {
             try await cluster.put(Key(key), Array(value.utf8), ttlMs: nil, consistency: .quorum)

@@ -5,7 +5,7 @@ import Testing
 
 @testable import EnergyGuard
 
-/// The files in `Tests/MeterFiles`, against results that were worked out when they were written.
+/// The files in `Tests/Agents/MeterFiles`, against results that were worked out when they were written.
 struct MeterFileCorpusTests {
     private struct Case: Decodable {
         var file: String

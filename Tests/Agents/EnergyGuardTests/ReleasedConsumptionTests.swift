@@ -4,7 +4,7 @@ import Testing
 
 @testable import EnergyGuard
 
-/// Reads the documents that release 0.1.0 wrote in `Tests/Released/write_consumption.py`.
+/// Reads the documents that release 0.1.0 wrote in `Tests/Process/Released/write_consumption.py`.
 @Suite struct ReleasedConsumptionTests {
     private struct Floor: Decodable {
         let keys: [String: String]
@@ -21,7 +21,8 @@ import Testing
     private let range = startMs..<startMs + 5 * 86_400_000
 
     private func floor(_ number: Int) throws -> Floor {
-        let file = URL(filePath: #filePath).appending(path: "../../Released/0.1.0/consumption.json").standardized
+        let file = URL(filePath: #filePath).appending(path: "../../../Process/Released/0.1.0/consumption.json")
+            .standardized
         return try #require(try JSONDecoder().decode([String: Floor].self, from: Data(contentsOf: file))["\(number)"])
     }
 

@@ -56,7 +56,7 @@ func householdText() -> String {
 
     @Test func theShippedFileHasNoBadLines() throws {
         let shipped = URL(filePath: #filePath).deletingLastPathComponent().appending(
-            path: "../../deploy/sample-data/meter.csv")
+            path: "../../../deploy/sample-data/meter.csv")
         let series = try parse(String(contentsOf: shipped, encoding: .utf8))
         #expect(series.format == .readings && series.lines.bad == 0 && series.lines.missing == 0)
         #expect(Set(series.samples.map(\.piano)) == [1, 2, 3])

@@ -12,7 +12,8 @@ import Wire
 
     /// The keys of a floor with a file of 4 kW until 02:00, and then a meter of 6 kW until 02:30 on the next day.
     private func stored<Document: StoredDocument>(_ key: String) throws -> Document {
-        let file = URL(filePath: #filePath).appending(path: "../../Released/energy-samples-1.json").standardized
+        let file = URL(filePath: #filePath).appending(path: "../../../Process/Released/energy-samples-1.json")
+            .standardized
         let keys = try JSONDecoder().decode([String: String].self, from: Data(contentsOf: file))
         return try Document.decode(Array(try #require(keys[key]).utf8), at: Key(key))
     }

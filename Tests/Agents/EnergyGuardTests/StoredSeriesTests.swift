@@ -7,7 +7,7 @@ import Testing
 /// The stored forms of a floor's series.
 @Suite struct StoredSeriesTests {
     private func fixture(_ name: String) throws -> Data {
-        try Data(contentsOf: URL(filePath: #filePath).appending(path: "../../Released/\(name)").standardized)
+        try Data(contentsOf: URL(filePath: #filePath).appending(path: "../../../Process/Released/\(name)").standardized)
     }
 
     private func object(_ json: some Sequence<UInt8>) throws -> [String: Any] {

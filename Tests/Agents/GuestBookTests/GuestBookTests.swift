@@ -51,7 +51,7 @@ import Wire
     }
 
     @Test func `the code in the guide is that of the example`() throws {
-        let root = "/" + #filePath.split(separator: "/").dropLast(3).joined(separator: "/")
+        let root = "/" + #filePath.split(separator: "/").dropLast(4).joined(separator: "/")
         func lines(_ path: String) -> String {
             let text = String(
                 decoding: FileManager.default.contents(atPath: "\(root)/\(path)") ?? Data(), as: UTF8.self)

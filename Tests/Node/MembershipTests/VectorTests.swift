@@ -82,7 +82,7 @@ import Wire
     }()
 
     @Test func everyVectorHoldsBothWays() throws {
-        let root = #filePath.split(separator: "/").dropLast(3).joined(separator: "/")
+        let root = #filePath.split(separator: "/").dropLast(4).joined(separator: "/")
         let data = try Data(contentsOf: URL(filePath: "/" + root + "/proto-spec/vectors/membership.json"))
         let vectors = try JSONDecoder().decode(File.self, from: data).vectors
         #expect(vectors.map(\.name) == Self.expected.map(\.name))

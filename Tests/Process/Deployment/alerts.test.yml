@@ -1,5 +1,5 @@
-# Run with: promtool test rules Tests/Deployment/alerts.test.yml
-rule_files: [../../deploy/prometheus/alerts.yml]
+# Run with: promtool test rules Tests/Process/Deployment/alerts.test.yml
+rule_files: [../../../deploy/prometheus/alerts.yml]
 tests:
   - name: a node's rate does not grow with the number of gateways that report it
     interval: 1m

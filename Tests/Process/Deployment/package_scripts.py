@@ -7,7 +7,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-DEPLOY = Path(__file__).resolve().parents[2] / "deploy"
+DEPLOY = Path(__file__).resolve().parents[3] / "deploy"
 SYSTEMCTL = """
 if [ "$1" = list-units ]; then
   printf '%s loaded active running Stormo\\n' stormo-node.service stormo-agent@mqtt.service

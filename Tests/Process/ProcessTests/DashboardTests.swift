@@ -6,7 +6,7 @@ import Testing
 extension ProcessTests {
     /// The pages of `stormo up` in a browser.
     @Suite struct DashboardTests {
-        private static let project = URL(filePath: #filePath).appending(path: "../../..").standardized.path
+        private static let project = URL(filePath: #filePath).appending(path: "../../../..").standardized.path
         static let hasBrowser = ["chromium", "chromium-browser", "google-chrome"].contains {
             FileManager.default.isExecutableFile(atPath: "/usr/bin/\($0)")
         }
@@ -26,7 +26,7 @@ extension ProcessTests {
                 try await HTTPCaller(port: port).call("GET", "/ready").status == 200
             }
             try await runCommand(
-                ["/usr/bin/python3", "\(Self.project)/Tests/BrowserTests/dashboards.py", "http://127.0.0.1:\(port)"],
+                ["/usr/bin/python3", "\(Self.project)/Tests/Process/BrowserTests/dashboards.py", "http://127.0.0.1:\(port)"],
                 in: directory, within: 150)
             up.signal(SIGINT)
             #expect(try await up.waitForExit() == .code(0), "\(up.logTail())")
@@ -55,7 +55,7 @@ extension ProcessTests {
                 ])
         }
 
-        /// Runs a script of `Tests/BrowserTests` against a new cluster that has the agents of `apps`, and `agents`.
+        /// Runs a script of `Tests/Process/BrowserTests` against a new cluster that has the agents of `apps`, and `agents`.
         private func run(
             _ script: String, apps: String, agents: [String] = [], environment: [String: String] = [:]
         ) async throws {
@@ -77,7 +77,7 @@ extension ProcessTests {
             defer { for process in processes { process.signal(SIGKILL) } }
             let arguments = ["http://127.0.0.1:\(port)", String(try #require(try password()))]
             try await runCommand(
-                ["/usr/bin/python3", "\(Self.project)/Tests/BrowserTests/\(script)"] + arguments, in: directory,
+                ["/usr/bin/python3", "\(Self.project)/Tests/Process/BrowserTests/\(script)"] + arguments, in: directory,
                 within: 150)
             up.signal(SIGINT)
             #expect(try await up.waitForExit() == .code(0), "\(up.logTail())")

@@ -2,7 +2,7 @@ import Foundation
 import Testing
 
 extension ProcessTests {
-    /// Runs the tests in `Tests/Deployment`.
+    /// Runs the tests in `Tests/Process/Deployment`.
     @Suite struct DeploymentTests {
         private static let folder = URL(filePath: #filePath).appending(path: "../../Deployment").standardized.path
 

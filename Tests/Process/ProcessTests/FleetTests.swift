@@ -50,7 +50,7 @@ extension ProcessTests {
                 let placed = try await http.call("POST", "/deliveries", order)
                 let id = try #require(placed.json["id"].text)
                 var folder = URL(filePath: #filePath)
-                for _ in 0..<3 { folder.deleteLastPathComponent() }
+                for _ in 0..<4 { folder.deleteLastPathComponent() }
                 let example = folder.appending(path: "deploy/examples/vehicle.py").path()
                 let output = try await runCommand(
                     [

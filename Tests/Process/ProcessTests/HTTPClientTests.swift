@@ -7,7 +7,7 @@ import Testing
 extension ProcessTests {
     /// Programs that know of a gateway what it says of itself, and those that mean it no good.
     @Suite(.serialized) struct HTTPClientTests {
-        private static let project = URL(filePath: #filePath).appending(path: "../../..").standardized.path
+        private static let project = URL(filePath: #filePath).appending(path: "../../../..").standardized.path
         private static let python = "\(project)/.build/python/bin"
         private static let hasPython = FileManager.default.isExecutableFile(atPath: "\(python)/schemathesis")
         private static let token = "a-token-of-these-tests"
@@ -45,9 +45,9 @@ extension ProcessTests {
             try await withGateway { address, directory in
                 try await runCommand(
                     [
-                        "/usr/bin/env", "SCHEMATHESIS_HOOKS=\(Self.project)/Tests/HTTPClients/fresh_keys.py",
+                        "/usr/bin/env", "SCHEMATHESIS_HOOKS=\(Self.project)/Tests/Process/HTTPClients/fresh_keys.py",
                         "\(Self.python)/schemathesis", "--config-file",
-                        "\(Self.project)/Tests/HTTPClients/schemathesis.toml", "run", "\(address)/openapi.json",
+                        "\(Self.project)/Tests/Process/HTTPClients/schemathesis.toml", "run", "\(address)/openapi.json",
                         "--header", "Authorization: Bearer \(Self.token)", "--phases", "examples,coverage",
                         "--generation-database", "none", "--no-color",
                     ], in: directory, within: 400)
@@ -60,7 +60,7 @@ extension ProcessTests {
                 try await runCommand(
                     [
                         "/usr/bin/env", "\(Self.python)/python",
-                        "\(Self.project)/Tests/HTTPClients/generated_client.py", address,
+                        "\(Self.project)/Tests/Process/HTTPClients/generated_client.py", address,
                         "--token", Self.token,
                     ], in: directory, within: 120)
             }
@@ -76,7 +76,7 @@ extension ProcessTests {
             try await withGateway { address, directory in
                 try await runCommand(
                     [
-                        "/usr/bin/env", "python3", "-B", "\(Self.project)/Tests/HTTPClients/hostile_input.py", address,
+                        "/usr/bin/env", "python3", "-B", "\(Self.project)/Tests/Process/HTTPClients/hostile_input.py", address,
                         "--token", Self.token,
                     ] + suite, in: directory, within: 400)
             }

@@ -6,7 +6,7 @@ import Testing
 extension ProcessTests {
     /// `Tests/run-lanes`, with a shell script in place of the test binary.
     @Suite struct LaneRunnerTests {
-        private static let runner = URL(filePath: #filePath).appending(path: "../../run-lanes").standardized.path
+        private static let runner = URL(filePath: #filePath).appending(path: "../../../run-lanes").standardized.path
 
         /// Each suite has one test. The first two can end only if they run together.
         private static let binary = #"""

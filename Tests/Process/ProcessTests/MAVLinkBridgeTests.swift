@@ -2,9 +2,9 @@ import Foundation
 import Testing
 
 extension ProcessTests {
-    /// Runs `Tests/MAVLinkBridge`, which starts its own cluster and a vehicle that is built on MAVSDK.
+    /// Runs `Tests/Process/MAVLinkBridge`, which starts its own cluster and a vehicle that is built on MAVSDK.
     @Suite struct MAVLinkBridgeTests {
-        private static let project = URL(filePath: #filePath).appending(path: "../../..").standardized.path
+        private static let project = URL(filePath: #filePath).appending(path: "../../../..").standardized.path
         private static let python = "\(project)/.build/python/bin/python"
         private static let hasPython = FileManager.default.isExecutableFile(atPath: python)
 
@@ -14,7 +14,7 @@ extension ProcessTests {
             let ports = ProcessInfo.processInfo.environment["STORMO_TEST_PORTS"].map { ["STORMO_TEST_PORTS=\($0)"] }
             let command = [
                 "STORMO_BINARY=\(StormoProcess.binary)", Self.python, "-B", "-m", "pytest", "--quiet", "--tb=short",
-                "--basetemp", directory.newPath("pytest"), "\(Self.project)/Tests/MAVLinkBridge",
+                "--basetemp", directory.newPath("pytest"), "\(Self.project)/Tests/Process/MAVLinkBridge",
             ]
             print(try await runCommand(["/usr/bin/env"] + (ports ?? []) + command, in: directory, within: 600))
         }

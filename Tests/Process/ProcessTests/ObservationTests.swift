@@ -10,7 +10,7 @@ import Wire
 extension ProcessTests {
     /// What operators are given to see what is wrong and where time goes.
     @Suite struct ObservationTests {
-        private static let project = URL(filePath: #filePath).appending(path: "../../..").standardized.path
+        private static let project = URL(filePath: #filePath).appending(path: "../../../..").standardized.path
         private static let hasPromtool = FileManager.default.isExecutableFile(atPath: "/usr/bin/promtool")
 
         @Test func `doctor ends with 0, 1 and 2, and gives the command that helps`() async throws {

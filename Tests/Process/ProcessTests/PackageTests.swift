@@ -6,7 +6,7 @@ import Testing
 extension ProcessTests {
     /// What `make deb` makes, as far as it can be judged without installing it.
     @Suite struct PackageTests {
-        private static let sources = URL(filePath: #filePath).appending(path: "../../..").standardized.path
+        private static let sources = URL(filePath: #filePath).appending(path: "../../../..").standardized.path
         private static let isPossible =
             FileManager.default.isExecutableFile(atPath: "/usr/bin/dpkg-deb") && getenv("STORMO_BINARY") != nil
 

@@ -2,10 +2,10 @@ import Foundation
 import Testing
 
 extension ProcessTests {
-    /// The two promises of docs/compatibility.md. The scripts, the lists and the fixtures are in `Tests/Released`.
+    /// The two promises of docs/compatibility.md. The scripts, the lists and the fixtures are in `Tests/Process/Released`.
     @Suite struct ReleasedTests {
-        private static let project = URL(filePath: #filePath).appending(path: "../../..").standardized.path
-        private static let scripts = "\(project)/Tests/Released"
+        private static let project = URL(filePath: #filePath).appending(path: "../../../..").standardized.path
+        private static let scripts = "\(project)/Tests/Process/Released"
         static let releases = ["0.1.0", "0.2.0"]
 
         private func runScript(

@@ -68,7 +68,8 @@ extension ProcessTests {
         private func buildExamples() async throws -> String {
             let inherited = ProcessInfo.processInfo.environment.filter { ["PATH", "HOME"].contains($0.key) }
             let build = try StormoProcess(
-                "build", command: ["\(InstalledHosts.sources)/Tests/SwiftClient/build.py"], environment: inherited,
+                "build", command: ["\(InstalledHosts.sources)/Tests/Process/SwiftClient/build.py"],
+                environment: inherited,
                 log: directory.newPath("build.log"))
             let exit = try await build.waitForExit(within: 540)
             try #require(exit == .code(0), "\(build.logTail(60))")

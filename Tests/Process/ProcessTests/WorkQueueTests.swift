@@ -8,7 +8,7 @@ import Wire
 extension ProcessTests {
     /// Work queues with real processes: their commands, their backups, and kills.
     @Suite struct WorkQueueTests {
-        private static let project = URL(filePath: #filePath).appending(path: "../../..").standardized.path
+        private static let project = URL(filePath: #filePath).appending(path: "../../../..").standardized.path
 
         @Test func `the promises hold while workers, gateways and nodes are killed`() async throws {
             let flags = "--seconds 10 --messages 1000 --workers 4 --keys 100 --poison-every 199 --kill-every 0.6"

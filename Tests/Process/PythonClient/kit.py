@@ -18,7 +18,7 @@ from pathlib import Path
 import httpx
 import stormo
 
-PROJECT = Path(__file__).resolve().parents[2]
+PROJECT = Path(__file__).resolve().parents[3]
 PACKAGE = PROJECT / "clients/python"
 BINARY = os.path.abspath(os.environ.get("STORMO_BINARY", PROJECT / ".build/release/stormo"))
 PORTS = range(*map(int, os.environ.get("STORMO_TEST_PORTS", "12000-31000").split("-")))

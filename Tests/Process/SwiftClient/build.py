@@ -12,7 +12,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[2]
+ROOT = Path(__file__).resolve().parents[3]
 EXAMPLES = ROOT / "clients/swift"
 # Resolved paths stay the same when several checkouts link to one build folder.
 SCRATCH = (ROOT / ".build/outside-package").resolve()

@@ -81,7 +81,7 @@ import Testing
 enum Project {
     static func path(_ relative: String, file: String = #filePath) -> String {
         var parts = file.split(separator: "/")
-        parts.removeLast(3)
+        parts.removeLast(4)
         return "/" + parts.joined(separator: "/") + "/" + relative
     }
 }

@@ -1,21 +1,21 @@
 #!/bin/bash
 # Builds the libFuzzer program and runs its targets one after another.
 #
-#   Tests/Fuzz/run.sh SECONDS [TARGET...]     SECONDS for each target; 0 only builds
+#   Tests/Support/Fuzz/run.sh SECONDS [TARGET...]     SECONDS for each target; 0 only builds
 #
 # The parsers need no other package, so swiftc compiles them directly and the normal build stays as it is.
 # The corpus in .build/fuzz/corpus grows from run to run. An input that fails is saved in .build/fuzz/findings.
 set -euo pipefail
-cd "$(dirname "$0")/../.."
+cd "$(dirname "$0")/../../.."
 
-seconds=${1:?usage: Tests/Fuzz/run.sh SECONDS [TARGET...]}
+seconds=${1:?usage: Tests/Support/Fuzz/run.sh SECONDS [TARGET...]}
 shift
 targets=("$@")
 [ $# -gt 0 ] || targets=(frames messages batches captures json csv zones dates workbooks calendars nem12 dsmr)
 out=${STORMO_FUZZ_DIR:-.build/fuzz}
 flags=(-O -wmo -gline-tables-only -swift-version 6 -package-name stormo -parse-as-library -enable-testing
   -enable-upcoming-feature InternalImportsByDefault "-sanitize=fuzzer,address" -I "$out" -I Sources/Wire/CLZ4
-  -I Sources/CExpat -I Sources/CMinizip)
+  -I Sources/Agents/CExpat -I Sources/Agents/CMinizip)
 objects=()
 
 # compile MODULE "IMPORTED MODULES" SOURCES...: compiles a module if a source or an imported module is newer than it.
@@ -34,12 +34,12 @@ compile() {
 mkdir -p "$out/findings"
 compile Wire "" Sources/Wire/Wire
 compile Membership Wire Sources/Node/Membership
-compile JSON "" Sources/JSON
-compile CSV "" Sources/CSV
+compile JSON "" Sources/Shared/JSON
+compile CSV "" Sources/Agents/CSV
 compile WireProbe "Wire JSON" Sources/Wire/WireProbe/{Capture,Fields}
-compile TimeZones Wire Sources/TimeZones
-compile Tables "Wire JSON CSV" Sources/Tables
-compile Settings Wire Sources/Settings
+compile TimeZones Wire Sources/Agents/TimeZones
+compile Tables "Wire JSON CSV" Sources/Agents/Tables
+compile Settings Wire Sources/Shared/Settings
 energy=Sources/Agents/EnergyGuard
 compile EnergyGuardRules "Wire JSON TimeZones" $energy/Rules
 # Of these two modules only the parsers are compiled, because the rest needs SwiftNIO.
@@ -47,9 +47,9 @@ compile ApplicationKit TimeZones Sources/Agents/ApplicationKit/ZoneFile.swift
 compile EnergyGuard "Tables Settings EnergyGuardRules ApplicationKit" $energy/Import $energy/Store/EnergyTime.swift \
   $energy/Calendar/{CalendarEvent,CalendarFile,DateList,ICalendar,Recurrence}.swift \
   $energy/Devices/{Payloads,DeviceState.swift,DeviceValues.swift,MeterCapture.swift,MeterMessage.swift}
-compile Fuzz "Wire Membership JSON CSV WireProbe TimeZones Tables EnergyGuard" Tests/Fuzz
+compile Fuzz "Wire Membership JSON CSV WireProbe TimeZones Tables EnergyGuard" Tests/Support/Fuzz
 swiftc -use-ld=lld -sanitize=fuzzer,address -o "$out/stormo-fuzz" "${objects[@]}" -llz4 -lexpat -lminizip -lz -lFoundationEssentials
-python3 Tests/Fuzz/seeds.py "$out/corpus"
+python3 Tests/Support/Fuzz/seeds.py "$out/corpus"
 [ "$seconds" -gt 0 ] || exit 0
 
 # The Swift runtime keeps its caches until the process ends, which the leak detector would report.

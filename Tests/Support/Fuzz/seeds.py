@@ -11,10 +11,10 @@ import zipfile
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[2]
+ROOT = Path(__file__).resolve().parents[3]
 VECTORS = ROOT / "proto-spec/vectors"
 SAMPLES = ROOT / "deploy/sample-data"
-LAYOUTS = ROOT / "Tests/MeterFiles/layouts"
+LAYOUTS = ROOT / "Tests/Agents/MeterFiles/layouts"
 
 
 def vectors(*names: str) -> list[bytes]:

@@ -5,7 +5,7 @@ package enum SampleFiles {
     /// The path of a file.
     package static func path(_ name: String) -> String {
         var folder = URL(filePath: #filePath)
-        for _ in 0..<3 { folder.deleteLastPathComponent() }
+        for _ in 0..<4 { folder.deleteLastPathComponent() }
         return folder.appending(path: "deploy/sample-data").appending(path: name).path
     }
 }

@@ -4,7 +4,7 @@ import Testing
 @testable import SampleData
 
 @Suite struct SampleDataTests {
-    private static let folder = URL(filePath: #filePath).appending(path: "../../../deploy/sample-data").standardized
+    private static let folder = URL(filePath: #filePath).appending(path: "../../../../deploy/sample-data").standardized
 
     @Test(arguments: SampleData.files.map(\.name))
     func `the shipped files are made bit for bit`(name: String) throws {

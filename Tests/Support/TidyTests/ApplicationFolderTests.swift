@@ -4,7 +4,7 @@ import Testing
 /// An application is removed by deleting its folder, its entry in Package.swift and its lines in Applications.swift.
 @Suite struct ApplicationFolderTests {
     private static let applications = SourceTree.names(in: "Sources/Agents", endingIn: "").filter {
-        $0 != "ApplicationKit"
+        SourceTree.hasFolder("Sources/Agents/\($0)/Rules")
     }
 
     /// The paths and texts of the Swift files and the files of pages below a folder.
@@ -16,7 +16,7 @@ import Testing
 
     @Test func `only the list of applications names one outside its folder`() throws {
         try #require(!Self.applications.isEmpty)
-        for file in Self.files(in: "Sources") where file.path != "Sources/Stormo/Applications.swift" {
+        for file in Self.files(in: "Sources") where file.path != "Sources/Stormo/Stormo/Applications.swift" {
             let words = file.text.utf8.split { $0 | 0x20 < UInt8(ascii: "a") || $0 | 0x20 > UInt8(ascii: "z") }
             for name in Self.applications where !file.path.hasPrefix("Sources/Agents/\(name)/") {
                 let isNamed = words.contains { $0.starts(with: name.utf8) }
@@ -27,7 +27,7 @@ import Testing
 
     @Test func `the manifest names each application of the program once`() throws {
         let manifest = try #require(SourceTree.text("Package.swift"))
-        let list = try #require(SourceTree.text("Sources/Stormo/Applications.swift"))
+        let list = try #require(SourceTree.text("Sources/Stormo/Stormo/Applications.swift"))
         for name in Self.applications where list.contains("import \(name)\n") {
             let count = manifest.ranges(of: name).count
             #expect(count == 1, "Package.swift names \(name) \(count) times")

@@ -40,7 +40,7 @@ struct ProjectIndex {
     /// Pages also name headers, unit options and fields of the protocol, so literals and the shipped configuration count.
     /// The tests of this checker are left out, because they invent names.
     private static func definesNames(_ file: String) -> Bool {
-        guard !file.hasPrefix("Tests/TidyTests/PageReferencesTests") else { return false }
+        guard !file.hasPrefix("Tests/Support/TidyTests/PageReferencesTests") else { return false }
         return file.hasSuffix(".swift")
             || !file.hasPrefix("Tests/")
                 && [".js", ".py", ".sh", ".service", "/messages.json"].contains(where: file.hasSuffix)

@@ -18,7 +18,7 @@ enum SourceTree {
     /// The project's folder, found from this file.
     static let root: String = {
         var parts = #filePath.split(separator: "/")
-        parts.removeLast(3)
+        parts.removeLast(4)
         return "/" + parts.joined(separator: "/")
     }()
 

@@ -19,7 +19,7 @@ import Testing
             TidyRules.imports(file("package import Wire\nimport DequeModule\n// import NIOCore\n/* import NIOCore */"))
                 .isEmpty)
         #expect(TidyRules.imports(file("import NIOCore", path: "Sources/Node/NodeShell/Thing.swift")).isEmpty)
-        #expect(!TidyRules.imports(file("import Foundation", path: "Sources/Stormo/Thing.swift")).isEmpty)
+        #expect(!TidyRules.imports(file("import Foundation", path: "Sources/Stormo/Stormo/Thing.swift")).isEmpty)
     }
 
     @Test(arguments: ["let x = try! f()", "let x = y as! Z", "fatalError()"])

@@ -12,7 +12,7 @@ import Testing
 
     @Test func `the sources are found`() {
         #expect(Self.sources.count > 50)
-        #expect(Self.tests.contains { $0.path == "Tests/TidyTests/TidyTests.swift" })
+        #expect(Self.tests.contains { $0.path == "Tests/Support/TidyTests/TidyTests.swift" })
     }
 
     @Test func `the core does not know what it must not know`() {
@@ -62,7 +62,7 @@ import Testing
             "Sources/Node/NodeCore", "Sources/Node/NodeStorage", "Sources/Node/CSQLite", "Sources/Node/NodeShell",
             "Sources/Gateway",
             "Sources/Gateway/Web", "Sources/Agents/DroneDispatch/Rules", "Sources/Agents/EnergyGuard/Rules",
-            "Sources/Agents/ApplicationKit", "Sources/Stormo", "proto-spec", "docs/adr", "deploy", "Tests",
+            "Sources/Agents/ApplicationKit", "Sources/Stormo/Stormo", "proto-spec", "docs/adr", "deploy", "Tests",
         ] {
             #expect(SourceTree.hasFolder(room), "\(room)")
         }

@@ -26,7 +26,7 @@ enum Specification {
     }
 
     private static func data(_ name: String) throws -> Data {
-        let root = #filePath.split(separator: "/").dropLast(3).joined(separator: "/")
+        let root = #filePath.split(separator: "/").dropLast(4).joined(separator: "/")
         return try Data(contentsOf: URL(filePath: "/" + root + "/proto-spec/" + name))
     }
 }

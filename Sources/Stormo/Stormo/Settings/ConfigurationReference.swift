@@ -7,7 +7,7 @@ enum ConfigurationReference {
         var lines = [
             "# Configuration",
             "",
-            "<!-- Made by `stormo reference`; `make fix` renews it. Edit the definitions in Sources/Stormo/Settings and Sources/Agents instead. -->",
+            "<!-- Made by `stormo reference`; `make fix` renews it. Edit the definitions in Sources/Stormo/Stormo/Settings and Sources/Agents instead. -->",
             "",
             "A setting is taken from the first of these that gives it:",
             "",

@@ -7,7 +7,7 @@ import WireTransport
 
 /// Hosts of a virtual network with files and an sshd of their own, on which `deploy/hosts/install.sh` installs a cluster.
 final class InstalledHosts: Sendable {
-    static let sources = URL(filePath: #filePath).appending(path: "../../../..").standardized.path
+    static let sources = URL(filePath: #filePath).appending(path: "../../../../..").standardized.path
 
     /// Why this machine gives none; nil when it does.
     static let obstacle: String? = {
@@ -38,7 +38,7 @@ final class InstalledHosts: Sendable {
                 try StormoProcess(
                     "sshd \(index + 1)",
                     command: host.launcher + [
-                        "\(Self.sources)/Tests/ProcessTests/Hosts/host.sh", directory.newPath("host"), "\(keyPath).pub",
+                        "\(Self.sources)/Tests/Process/ProcessTests/Hosts/host.sh", directory.newPath("host"), "\(keyPath).pub",
                     ], log: directory.newPath("sshd.log")))
         }
         self.sshd = sshd
