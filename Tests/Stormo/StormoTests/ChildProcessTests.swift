@@ -10,7 +10,7 @@ import Testing
     private func run(_ script: String, inheriting signals: [Int32] = []) async throws -> (ChildExit, String) {
         let log = "\(FileManager.default.temporaryDirectory.path)/stormo-child-\(UInt64.random(in: 0 ... .max))"
         defer { try? FileManager.default.removeItem(atPath: log) }
-        let lifeline = try LifelinePipe()
+        let lifeline = try ChildPipe()
         let command = ChildCommand(
             executable: "/bin/sh", arguments: ["-c", script], environment: ["GREETING": "hello"], logPath: log,
             inheritedSignals: signals)
@@ -40,7 +40,7 @@ import Testing
 
     @Test func `a program that does not exist is reported at once`() throws {
         let command = ChildCommand(executable: "/nonexistent", arguments: [], environment: [:], logPath: "/dev/null")
-        #expect { try ChildProcess.spawn(command, lifeline: try LifelinePipe()) { _ in } } throws: {
+        #expect { try ChildProcess.spawn(command, lifeline: try ChildPipe()) { _ in } } throws: {
             "\($0)" == "/nonexistent: No such file or directory"
         }
     }

@@ -20,8 +20,8 @@ struct Sendmail: Sendable {
 
     /// Throws ``DeliveryFailure`` or `CancellationError`.
     func send(_ mail: MailMessage) async throws {
-        let input = try Pipe()
-        let output = try Pipe()
+        let input = try openPipe()
+        let output = try openPipe()
         defer { close(output.readEnd) }
         // A pipe holds at least 4,096 bytes and a message has fewer than 2,000, so it is written before the program starts.
         let written = write(input.writeEnd, mail.text, mail.text.utf8.count)
@@ -51,22 +51,11 @@ struct Sendmail: Sendable {
             throw DeliveryFailure(
                 "this host has no sendmail: install one, such as the package msmtp-mta, or set energy.sendmail")
         }
-        var actions = posix_spawn_file_actions_t()
-        posix_spawn_file_actions_init(&actions)
-        defer { posix_spawn_file_actions_destroy(&actions) }
-        for (end, standard) in [(input, STDIN_FILENO), (output, STDOUT_FILENO), (output, STDERR_FILENO)] {
-            posix_spawn_file_actions_adddup2(&actions, end, standard)
-        }
-        var pid = pid_t()
-        let result = ChildProcess.withGroupAttributes(inheriting: []) { attributes in
-            ChildProcess.withCStrings([program] + arguments) { arguments in
-                ChildProcess.withCStrings(environment.map { "\($0.key)=\($0.value)" }) {
-                    posix_spawn(&pid, program, &actions, attributes, arguments, $0)
-                }
-            }
-        }
-        guard result == 0 else { throw DeliveryFailure("\(program) cannot be started: \(Files.text(ofError: result))") }
-        return pid
+        do {
+            return try ChildProcess.start(
+                program, arguments: [program] + arguments, environment: environment.map { "\($0.key)=\($0.value)" },
+                input: input, output: .descriptor(output))
+        } catch { throw DeliveryFailure("\(program) cannot be started: \(error.reason)") }
     }
 
     /// Waits for the program and drains its output. After the timeout or a cancellation, its process group is killed.
@@ -98,16 +87,7 @@ struct Sendmail: Sendable {
         throw DeliveryFailure("sendmail did not end within \(timeoutMs) ms")
     }
 
-    /// A pipe whose ends no child inherits by accident.
-    private struct Pipe {
-        let readEnd: Int32
-        let writeEnd: Int32
-
-        init() throws(DeliveryFailure) {
-            var ends: [Int32] = [-1, -1]
-            guard pipe(&ends) == 0 else { throw DeliveryFailure("no pipe to sendmail: \(Files.text(ofError: errno))") }
-            (readEnd, writeEnd) = (ends[0], ends[1])
-            for end in ends { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }
-        }
+    private func openPipe() throws(DeliveryFailure) -> ChildPipe {
+        do { return try ChildPipe() } catch { throw DeliveryFailure("no pipe to sendmail: \(error.reason)") }
     }
 }

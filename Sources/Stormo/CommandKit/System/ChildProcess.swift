@@ -1,3 +1,5 @@
+package import ClusterAccess
+
 #if canImport(Glibc)
     package import Glibc
 #else
@@ -25,12 +27,51 @@ package enum ChildExit: Hashable, Sendable, CustomStringConvertible {
     }
 }
 
-/// Helpers for `posix_spawn`.
+/// Starts other programs.
 package enum ChildProcess {
-    /// Calls `body` with the attributes of a child that leads a new process group. Signals other than `inherited` get their default effect.
-    package static func withGroupAttributes<Result>(
-        inheriting inherited: [Int32], blocksSignals: Bool = false, _ body: (UnsafePointer<posix_spawnattr_t>) -> Result
-    ) -> Result {
+    /// The program could not be started.
+    package struct StartFailure: Error, CustomStringConvertible {
+        let program: String
+        let errorNumber: Int32
+
+        /// The failure of `program` with an `errno`.
+        package init(program: String, errorNumber: Int32) {
+            self.program = program
+            self.errorNumber = errorNumber
+        }
+
+        /// The cause, in the system's words.
+        package var reason: String { Files.text(ofError: errorNumber) }
+        package var description: String { "cannot run \(program): \(reason)" }
+        /// As in shells: 127 for a program that does not exist, otherwise 126.
+        package var exitCode: Int32 { errorNumber == ENOENT ? 127 : 126 }
+    }
+
+    /// Where a child's standard output and standard error go.
+    package enum Output {
+        case inherited
+        case descriptor(Int32)
+        case appended(path: String)
+    }
+
+    /// Starts the leader of a new process group. Signals other than `inherited` get their default effect.
+    /// - Parameter input: the child's standard input; nil for that of this process.
+    package static func start(
+        _ program: String, searchesPath: Bool = false, arguments: [String], environment: [String], input: Int32?,
+        output: Output, inheriting inherited: [Int32] = [], blocksSignals: Bool = false
+    ) throws(StartFailure) -> pid_t {
+        var actions = posix_spawn_file_actions_t()
+        posix_spawn_file_actions_init(&actions)
+        defer { posix_spawn_file_actions_destroy(&actions) }
+        if let input { posix_spawn_file_actions_adddup2(&actions, input, STDIN_FILENO) }
+        for standard in [STDOUT_FILENO, STDERR_FILENO] {
+            switch output {
+            case .inherited: break
+            case .descriptor(let descriptor): posix_spawn_file_actions_adddup2(&actions, descriptor, standard)
+            case .appended(let path):
+                posix_spawn_file_actions_addopen(&actions, standard, path, O_WRONLY | O_CREAT | O_APPEND, 0o644)
+            }
+        }
         var attributes = posix_spawnattr_t()
         posix_spawnattr_init(&attributes)
         defer { posix_spawnattr_destroy(&attributes) }
@@ -44,15 +85,32 @@ package enum ChildProcess {
         posix_spawnattr_setpgroup(&attributes, 0)
         posix_spawnattr_setflags(
             &attributes, Int16(POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK))
-        return body(&attributes)
-    }
 
-    /// Calls `body` with a null-terminated array of C strings.
-    package static func withCStrings<Result>(
-        _ texts: [String], _ body: ([UnsafeMutablePointer<CChar>?]) -> Result
-    ) -> Result {
-        let pointers = texts.map { strdup($0) }
-        defer { for case let pointer? in pointers { free(pointer) } }
-        return body(pointers + [nil])
+        let arguments = arguments.map { strdup($0) } + [nil]
+        let environment = environment.map { strdup($0) } + [nil]
+        defer { for case let text? in arguments + environment { free(text) } }
+        var pid = pid_t()
+        let result =
+            searchesPath
+            ? posix_spawnp(&pid, program, &actions, &attributes, arguments, environment)
+            : posix_spawn(&pid, program, &actions, &attributes, arguments, environment)
+        guard result == 0 else { throw StartFailure(program: program, errorNumber: result) }
+        return pid
+    }
+}
+
+/// A pipe whose ends are closed in every child, apart from those that a child is given.
+package struct ChildPipe: Sendable {
+    /// The descriptor to read from.
+    package let readEnd: Int32
+    /// The descriptor to write to.
+    package let writeEnd: Int32
+
+    /// Opens the pipe.
+    package init() throws(FileError) {
+        var ends: [Int32] = [0, 0]
+        guard pipe(&ends) == 0 else { throw .system("pipe") }
+        for end in ends { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }
+        (readEnd, writeEnd) = (ends[0], ends[1])
     }
 }

@@ -13,16 +13,6 @@ import WireTransport
 /// The command leads a process group of its own. A ``CommandGuard`` process kills that group at the deadline, and stops it when this
 /// process dies, so the command does not outlive the lease even if this process is killed or suspended.
 final class GuardedCommand: Sendable {
-    /// The command could not be started.
-    struct StartFailure: Error, CustomStringConvertible {
-        let program: String
-        let errorNumber: Int32
-
-        var description: String { "cannot run \(program): \(Files.text(ofError: errorNumber))" }
-        /// As in shells: 127 for a program that does not exist, otherwise 126.
-        var exitCode: Int32 { errorNumber == ENOENT ? 127 : 126 }
-    }
-
     /// Serializes starts. A pipe is inheritable for a moment, and a guard whose pipe leaked would not notice the end of this process.
     private static let starting = Mutex(())
 
@@ -50,23 +40,27 @@ final class GuardedCommand: Sendable {
         _ arguments: [String], variables: [String: String], input: [UInt8]? = nil, deadlineMs: UInt64?
     ) throws -> GuardedCommand {
         try starting.withLock { _ in
-            let inputPipe = try input.map { _ in try LifelinePipe() }
+            let inputPipe = try input.map { _ in try ChildPipe() }
             defer { if let inputPipe { close(inputPipe.readEnd) } }
             if let input, let inputPipe { try feed(input, to: inputPipe.writeEnd) }
-            let pipe = try LifelinePipe()
+            let pipe = try ChildPipe()
             defer { close(pipe.readEnd) }
             var guardID: pid_t?
             do {
-                let watcher = try spawn(
-                    "/proc/self/exe", [CommandGuard.name], environment(adding: [:]), input: pipe.readEnd, isGuard: true)
+                // A guard has every signal blocked, and does not hold this process's output open.
+                let watcher = try ChildProcess.start(
+                    "/proc/self/exe", arguments: [CommandGuard.name], environment: environment(adding: [:]),
+                    input: pipe.readEnd, output: .appended(path: "/dev/null"), inheriting: EndingSignals.ignored,
+                    blocksSignals: true)
                 guardID = watcher
-                let group = try spawn(
-                    arguments[0], arguments, environment(adding: variables), input: inputPipe?.readEnd, isGuard: false)
+                let group = try ChildProcess.start(
+                    arguments[0], searchesPath: true, arguments: arguments, environment: environment(adding: variables),
+                    input: inputPipe?.readEnd, output: .inherited, inheriting: EndingSignals.ignored)
                 let command = GuardedCommand(group: group, guardPipe: pipe.writeEnd)
                 command.setDeadline(deadlineMs ?? .max)
                 guard DetachedThread.start({ command.reap(guardID: watcher) }) else {
                     kill(-group, SIGKILL)
-                    throw StartFailure(program: arguments[0], errorNumber: EAGAIN)
+                    throw ChildProcess.StartFailure(program: arguments[0], errorNumber: EAGAIN)
                 }
                 return command
             } catch {
@@ -159,30 +153,6 @@ final class GuardedCommand: Sendable {
         }
         return entries.filter { entry in !replaced.contains { entry.hasPrefix($0) } }
             + variables.map { "\($0.key)=\($0.value)" }.sorted()
-    }
-
-    /// Starts the leader of a new process group. A guard has every signal blocked, and does not hold this process's output open.
-    private static func spawn(
-        _ program: String, _ arguments: [String], _ environment: [String], input: Int32?, isGuard: Bool
-    ) throws(StartFailure) -> pid_t {
-        var actions = posix_spawn_file_actions_t()
-        posix_spawn_file_actions_init(&actions)
-        defer { posix_spawn_file_actions_destroy(&actions) }
-        if let input { posix_spawn_file_actions_adddup2(&actions, input, STDIN_FILENO) }
-        for output in isGuard ? [STDOUT_FILENO, STDERR_FILENO] : [] {
-            posix_spawn_file_actions_addopen(&actions, output, "/dev/null", O_WRONLY, 0)
-        }
-        var pid = pid_t()
-        let result = ChildProcess.withGroupAttributes(inheriting: EndingSignals.ignored, blocksSignals: isGuard) {
-            attributes in
-            ChildProcess.withCStrings(arguments) { arguments in
-                ChildProcess.withCStrings(environment) {
-                    posix_spawnp(&pid, program, &actions, attributes, arguments, $0)
-                }
-            }
-        }
-        guard result == 0 else { throw StartFailure(program: program, errorNumber: result) }
-        return pid
     }
 }
 

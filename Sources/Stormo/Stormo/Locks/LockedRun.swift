@@ -75,7 +75,7 @@ struct LockedRun: Sendable {
             }
         } catch {
             Console.error("stormo: \(error)")
-            return (error as? GuardedCommand.StartFailure)?.exitCode ?? CommandExit.failure
+            return (error as? ChildProcess.StartFailure)?.exitCode ?? CommandExit.failure
         }
     }
 

@@ -47,7 +47,7 @@ struct QueueWorkCommand: AsyncParsableCommand {
                 return worker.tally
             }
             format.print(tally, lines: [])
-        } catch let failure as GuardedCommand.StartFailure {
+        } catch let failure as ChildProcess.StartFailure {
             Console.error("stormo: \(failure)")
             throw ExitCode(failure.exitCode)
         }

@@ -20,44 +20,20 @@ struct ChildCommand: Sendable, Hashable {
     var inheritedSignals: [Int32] = []
 }
 
-/// The reading end of a pipe whose other end lives as long as this process: the standard input of all children.
-struct LifelinePipe: Sendable {
-    /// What children get.
-    let readEnd: Int32
-    /// Held, never written.
-    let writeEnd: Int32
-
-    /// Opens the pipe. Both ends are closed in children, apart from what they are given.
-    init() throws(FileError) {
-        var ends: [Int32] = [0, 0]
-        guard pipe(&ends) == 0 else { throw .system("pipe") }
-        for end in ends { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }
-        readEnd = ends[0]
-        writeEnd = ends[1]
-    }
-}
-
 extension ChildProcess {
     /// Starts a child in a process group of its own, so that Ctrl-C at the terminal reaches the supervisor alone, which
     /// then stops its children in order. `onExit` is called once, on a thread of its own.
+    /// - Parameter lifeline: the standard input of all children. Its other end is never written, and closes with this process.
     static func spawn(
-        _ command: ChildCommand, lifeline: LifelinePipe, onExit: @escaping @Sendable (ChildExit) -> Void
+        _ command: ChildCommand, lifeline: ChildPipe, onExit: @escaping @Sendable (ChildExit) -> Void
     ) throws(FileError) -> pid_t {
-        var actions = posix_spawn_file_actions_t()
-        posix_spawn_file_actions_init(&actions)
-        defer { posix_spawn_file_actions_destroy(&actions) }
-        posix_spawn_file_actions_adddup2(&actions, lifeline.readEnd, STDIN_FILENO)
-        posix_spawn_file_actions_addopen(&actions, STDOUT_FILENO, command.logPath, O_WRONLY | O_CREAT | O_APPEND, 0o644)
-        posix_spawn_file_actions_adddup2(&actions, STDOUT_FILENO, STDERR_FILENO)
-        var pid = pid_t()
-        let variables = command.environment.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value)" }
-        let result = withGroupAttributes(inheriting: command.inheritedSignals) { attributes in
-            withCStrings(["stormo"] + command.arguments) { arguments in
-                withCStrings(variables) { posix_spawn(&pid, command.executable, &actions, attributes, arguments, $0) }
-            }
-        }
-        guard result == 0 else { throw FileError(path: command.executable, reason: Files.text(ofError: result)) }
-        let child = pid
+        let child: pid_t
+        do {
+            child = try start(
+                command.executable, arguments: ["stormo"] + command.arguments,
+                environment: command.environment.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value)" },
+                input: lifeline.readEnd, output: .appended(path: command.logPath), inheriting: command.inheritedSignals)
+        } catch { throw FileError(path: command.executable, reason: error.reason) }
         let isWatched = DetachedThread.start {
             var status: Int32 = 0
             while waitpid(child, &status, 0) < 0 {

@@ -31,7 +31,7 @@ final class Supervisor: Sendable {
     private let environment: [String: String]
     private let client: StormoClient
     private let administrator: FirstAdministrator?
-    private let lifeline: LifelinePipe
+    private let lifeline: ChildPipe
     private let executable = ChildProcess.ownExecutable()
 
     /// A supervisor of a plan's children, which all get `environment`. `client` watches the cluster, and makes `administrator` in it.
@@ -44,7 +44,7 @@ final class Supervisor: Sendable {
         self.environment = environment
         self.client = client
         self.administrator = administrator
-        lifeline = try LifelinePipe()
+        lifeline = try ChildPipe()
     }
 
     /// Runs until somebody asks it to stop and all children are gone. The result is the exit code.

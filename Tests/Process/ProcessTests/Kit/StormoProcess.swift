@@ -19,7 +19,7 @@ final class StormoProcess: Sendable {
         let exit = Mutex<ChildExit?>(nil)
     }
 
-    private static let lifeline = Result { () throws(FileError) in try LifelinePipe() }
+    private static let lifeline = Result { () throws(FileError) in try ChildPipe() }
 
     /// The program under test: `STORMO_BINARY`, or the one built beside the tests.
     static let binary: String = {
