@@ -4,6 +4,9 @@ package import Wire
 
 /// What `If-Match` and `If-None-Match` ask of a write.
 package enum WriteCondition: Sendable, Hashable {
+    /// How a write fails. The compiler does not count a typed `throws` as a use of an import.
+    package typealias Failure = ClientError
+
     /// Nothing.
     case none
     /// There must be no value (`If-None-Match: *`).
@@ -39,7 +42,7 @@ package enum WriteCondition: Sendable, Hashable {
 
     /// Makes a write under this condition; 412 with the present version when it does not hold.
     package func apply(
-        to key: Key, _ gateway: GatewayContext, _ write: (Condition) async throws(ClientError) -> WriteAnswer
+        to key: Key, _ gateway: GatewayContext, _ write: (Condition) async throws(Failure) -> WriteAnswer
     ) async throws -> WriteAnswer {
         switch self {
         case .none: return try await write(.none)

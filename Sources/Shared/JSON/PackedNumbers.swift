@@ -6,6 +6,9 @@ package struct PackedNumbers<Number: BinaryFloatingPoint & BitwiseCopyable & Sen
     /// The numbers. Those that were read may be infinite or no numbers.
     package let values: [Number]
 
+    /// Their bytes.
+    @inlinable package var bytes: Data { values.withUnsafeBytes { Data($0) } }
+
     /// Packs numbers.
     package init(_ values: [Number]) { self.values = values }
 }
@@ -16,7 +19,7 @@ extension PackedNumbers: Codable {
     @inlinable
     package func encode(to encoder: any Encoder) throws {
         var container = encoder.singleValueContainer()
-        try container.encode(values.withUnsafeBytes { Data($0) })
+        try container.encode(bytes)
     }
 
     /// Reads the text; one that is not of whole numbers is refused.

@@ -5,6 +5,9 @@ package import WireTransport
 
 /// Replaces a process's credentials when their files change, so that certificates and secrets are renewed without a restart.
 package struct CredentialRenewal: Sendable {
+    /// How reading fails. The compiler does not count a typed `throws` as a use of an import.
+    package typealias Failure = ConfigurationError
+
     /// How often the files are looked at.
     static let interval: Duration = .seconds(5)
 
@@ -15,7 +18,7 @@ package struct CredentialRenewal: Sendable {
     /// Renews `credentials` by what `read` gives.
     package init(
         _ credentials: Credentials, logger: Logger,
-        read: @escaping @Sendable () async throws(ConfigurationError) -> Credentials.Contents?
+        read: @escaping @Sendable () async throws(Failure) -> Credentials.Contents?
     ) {
         self.credentials = credentials
         self.logger = logger

@@ -1,9 +1,9 @@
 import FoundationEssentials
 
 #if canImport(Glibc)
-    package import Glibc
+    import Glibc
 #else
-    package import Musl
+    import Musl
 #endif
 
 /// A file operation that failed.
@@ -79,7 +79,7 @@ package enum Files {
     }
 
     /// Replaces a file by its new content in one step: a reader sees the old or the new one, never a part.
-    package static func replace(_ path: String, with bytes: [UInt8], mode: mode_t = 0o644) throws(FileError) {
+    package static func replace(_ path: String, with bytes: [UInt8], mode: UInt32 = 0o644) throws(FileError) {
         let fresh = "\(path).new"
         let descriptor = open(fresh, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode)
         guard descriptor >= 0 else { throw .system(fresh) }
@@ -110,7 +110,7 @@ package enum Files {
     }
 
     /// Makes a file that does not exist yet. False when it does.
-    package static func create(_ path: String, with bytes: [UInt8], mode: mode_t) throws(FileError) -> Bool {
+    package static func create(_ path: String, with bytes: [UInt8], mode: UInt32) throws(FileError) -> Bool {
         let descriptor = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode)
         if descriptor < 0, errno == EEXIST { return false }
         guard descriptor >= 0 else { throw .system(path) }
