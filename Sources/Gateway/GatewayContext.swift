@@ -2,7 +2,7 @@ package import Logging
 package import StormoClient
 
 /// What a gateway offers to the applications on it.
-package struct GatewayContext: Sendable {
+package final class GatewayContext: Sendable {
     /// How it is configured.
     package let configuration: GatewayConfiguration
     /// The cluster. The client must be running; it is the caller's.
