@@ -2,7 +2,7 @@
 
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help up deb http-clients release static-libraries cxx-headers sample-data tests test test-long test-upgrade sim sim-mutants \
+.PHONY: help up deb http-clients release static-libraries cxx-headers sample-data tests test test-long test-slow test-processes test-upgrade sim sim-mutants \
   sim-mutants-recorded stormo-sim-with-mutants sim-long bench measure verify fix packages swift lint test-packages test-tools
 
 # Flags for `stormo up`, as in: make up ARGS="--http 9000 --apps fleet"
@@ -32,7 +32,12 @@ STATIC := $(CURDIR)/.build/static-libraries
 # Line tables serve backtraces and profiles, and compile faster than full debug information.
 OPTIMISED := -c release -Xswiftc -gline-tables-only -Xcc -gline-tables-only
 CXX_HEADERS := $(shell realpath -m .build)/cxx-headers
-BUILD := PKG_CONFIG_PATH=$(STATIC) swift build $(OPTIMISED) -Xcxx -gline-tables-only -Xcxx -include-pch -Xcxx $(CXX_HEADERS).pch
+# The compilers spend a tenth of their time in the C library's allocator, so they get jemalloc, with huge pages.
+COMPILE := LD_PRELOAD=$$(compgen -G /usr/lib/$$(uname -m)-linux-gnu/libjemalloc.so.2) MALLOC_CONF=thp:always,metadata_thp:always,dirty_decay_ms:-1 \
+  swift build $(OPTIMISED)
+BUILD := PKG_CONFIG_PATH=$(STATIC) $(COMPILE) -Xcxx -gline-tables-only -Xcxx -include-pch -Xcxx $(CXX_HEADERS).pch
+# Package.swift reads it. Every target sets it, so that the program and its tests share one build.
+export STORMO_TESTABLE := 1
 # Tests are compiled with what users run, and once: a second build with other options would take as long again.
 TEST := Tests/run swift test -c release --skip-build
 # Suites without connections, processes and waiting.
@@ -44,8 +49,12 @@ RECORDED := Tests/Simulation/SimulationTests/Fixtures/mutants.csv
 CORE := Sources/Wire/Wire Sources/Wire/QueueCore Sources/Node/Membership Sources/Node/NodeCore Tests/Simulation/Simulation
 CAUGHT := .build/mutants-caught
 
-# Suites that start whole clusters, break them, and open pages.
+# Suites that start whole clusters, break them, and open pages. `make test-slow` runs those that CONTRIBUTING.md names as slow, and
+# `make test-long` the others.
 PROCESSES := '^ProcessTests\.'
+SLOW := InstallationTests|BigHostInstallationTests|InventoryTests|NetworkFaultTests|SwiftPackageTests
+# The suites of `make test-processes`, as a regular expression.
+SUITES ?= $(PROCESSES)
 # With 1, `make test-long` runs every suite alone.
 LANES ?= 2
 
@@ -62,6 +71,7 @@ help:
 	@echo "make deb     make a Debian package of the release build, in .build"
 	@echo "make test    build and run the tests of everything that runs within one process"
 	@echo "make test-long  test real clusters, faults and pages with the release build; STORMO_LONG=1 adds many more rounds"
+	@echo "make test-slow  the slowest of such tests, which test-long leaves out; make test-processes runs both"
 	@echo "make test-tools  install the browser, servers and HTTP clients that test-long uses"
 	@echo "make test-upgrade FROM=COMMIT  upgrade a cluster from an earlier commit (or a program: EARLIER=PATH) under load"
 	@echo "make sim     run the core through SEEDS random histories of faults, checked for linearizability and lost records"
@@ -87,13 +97,13 @@ release: packages static-libraries
 	$(BUILD) --product stormo
 
 # BoringSSL's 283 files would spend a third of their compile time parsing these headers. Swift's own clang must precompile them,
-# with the options that it later compiles with.
+# with the options that it later compiles with. Without timestamps, a system update that reinstalls them does not fail a running build.
 cxx-headers: packages
 	@mkdir -p .build
 	@[ -e $(CXX_HEADERS).h ] || printf '#include <%s>\n' algorithm array atomic functional iterator limits memory optional \
 	  string_view tuple utility variant > $(CXX_HEADERS).h
 	@"$$(swift -print-target-info | sed -n 's/.*"runtimeResourcePath": "\(.*\)".*/\1/p')/../../bin/clang" -x c++-header -std=c++17 \
-	  -O2 -fPIC -fblocks -fpch-instantiate-templates $(CXX_HEADERS).h -o $(CXX_HEADERS).pch
+	  -O2 -fPIC -fblocks -fpch-instantiate-templates -Xclang -fno-pch-timestamp $(CXX_HEADERS).h -o $(CXX_HEADERS).pch
 
 # jemalloc goes in as an object: Swift hides the symbols of archives, and the C library must find the same malloc as the program.
 static-libraries: packages cxx-headers
@@ -140,10 +150,16 @@ else
 	STORMO_BINARY=$(CURDIR)/$(RELEASE) STORMO_EARLIER_BINARY=$(EARLIER) $(TEST) --no-parallel --filter '^ProcessTests\..*UpgradeTests'
 endif
 
+test-long:
+	$(MAKE) test-processes SUITES="'^(?!.*[./]($(SLOW))/)ProcessTests\.'"
+
+test-slow:
+	$(MAKE) test-processes SUITES="'^ProcessTests\..*[./]($(SLOW))/'"
+
 # These start the program that users run: the release build. The first build of the outside package can take longer than a test may.
-test-long: tests
-	! grep -Eq $(PROCESSES) <<< ProcessTests.SwiftPackageTests/ || Tests/Process/SwiftClient/build.py
-	STORMO_BINARY=$(CURDIR)/$(RELEASE) Tests/run-lanes --lanes $(LANES) .build/release/stormoPackageTests.xctest $(PROCESSES)
+test-processes: tests
+	! grep -Pq $(SUITES) <<< ProcessTests.ProcessTests/SwiftPackageTests/ || Tests/Process/SwiftClient/build.py
+	STORMO_BINARY=$(CURDIR)/$(RELEASE) Tests/run-lanes --lanes $(LANES) .build/release/stormoPackageTests.xctest $(SUITES)
 
 test-tools: test-packages
 	@.ci/packages $(TOOL_PACKAGES)
@@ -174,7 +190,7 @@ sim-mutants-recorded: swift
 	$(MAKE) stormo-sim-with-mutants && $(MUTANTS) --recorded $(RECORDED) && echo "$$sum" > $(CAUGHT)
 
 stormo-sim-with-mutants: packages
-	env -u SWIFTPM_BUILD_DIR swift build $(OPTIMISED) --scratch-path .build/mutants -Xswiftc -DMUTANTS --product stormo-sim
+	unset SWIFTPM_BUILD_DIR; $(COMPILE) --scratch-path .build/mutants -Xswiftc -DMUTANTS --product stormo-sim
 
 sim-long: packages
 	$(MAKE) sim SEEDS=100000

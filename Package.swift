@@ -2,23 +2,30 @@
 import PackageDescription
 
 /// The one settings block: every target of the package is compiled under the same rules.
-let settings: [SwiftSetting] = [
+let features: [SwiftSetting] = [
     .enableUpcomingFeature("ExistentialAny"),
     .enableUpcomingFeature("MemberImportVisibility"),
     .enableUpcomingFeature("InternalImportsByDefault"),
-    // Tests look into the modules that users run, so that one optimised build serves both.
-    .unsafeFlags(["-enable-testing"], .when(configuration: .release)),
 ]
 
-/// Tests are compiled once and run once: what they test is optimised, they are not.
-let testSettings = settings + [.unsafeFlags(["-Onone"], .when(configuration: .release))]
+/// Tests look into the modules that users run, so that one optimised build serves both. Only the Makefile asks for it: packages
+/// that depend on the client get none of these flags.
+let testable: [SwiftSetting] =
+    Context.environment["STORMO_TESTABLE"] == nil
+    ? [] : [.unsafeFlags(["-enable-testing"], .when(configuration: .release))]
+let settings = features + testable
+
+/// For tests, and for code that only parses flags, composes the program or prints a report: it compiles in a fifth of the time.
+/// Whatever moves data stays optimised.
+let unoptimised = settings + [.unsafeFlags(["-Onone"], .when(configuration: .release))]
 
 /// What users run needs no Swift on its host. Only the linker is told, so that tests, which cannot be linked like this, share
-/// everything compiled. Foundation's archives name no others that they need.
+/// everything compiled. Foundation's archives name no others that they need. Unlike gold, lld does not warn of their `mktemp`.
 let selfContained: [LinkerSetting] = [
     .unsafeFlags(
         [
-            "-static-stdlib", "-l_FoundationICU", "-l_FoundationCShims", "-l_FoundationCollections", "-lCoreFoundation",
+            "-use-ld=lld", "-static-stdlib", "-l_FoundationICU", "-l_FoundationCShims", "-l_FoundationCollections",
+            "-lCoreFoundation",
             "-lFoundationEssentials", "-l_FoundationICU", "-lswiftSynchronization",
         ], .when(platforms: [.linux], configuration: .release))
 ]
@@ -34,7 +41,13 @@ let lifecycle = Target.Dependency.product(name: "ServiceLifecycle", package: "sw
 let httpTypes = Target.Dependency.product(name: "HTTPTypes", package: "swift-http-types")
 let nioSSL = Target.Dependency.product(name: "NIOSSL", package: "swift-nio-ssl")
 let arguments = Target.Dependency.product(name: "ArgumentParser", package: "swift-argument-parser")
+let histogram = Target.Dependency.product(name: "Histogram", package: "hdrhistogram-swift")
 let yams = Target.Dependency.product(name: "Yams", package: "Yams")
+
+/// What every module of commands uses.
+let ofCommands: [Target.Dependency] = [
+    "CommandKit", "Settings", "JSON", "Wire", "WireTransport", "StormoClient", arguments, logging,
+]
 
 /// A target of production code.
 func library(
@@ -83,7 +96,7 @@ func targets(of application: Application) -> [Target] {
 /// A target of tests, named like the last folder of its path.
 func tests(
     _ path: String, _ dependencies: [Target.Dependency], exclude: [String] = [], resources: [Resource]? = nil,
-    settings: [SwiftSetting] = testSettings
+    settings: [SwiftSetting] = unoptimised
 ) -> Target {
     .testTarget(
         name: String(path.drop { $0 != "/" }.dropFirst()), dependencies: dependencies, path: "Tests/\(path)",
@@ -96,7 +109,8 @@ let package = Package(
     products: [
         .executable(name: "stormo", targets: ["StormoProgram"]),
         .executable(name: "stormo-sim", targets: ["stormo-sim"]),
-        .library(name: "StormoClient", targets: ["StormoClient"]),
+        // The client does not use `Membership`, but programs of earlier releases could import it.
+        .library(name: "StormoClient", targets: ["StormoClient", "Membership"]),
     ],
     dependencies: [
         .package(url: "https://github.com/apple/swift-nio.git", from: "2.101.0"),
@@ -126,7 +140,7 @@ let package = Package(
         library(
             "StormoClient", "Wire/StormoClient",
             [
-                "Wire", "WireTransport", "ClusterAccess", "Settings", "Membership", "QueueCore", nioCore, nioPosix,
+                "Wire", "WireTransport", "ClusterAccess", "Settings", "QueueCore", nioCore, nioPosix,
                 logging, deque,
             ]),
 
@@ -164,7 +178,7 @@ let package = Package(
         library("Telemetry", "Shared/Telemetry", ["Wire"]),
 
         // Diagnosis: what is wrong with a cluster, for commands and pages.
-        library("Diagnosis", "Shared/Diagnosis", ["Wire", "StormoClient", "Settings"]),
+        library("Diagnosis", "Shared/Diagnosis", ["Wire", "StormoClient", "Settings"], settings: unoptimised),
 
         // Gateway: the cluster as HTTP. It knows no application.
         library(
@@ -193,20 +207,19 @@ let package = Package(
             ]),
         .systemLibrary(name: "CMosquitto", path: "Sources/Agents/CMosquitto", providers: [.apt(["libmosquitto-dev"])]),
 
-        // The command: arguments, configuration, composition. The program is its main function.
-        .target(
-            name: "Stormo",
-            dependencies: applicationModules + [
-                "JSON", "Wire", "Certificates", "WireTransport", "WireProbe", "StormoClient", "Membership", "NodeShell",
-                "NodeCore",
-                "NodeStorage", "Gateway", "Telemetry", "Diagnosis", "Settings", "ApplicationKit", "CommandKit",
-                arguments,
-                logging, lifecycle,
-                nioCore, nioPosix,
-                .product(name: "Histogram", package: "hdrhistogram-swift"),
-            ],
-            path: "Sources/Stormo/Stormo",
-            swiftSettings: settings),
+        // The commands that name no application. They compile beside the gateway and the applications.
+        library("Commands", "Stormo/Commands", ofCommands + ["Diagnosis", "NodeCore", "Telemetry", "WireProbe"]),
+        library(
+            "Backup", "Stormo/Backup", ofCommands + ["Diagnosis", "Telemetry", "Gateway", "NodeCore", "NodeStorage"]),
+        library("Bench", "Stormo/Bench", ofCommands + [histogram]),
+
+        // Stormo: configuration and composition of all processes. The program is its main function.
+        library(
+            "Stormo", "Stormo/Stormo",
+            applicationModules + ofCommands + [
+                "Commands", "Backup", "Bench", "Certificates", "Membership", "NodeShell", "NodeCore", "NodeStorage",
+                "Gateway", "Telemetry", "Diagnosis", "ApplicationKit", lifecycle,
+            ], settings: unoptimised),
         .systemLibrary(
             name: "CJemalloc", path: "Sources/Stormo/CJemalloc", pkgConfig: "jemalloc",
             providers: [.apt(["libjemalloc-dev"])]),
@@ -276,12 +289,13 @@ let package = Package(
                 "NodeCore",
                 "NodeStorage", "NodeShell",
                 "Gateway", "Diagnosis", "Settings", "ApplicationKit", "CommandKit", arguments, logging,
-                .product(name: "Histogram", package: "hdrhistogram-swift"),
+                "Commands", "Backup", "Bench", histogram,
             ]),
         tests(
             "Process/ProcessTests",
             applicationModules + [
-                "Stormo", "CommandKit", "StormoClient", "Simulation", "Settings", "Telemetry", "Wire", "Certificates",
+                "Stormo", "Commands", "Backup", "Bench", "CommandKit", "StormoClient", "Simulation", "Settings",
+                "Telemetry", "Wire", "Certificates",
                 "WireTransport",
                 "RealData",
                 nioCore, nioPosix, logging,

@@ -1,3 +1,6 @@
+import Settings
+import StormoClient
+
 /// The exit codes of commands.
 package enum CommandExit {
     /// The command failed.
@@ -10,4 +13,20 @@ package enum CommandExit {
     package static let usage: Int32 = 64
     /// The configuration is wrong (EX_CONFIG of sysexits.h).
     package static let configuration: Int32 = 78
+
+    /// An error as one line.
+    package static func line(of error: any Error) -> String {
+        var text = "\(error)"
+        if (error as? ClientError)?.isOutcomeUnknown == true {
+            text += "\nit may have been done, now or later, or never: look before you repeat it"
+        }
+        return text.split(whereSeparator: \.isNewline).map { Text.trimmed($0) }.filter { !$0.isEmpty }.joined(
+            separator: "; ")
+    }
+}
+
+/// An error that knows with which code it ends a command.
+package protocol ExitingError: Error {
+    /// One of ``CommandExit``.
+    var exitCode: Int32 { get }
 }

@@ -1,6 +1,8 @@
 import ArgumentParser
+import Backup
 import Certificates
 import CommandKit
+import Commands
 import NodeShell
 import Settings
 import StormoClient
@@ -48,16 +50,20 @@ struct StormoCommand: AsyncParsableCommand {
             Exit codes: 0 done, 1 failed, 2 done in part, 3 outcome unknown (it may have been done, or not: look before \
             you repeat it), 64 wrong arguments, 78 wrong configuration, 130 interrupted.
             """,
-        version: Version.text,
-        subcommands: [
-            UpCommand.self, NodeCommand.self, GatewayCommand.self, AgentCommand.self, StatusCommand.self,
-            KeyCommand.self, TopicCommand.self, GroupCommand.self, QueueCommand.self, RingCommand.self,
-            MemberCommand.self, RepairCommand.self, LockCommand.self,
-        ] + Applications.commands + [
-            BackupCommand.self, UserCommand.self, TokenCommand.self, CertCommand.self,
-            DoctorCommand.self, DebugCommand.self, WireCommand.self, TraceCommand.self, BenchCommand.self,
-            ContextCommand.self, ConfigCommand.self, ReferenceCommand.self, AttachedPagesCommand.self,
-        ])
+        version: ProgramVersion.text,
+        subcommands: subcommands)
+
+    /// In the order of `stormo --help`.
+    private static var subcommands: [any ParsableCommand.Type] {
+        var all: [any ParsableCommand.Type] = [UpCommand.self, NodeCommand.self, GatewayCommand.self, AgentCommand.self]
+        all += ClientCommands.everyday + Applications.commands
+        all += [BackupCommand.self, UserCommand.self, TokenCommand.self, CertCommand.self]
+        all += ClientCommands.diagnostic
+        all += [
+            BenchCommand.self, ContextCommand.self, ConfigCommand.self, ReferenceCommand.self, AttachedPagesCommand.self,
+        ]
+        return all
+    }
 
     /// Runs the command and ends the process: whatever goes wrong is one line on standard error and an exit code.
     static func main() async {
@@ -140,8 +146,8 @@ enum CommandArguments {
 extension CommandExit {
     /// The exit code of an error.
     static func code(of error: any Error) -> Int32 {
-        if error is PublishFailure || (error as? ClientError)?.isOutcomeUnknown == true { return unknown }
-        if let failure = error as? ImportFailed, failure.isPartial { return partial }
+        if let error = error as? any ExitingError { return error.exitCode }
+        if (error as? ClientError)?.isOutcomeUnknown == true { return unknown }
         if case .refused(let code, _)? = error as? ClientError, code.isPermanent { return configuration }
         if (error as? NodeError)?.needsOtherVersion == true { return configuration }
         return error is ConfigurationError || error is CertificateProblem ? configuration : failure
@@ -153,19 +159,4 @@ extension CommandExit {
         return
             "; 'stormo status' names the nodes that are down. If a majority is lost for good, see 'stormo backup salvage --help'"
     }
-
-    /// An error as one line.
-    static func line(of error: any Error) -> String {
-        var text = "\(error)"
-        if (error as? ClientError)?.isOutcomeUnknown == true {
-            text += "\nit may have been done, now or later, or never: look before you repeat it"
-        }
-        return text.split(whereSeparator: \.isNewline).map { Text.trimmed($0) }.filter { !$0.isEmpty }.joined(
-            separator: "; ")
-    }
-}
-
-/// The version of this program.
-enum Version {
-    static let text = ProgramVersion.text
 }

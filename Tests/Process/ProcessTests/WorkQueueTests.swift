@@ -3,6 +3,7 @@ import StormoClient
 import Testing
 import Wire
 
+@testable import Bench
 @testable import Stormo
 
 extension ProcessTests {

@@ -2,6 +2,7 @@ import Foundation
 import Testing
 import Wire
 
+@testable import Backup
 @testable import CommandKit
 @testable import Stormo
 

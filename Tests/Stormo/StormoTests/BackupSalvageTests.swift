@@ -3,6 +3,7 @@ import NodeCore
 import Testing
 import Wire
 
+@testable import Backup
 @testable import CommandKit
 @testable import NodeStorage
 @testable import Stormo

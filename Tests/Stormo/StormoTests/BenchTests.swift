@@ -3,6 +3,7 @@ import Histogram
 import Testing
 import Wire
 
+@testable import Bench
 @testable import CommandKit
 @testable import Stormo
 

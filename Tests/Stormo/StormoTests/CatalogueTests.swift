@@ -3,6 +3,7 @@ import FoundationEssentials
 import Settings
 import Testing
 
+@testable import Bench
 @testable import CommandKit
 @testable import Stormo
 
@@ -11,7 +12,7 @@ import Testing
         [
             ("up", UpCommand.Scope.definitions), ("node", NodeCommand.Scope.definitions),
             ("gateway", GatewayCommand.Scope.definitions), ("status", ClientScope.definitions),
-            ("kv", ClientScope.definitions), ("bench", BenchCommand.Scope.definitions),
+            ("kv", ClientScope.definitions), ("bench", BenchScope.definitions),
         ] + Applications.agents.map { (agent: any Agent.Type) in scope(of: agent) }
 
     private static func scope<Kind: Agent>(of agent: Kind.Type) -> (String, [SettingDefinition]) {

@@ -3,6 +3,7 @@ import StormoClient
 import Testing
 import Wire
 
+@testable import Commands
 @testable import Stormo
 
 /// What `status`, `doctor` and `drain` make of hosts with several nodes.

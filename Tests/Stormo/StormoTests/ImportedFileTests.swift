@@ -3,6 +3,7 @@ import Synchronization
 import Testing
 import Wire
 
+@testable import Commands
 @testable import Stormo
 
 /// Files for `kv import` and `topic publish` as other programs and editors write them.

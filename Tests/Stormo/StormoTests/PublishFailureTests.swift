@@ -2,6 +2,7 @@ import StormoClient
 import Testing
 
 @testable import CommandKit
+@testable import Commands
 @testable import Stormo
 
 /// What `stormo topic publish` says when some records are in the topic and others are not.

@@ -4,6 +4,7 @@ import StormoClient
 import Testing
 import Wire
 
+@testable import Commands
 @testable import Stormo
 
 /// What commands say about queues, and what `stormo queue work` tells its command.

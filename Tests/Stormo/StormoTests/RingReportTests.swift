@@ -3,6 +3,7 @@ import StormoClient
 import Testing
 import Wire
 
+@testable import Commands
 @testable import Stormo
 
 /// What the commands about the ring say.

@@ -3,6 +3,7 @@ import StormoClient
 import Testing
 import Wire
 
+@testable import Commands
 @testable import Stormo
 
 /// What `stormo status` makes of the nodes' answers.

@@ -4,6 +4,7 @@ import Testing
 import Wire
 
 @testable import CommandKit
+@testable import Commands
 @testable import Stormo
 
 @Suite struct TopicCommandTests {

@@ -1,6 +1,7 @@
 import Testing
 import Wire
 
+@testable import Commands
 @testable import Stormo
 
 /// What `stormo trace` prints of recorded spans.

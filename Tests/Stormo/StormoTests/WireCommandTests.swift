@@ -5,6 +5,7 @@ import Wire
 import WireProbe
 
 @testable import CommandKit
+@testable import Commands
 @testable import Stormo
 
 /// The parts of `stormo wire`, `stormo trace` and `stormo debug` that need no cluster.

@@ -1,5 +1,3 @@
-package import ClusterAccess
-
 #if canImport(Glibc)
     package import Glibc
 #else

@@ -1,6 +1,7 @@
 import CommandKit
 import Gateway
 import Settings
+import Telemetry
 import Wire
 import WireTransport
 
@@ -17,7 +18,7 @@ extension GatewayConfiguration {
         host = listen.host
         port = listen.port
         name = try settings.value(GatewaySettings.name)
-        version = Version.text
+        version = ProgramVersion.text
         adminToken = try settings.optional(GatewaySettings.adminToken)
         if let password = try settings.optional(GatewaySettings.adminPass) {
             let name = try settings.value(GatewaySettings.adminUser)

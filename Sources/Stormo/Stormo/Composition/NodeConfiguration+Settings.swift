@@ -4,6 +4,7 @@ import NodeCore
 import NodeShell
 import NodeStorage
 import Settings
+import Telemetry
 import Wire
 import WireTransport
 
@@ -85,7 +86,7 @@ extension NodeConfiguration {
         clientsLeaveMs = try settings.value(NodeSettings.clientsLeave)
         try Self.checkStop(self, shutdownMs: try settings.value(CommonSettings.shutdownGrace))
 
-        observation.version = Version.text
+        observation.version = ProgramVersion.text
         observation.settings = settings.described.map { ($0.name, $0.value) }
         observation.slowRequestMs = try settings.value(NodeSettings.slowRequest)
         observation.tapPercent = try settings.value(NodeSettings.tapCPU)

@@ -1,4 +1,5 @@
 import ApplicationKit
+import Bench
 import CommandKit
 import Settings
 
@@ -15,6 +16,4 @@ extension SettingSection {
     static let node = SettingSection("node", title: "Node")
     /// `stormo gateway`.
     static let gateway = SettingSection("gateway", title: "Gateway")
-    /// `stormo bench`.
-    static let bench = SettingSection("bench", title: "stormo bench")
 }

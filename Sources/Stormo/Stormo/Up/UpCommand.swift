@@ -5,6 +5,7 @@ import FoundationEssentials
 import Logging
 import Settings
 import StormoClient
+import Telemetry
 import Wire
 import WireTransport
 
@@ -127,7 +128,7 @@ struct UpCommand: AsyncParsableCommand {
 
     private func announce(_ plan: UpPlan, _ directory: UpDirectory, isFirst: Bool, makesToken: Bool) {
         Console.line(
-            "stormo \(Version.text): \(isFirst ? "a new cluster" : "going on with the cluster") \"\(plan.state.cluster)\""
+            "stormo \(ProgramVersion.text): \(isFirst ? "a new cluster" : "going on with the cluster") \"\(plan.state.cluster)\""
         )
         Console.line("  data      \(directory.path)")
         Console.line("  logs      \(directory.logsPath)")

@@ -5,6 +5,7 @@ import Synchronization
 import Wire
 import WireTransport
 
+@testable import Commands
 @testable import Stormo
 
 /// Where and how a node of a test runs.

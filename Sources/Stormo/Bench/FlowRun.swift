@@ -1,8 +1,6 @@
 import CommandKit
 import Histogram
 import Logging
-import NodeCore
-import NodeShell
 import StormoClient
 import Synchronization
 import Wire

@@ -1,5 +1,3 @@
-import NodeCore
-import NodeShell
 import Settings
 import StormoClient
 import Synchronization

@@ -11,7 +11,7 @@ import WireTransport
 /// The process that ends a ``GuardedCommand`` when its parent cannot: this program, started under another name.
 ///
 /// It reads orders from standard input, a pipe that closes when the parent dies.
-enum CommandGuard {
+package enum CommandGuard {
     /// The guard's only argument. It does not contain "stormo", so that killing the program by name spares the guard.
     static let name = "command-guard"
     /// The time between SIGTERM and SIGKILL after the parent has died, in ms, unless the deadline comes first.
@@ -31,7 +31,7 @@ enum CommandGuard {
     }
 
     /// In a guard process, does the guard's work and exits. Returns at once in any other process.
-    static func runIfAsked() {
+    package static func runIfAsked() {
         guard CommandLine.arguments == [name] else { return }
         guard var order = nextOrder() else { _exit(0) }
         while SystemClock.monotonicMs < order.deadlineMs {

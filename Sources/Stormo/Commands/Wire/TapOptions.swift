@@ -1,6 +1,5 @@
 import ArgumentParser
 import CommandKit
-import NodeCore
 import Settings
 import StormoClient
 import Wire

@@ -1,6 +1,4 @@
 import CommandKit
-import NodeCore
-import NodeShell
 import Settings
 import StormoClient
 import Synchronization

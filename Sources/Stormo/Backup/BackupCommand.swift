@@ -1,4 +1,4 @@
-import ArgumentParser
+package import ArgumentParser
 import CommandKit
 import Settings
 import StormoClient
@@ -6,8 +6,12 @@ import Wire
 import WireTransport
 
 /// `stormo backup`: copies of a whole cluster, made while it runs.
-struct BackupCommand: AsyncParsableCommand {
-    static let configuration = CommandConfiguration(
+package struct BackupCommand: AsyncParsableCommand {
+    /// Parsing makes the command; it has only subcommands.
+    package init() {}
+
+    /// Its name, help and subcommands.
+    package static let configuration = CommandConfiguration(
         commandName: "backup", abstract: "Save a running cluster, and restore all or a part of it.",
         discussion: """
             Everything is in it: keys, topics with their records, positions of consumer groups, users and tokens. Each key is as \

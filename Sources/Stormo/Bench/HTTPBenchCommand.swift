@@ -6,10 +6,6 @@ import WireTransport
 
 /// `stormo bench http`: measures a gateway.
 struct HTTPBenchCommand: AsyncParsableCommand {
-    enum Scope: SettingScope {
-        static let definitions = BenchCommand.Scope.definitions
-    }
-
     /// What is done with a key.
     enum Operation: String, ExpressibleByArgument, CaseIterable {
         case get, put
@@ -23,7 +19,7 @@ struct HTTPBenchCommand: AsyncParsableCommand {
             """)
 
     @Argument(help: "get or put.") var operation: Operation
-    @OptionGroup var flags: SettingFlags<Scope>
+    @OptionGroup var flags: SettingFlags<BenchScope>
     @OptionGroup var format: OutputOptions
 
     func run() async throws {

@@ -1,6 +1,7 @@
 import Diagnosis
 import Gateway
 import StormoClient
+import Telemetry
 import Wire
 import WireTransport
 
@@ -22,7 +23,7 @@ struct BackupRun: Sendable {
         // As the newest backup it would take the place of a whole one.
         let unfinished = try await BackupRetry.run { try await UnfinishedRestore.backup(in: client) }
         if let unfinished { throw BackupError.unfinished(unfinished) }
-        var manifest = BackupManifest(cluster: cluster, version: Version.text, startedMs: SystemClock.wallMs)
+        var manifest = BackupManifest(cluster: cluster, version: ProgramVersion.text, startedMs: SystemClock.wallMs)
         let positions = try await BackupRetry.run { try await self.positions() }
         manifest.keys = try await keys()
         let topics = try await BackupRetry.run { try await client.topics() }

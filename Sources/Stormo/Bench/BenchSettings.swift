@@ -1,7 +1,7 @@
-import Settings
+package import Settings
 
 /// Settings of `stormo bench`.
-enum BenchSettings {
+package enum BenchSettings {
     static let concurrency = Setting.list(
         .bench, "concurrency", default: "1,32,256", of: "1 to 4096", countMax: 16,
         "Operations in flight at the same time; one run for each number."
@@ -47,9 +47,14 @@ enum BenchSettings {
         .bench, "token", channels: .secret, "Bearer token that `bench http` shows. Default: none.")
 
     /// In the order of the reference.
-    static let all: [SettingDefinition] = [
+    package static let all: [SettingDefinition] = [
         concurrency.definition, duration.definition, warmUp.definition, keys.definition, valueBytes.definition,
         recordBytes.definition, batch.definition, rate.definition, fetchBytes.definition, topic.definition,
         traces.definition, pids.definition, gateway.definition, token.definition,
     ]
+}
+
+extension SettingSection {
+    /// `stormo bench`.
+    static let bench = SettingSection("bench", title: "stormo bench")
 }

@@ -4,6 +4,7 @@ import NodeCore
 import NodeStorage
 import Settings
 import StormoClient
+import Telemetry
 import Wire
 import WireTransport
 
@@ -96,7 +97,7 @@ struct SalvageRun {
 
     private mutating func writeParts() throws -> BackupManifest {
         var manifest = BackupManifest(
-            cluster: survivors[0].identity.clusterName, version: Version.text, startedMs: SystemClock.wallMs)
+            cluster: survivors[0].identity.clusterName, version: ProgramVersion.text, startedMs: SystemClock.wallMs)
         warnOfNodes()
         let found = SurvivingTopics(&keys, logs: survivors.flatMap(\.logs.values))
         manifest.keys = try writeKeys(liveAtMs: manifest.startedMs, topics: Set(found.topics.map(\.id)))

@@ -1,5 +1,3 @@
-import CommandKit
-
 #if canImport(Glibc)
     import Glibc
 #else
@@ -7,14 +5,14 @@ import CommandKit
 #endif
 
 /// What the system has counted for a process (proc(5), `/proc/PID/stat`).
-struct ProcessTimes: Sendable, Hashable {
+package struct ProcessTimes: Sendable, Hashable {
     /// Processor time, user and system, in microseconds; the system counts in hundredths of a second.
-    var processorUs: UInt64
+    package var processorUs: UInt64
     /// Memory in use, in bytes.
-    var residentBytes: UInt64
+    package var residentBytes: UInt64
 
     /// The statistics of a running process; nil when there is none of this id.
-    static func of(_ pid: Int32) -> ProcessTimes? {
+    package static func of(_ pid: Int32) -> ProcessTimes? {
         guard let bytes = try? Files.read("/proc/\(pid)/stat", bytesMax: 16_384) else { return nil }
         return ProcessTimes(
             stat: String(decoding: bytes, as: UTF8.self), ticksPerSecond: UInt64(max(1, sysconf(Int32(_SC_CLK_TCK)))),

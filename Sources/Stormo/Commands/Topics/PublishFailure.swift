@@ -1,10 +1,12 @@
+import CommandKit
 import StormoClient
 
 /// Why `stormo topic publish` has ended although some records are in the topic, or may be: publishing all of them again would
 /// give duplicates.
-struct PublishFailure: Error, Hashable, CustomStringConvertible {
+struct PublishFailure: ExitingError, Hashable, CustomStringConvertible {
     /// Which records are not in the topic, which may be, and why.
     let description: String
+    var exitCode: Int32 { CommandExit.unknown }
 
     /// Runs of numbers that a message names; a script has them all in the output.
     private static let runsMax = 50

@@ -25,10 +25,12 @@ struct KeyImportReport: Encodable, Sendable, Hashable {
 }
 
 /// An import that has not set every key.
-struct ImportFailed: Error, Hashable, Sendable, CustomStringConvertible {
+struct ImportFailed: ExitingError, Hashable, Sendable, CustomStringConvertible {
     let description: String
     /// Whether any key was set, or may have been.
     let isPartial: Bool
+
+    var exitCode: Int32 { isPartial ? CommandExit.partial : CommandExit.failure }
 }
 
 /// Sets the keys of exported lines.

@@ -3,6 +3,7 @@ import CommandKit
 import Diagnosis
 import Settings
 import StormoClient
+import Telemetry
 import Wire
 import WireTransport
 
@@ -67,7 +68,7 @@ struct DebugBundle: Sendable {
             try await client.spans(of: .none, at: node)
         }
         let report = StatusReport(answers)
-        add("version.txt", ["stormo \(Version.text) has made this"], &archive)
+        add("version.txt", ["stormo \(ProgramVersion.text) has made this"], &archive)
         add("doctor.txt", DoctorReport(answers, reached).lines, &archive)
         add("status.txt", report.lines(withStatistics: false), &archive)
         archive.add("status.json", JSONText.bytes(report))
