@@ -151,6 +151,11 @@ struct NodeContext {
     /// Whether there is room for register operations that can wait: clients have a share too.
     var hasRoomForBackgroundWork: Bool { operationsInFlight < limits.operationsMax / 2 }
 
+    /// Whether the disk takes writes that can wait. Half of the journal's backlog is reserved for clients.
+    var hasRoomForBackgroundWrites: Bool {
+        store.readOnlyReason == nil && store.backlogBytes < limits.backlogBytesMax / 2
+    }
+
     /// Files a register operation; its result comes back to the requester.
     mutating func start(_ goal: Operation.Goal, key: Key, for requester: Requester) {
         post(.start(goal, key, requester))
@@ -191,6 +196,12 @@ struct NodeContext {
 
     mutating func refuse(_ channel: ChannelID, _ request: RequestID, _ code: ErrorCode, _ detail: String) {
         reply(channel, request, .error(ErrorMessage(code: code, detail: detail)))
+    }
+
+    /// Refuses a request that exceeds a bound, and counts the refusal.
+    mutating func refuseAsOverloaded(_ channel: ChannelID, _ request: RequestID, _ reason: String) {
+        counters.overloaded += 1
+        refuse(channel, request, .overloaded, "\(reason): try again after a pause")
     }
 
     /// Something an operator should read.

@@ -10,11 +10,8 @@ extension PartitionReplicas {
     ) {
         let partition = touch(id)
         guard partition.waiting.count < limits.loadingWaitingMax else {
-            context.counters.overloaded += 1
-            return context.refuse(
-                channel, request, .overloaded,
-                "\(limits.loadingWaitingMax) requests wait for partition \(label(id)) already: try again after a pause"
-            )
+            return context.refuseAsOverloaded(
+                channel, request, "\(limits.loadingWaitingMax) requests wait for partition \(label(id)) already")
         }
         partition.waiting.append((channel, request, message))
         load(id, &context)
@@ -26,7 +23,7 @@ extension PartitionReplicas {
         else { return }
         follower.isLoading = true
         follower.nextLoadMs = context.nowMs + context.limits.operationTimeoutMs / 4
-        context.start(.read(.quorum), key: PartitionConfiguration.key(id), for: .partition(id, .load))
+        context.readConfiguration(of: id, for: .partition(id, .load))
     }
 
     /// Another node says that the configuration is another one now.
@@ -35,7 +32,7 @@ extension PartitionReplicas {
         let partition = touch(id)
         if let primary = partition.primary {
             primary.nextReviewMs = 0
-            context.start(.read(.quorum), key: PartitionConfiguration.key(id), for: .partition(id, .refresh))
+            context.readConfiguration(of: id, for: .partition(id, .refresh))
         } else {
             load(id, &context)
         }
@@ -71,9 +68,7 @@ extension PartitionReplicas {
             if case .failed(let code, let detail) = result { refuseWaiting(partition, code, detail, &context) }
             return
         }
-        guard let cell = accepted?.cell, case .value(let bytes) = cell.content,
-            let configuration = PartitionConfiguration(bytes)
-        else {
+        guard let cell = accepted?.cell, let configuration = PartitionConfiguration(in: cell) else {
             follower.isReplica = nil
             refuseWaiting(partition, .unknownTopic, "there is no partition \(label(id))", &context)
             // A copy is only given up on the word that the partition was deleted: a register that is not there may be
@@ -165,9 +160,8 @@ extension PartitionReplicas {
     ) {
         let isDead = context.cannotLead(configuration.primary)
         guard isDead || configuration.epoch == 0 else { return }
-        for node in isDead ? successors(of: configuration, context) : [configuration.primary] {
-            context.send(.reconfigured(Reconfigured(partition: id)), to: node)
-        }
+        context.announceConfiguration(
+            of: id, to: isDead ? successors(of: configuration, context) : [configuration.primary])
     }
 
     /// Living members of the in-sync set, in the order in which they should take over.
@@ -193,9 +187,8 @@ extension PartitionReplicas {
             return lead(partition, present, version: version, &context)
         }
         partition.role = .candidate(partition.follower ?? Follower())
-        context.start(
-            .write(.put(value: configuration.encoded, ttlMs: nil, condition: .version(version)), .serial),
-            key: PartitionConfiguration.key(partition.id), for: .partition(partition.id, .elect(configuration)))
+        context.write(
+            configuration, of: partition.id, over: version, for: .partition(partition.id, .elect(configuration)))
     }
 
     private mutating func elected(
@@ -327,16 +320,15 @@ extension PartitionReplicas {
         var configuration = present
         configuration.primary = successor
         partition.follower?.hear(from: successor, nowMs: context.nowMs)
-        context.start(
-            .write(.put(value: configuration.encoded, ttlMs: nil, condition: .version(version)), .serial),
-            key: PartitionConfiguration.key(partition.id), for: .partition(partition.id, .nominate(successor)))
+        context.write(
+            configuration, of: partition.id, over: version, for: .partition(partition.id, .nominate(successor)))
     }
 
     private mutating func nominated(
         _ partition: Partition, _ successor: NodeID, _ result: OperationResult, _ context: inout NodeContext
     ) {
         guard case .written(let answer) = result, answer.applied else { return }
-        context.send(.reconfigured(Reconfigured(partition: partition.id)), to: successor)
+        context.announceConfiguration(of: partition.id, to: [successor])
     }
 
     mutating func refuseWaiting(

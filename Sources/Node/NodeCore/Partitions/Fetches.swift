@@ -54,8 +54,7 @@ extension PartitionReplicas {
                         epoch: primary.epoch, offset: max(first, offset), highWatermark: end, firstOffset: first,
                         appendedMs: mark?.appendedMs ?? 0)))
         } catch {
-            context.counters.storeErrors += 1
-            context.note(.error, "\(context.identity.name) cannot look into partition \(label(partition.id)): \(error)")
+            reportFailure(to: "look into", partition.id, error, &context)
             context.refuse(channel, request, .internalError, "\(context.identity.name): \(error)")
         }
     }
@@ -114,11 +113,9 @@ extension PartitionReplicas {
         } else if primary.fetches.count < limits.fetchesWaitingMax {
             primary.fetches.append(waiting)
         } else {
-            context.counters.overloaded += 1
-            context.refuse(
-                waiting.channel, waiting.request, .overloaded,
-                "\(limits.fetchesWaitingMax) fetches wait for partition \(label(partition.id)) already: try again after a pause"
-            )
+            context.refuseAsOverloaded(
+                waiting.channel, waiting.request,
+                "\(limits.fetchesWaitingMax) fetches wait for partition \(label(partition.id)) already")
         }
     }
 

@@ -47,7 +47,7 @@ extension PartitionReplicas {
         if append.epoch > epoch || isNew {
             // Durable before anything is answered under it.
             partition.log?.facts.epoch = append.epoch
-            if !Mutation.epochNotDurable.isOn || isNew { apply(.log(id, partition.log?.facts), to: partition, context) }
+            if !Mutation.epochNotDurable.isOn || isNew { saveFacts(of: partition, context) }
             if Mutation.truncatesByWatermark.isOn, let log = partition.log, log.facts.highWatermark < log.end {
                 let offset = log.facts.highWatermark
                 if readsToCut(partition, at: offset).allSatisfy(context.store.isInMemory) {
@@ -126,7 +126,7 @@ extension PartitionReplicas {
             for batch in fresh { partition.log?.append(batch) }
             partition.repair?.notePurges(in: fresh)
             counters.batchesReplicated += UInt64(fresh.count)
-            apply(.append(partition.id, Array(fresh)), to: partition, context)
+            partition.lastChange = context.store.apply(.append(partition.id, Array(fresh)))
         }
         let matchedEnd = append.batches.last?.endOffset ?? append.previousEnd
         if matchedEnd >= append.highWatermark { partition.isLogConfirmed = true }
@@ -162,8 +162,8 @@ extension PartitionReplicas {
         func size(below limit: Offset) -> StoreRead { .bytes(id, from: log.facts.firstOffset, limit: limit) }
         guard context.areLoaded([search, size(below: first)], orPark: step) else { return false }
         // The primary's first offset is where one of its batches begins or its log ends: a batch across it is another
-        // one's and was never committed, and what stands behind it neither.
-        let cutAt = first < log.end ? startOfBatch(across: first, id, log.end, &context) : nil
+        // one's and was never committed, and what stands behind it neither. Nothing is cut after a failed read.
+        let cutAt = start(ofBatchAt: first, in: partition, &context).flatMap { $0 < first ? $0 : nil }
         if let cutAt {
             let reads = [search, size(below: first), size(below: cutAt)] + readsToCut(partition, at: cutAt)
             guard context.areLoaded(reads, orPark: step) else { return false }
@@ -171,24 +171,8 @@ extension PartitionReplicas {
         let dropped = bytes(of: id, from: log.facts.firstOffset, limit: cutAt ?? first, &context)
         if let cutAt { cut(partition, at: cutAt, for: append, &context) }
         partition.trimmed(to: first, bytes: dropped)
-        apply(.log(id, partition.log?.facts), to: partition, context)
+        saveFacts(of: partition, context)
         return true
-    }
-
-    /// Where the batch begins that has records before an offset and behind it; nil when there is none.
-    private mutating func startOfBatch(
-        across offset: Offset, _ id: PartitionID, _ end: Offset, _ context: inout NodeContext
-    ) -> Offset? {
-        do throws(StoreError) {
-            return try context.store.find(.holding(offset), in: id, limit: end).flatMap {
-                $0.base < offset ? $0.base : nil
-            }
-        } catch {
-            context.counters.storeErrors += 1
-            context.note(.error, "\(context.identity.name) cannot look into partition \(label(id)): \(error)")
-            // Nothing is cut on a doubt.
-            return nil
-        }
     }
 
     /// What `cut` reads.
@@ -221,18 +205,12 @@ extension PartitionReplicas {
                     earlier.append(position)
                 }
             } catch {
-                context.counters.storeErrors += 1
-                context.note(
-                    .error,
-                    "\(context.identity.name) cannot look for batches of producer \(producer) in partition \(label(id)): \(error)"
-                )
+                reportFailure(to: "look for batches of producer \(producer) in", id, error, &context)
             }
         }
         // Below the high watermark only after an unclean election; never on disk above what will stand there then.
-        if let facts = partition.log?.facts, facts.highWatermark < known {
-            apply(.log(id, facts), to: partition, context)
-        }
-        apply(.truncate(id, from: offset), to: partition, context)
+        if let log = partition.log, log.facts.highWatermark < known { saveFacts(of: partition, context) }
+        partition.lastChange = context.store.apply(.truncate(id, from: offset))
         take(earlier, partition, context)
     }
 
@@ -240,21 +218,19 @@ extension PartitionReplicas {
     private mutating func take(_ positions: [ProducerPosition], _ partition: Partition, _ context: NodeContext) {
         guard !positions.isEmpty else { return }
         for position in positions { partition.log?.producers.add(position) }
-        apply(.producers(partition.id, positions), to: partition, context)
+        partition.lastChange = context.store.apply(.producers(partition.id, positions))
     }
 
     /// Bytes of batches; 0 when they cannot be read, so that a count is wrong and not a log.
     mutating func bytes(of id: PartitionID, from: Offset, limit: Offset, _ context: inout NodeContext) -> UInt64 {
         do throws(StoreError) { return try context.store.bytes(of: id, from: from, limit: limit) } catch {
-            context.counters.storeErrors += 1
-            context.note(.error, "\(context.identity.name) cannot count the bytes of partition \(label(id)): \(error)")
+            reportFailure(to: "count the bytes of", id, error, &context)
             return 0
         }
     }
 
-    private mutating func apply(_ entry: JournalEntry?, to partition: Partition, _ context: NodeContext) {
-        guard let entry else { return }
-        partition.lastChange = context.store.apply(entry)
+    private func saveFacts(of partition: Partition, _ context: NodeContext) {
+        if let facts = partition.log?.facts { partition.lastChange = context.store.apply(.log(partition.id, facts)) }
     }
 
     private mutating func answer(
@@ -264,18 +240,7 @@ extension PartitionReplicas {
         guard let facts = partition.log?.facts else { return }
         let appended = Appended(
             partition: append.partition, epoch: facts.epoch, logID: facts.logID, matched: matched, end: end)
-        let output = NodeOutput.send(node, .oneWay, .appended(appended))
-        let sequence = partition.lastChange
-        if sequence > context.gate.durable, !Mutation.appendedBeforeDurable.isOn {
-            context.gate.hold(.output(output), until: sequence)
-        } else {
-            context.outputs.append(output)
-        }
-    }
-}
-
-extension JournalEntry {
-    fileprivate static func log(_ id: PartitionID, _ facts: LogFacts?) -> JournalEntry? {
-        facts.map { .log(id, $0) }
+        let sequence = Mutation.appendedBeforeDurable.isOn ? context.gate.durable : partition.lastChange
+        context.send(.appended(appended), to: node, after: sequence)
     }
 }

@@ -61,9 +61,9 @@ extension PartitionReplicas {
         }
         if Mutation.shrinkCountsEarly.isOn { primary.configuration.inSync = configuration.inSync }
         counters.inSyncChanges += 1
-        context.start(
-            .write(.put(value: configuration.encoded, ttlMs: nil, condition: .version(primary.version)), .serial),
-            key: PartitionConfiguration.key(partition.id), for: .partition(partition.id, .changeSet(configuration)))
+        context.write(
+            configuration, of: partition.id, over: primary.version,
+            for: .partition(partition.id, .changeSet(configuration)))
     }
 
     /// A change of the sets is over.
@@ -78,8 +78,7 @@ extension PartitionReplicas {
                 settle(partition, primary, configuration, version: primary.version, &context)
             }
             if Mutation.timedOutChangeSettledByRead.isOn {
-                context.start(
-                    .read(.quorum), key: PartitionConfiguration.key(partition.id), for: .partition(partition.id, .load))
+                context.readConfiguration(of: partition.id, for: .partition(partition.id, .load))
             }
             // Not at every tick: without a majority each attempt fails at once.
             primary.nextChangeMs = context.nowMs + limits.inSyncTimeoutMs
@@ -88,9 +87,7 @@ extension PartitionReplicas {
         if answer.applied, let version = answer.version {
             describeChange(partition.id, from: primary.configuration, to: configuration, context)
             settle(partition, primary, configuration, version: version, &context)
-        } else if let cell = answer.current, case .value(let bytes) = cell.content,
-            let present = PartitionConfiguration(bytes)
-        {
+        } else if let cell = answer.current, let present = PartitionConfiguration(in: cell) {
             guard present.epoch == primary.epoch, present.primary == context.identity.id else {
                 return stepDown(partition.id, to: present, &context)
             }
@@ -105,7 +102,7 @@ extension PartitionReplicas {
     /// The configuration was read: another node has said where the replicas should be, or has taken the leadership.
     mutating func refreshed(_ partition: Partition, _ result: OperationResult, _ context: inout NodeContext) {
         guard let primary = partition.primary, case .read(let accepted?) = result,
-            case .value(let bytes) = accepted.cell.content, let present = PartitionConfiguration(bytes)
+            let present = PartitionConfiguration(in: accepted.cell)
         else { return }
         guard present.epoch == primary.epoch, present.primary == context.identity.id else {
             if present.epoch >= primary.epoch { stepDown(partition.id, to: present, &context) }
@@ -138,9 +135,7 @@ extension PartitionReplicas {
         let gone = primary.followers.filter { !configuration.replicas.contains($0.node) }
         if !gone.isEmpty { primary.lastDepartureMs = context.nowMs }
         primary.followers.removeAll { !configuration.replicas.contains($0.node) }
-        for follower in gone {
-            context.send(.reconfigured(Reconfigured(partition: partition.id)), to: follower.node)
-        }
+        context.announceConfiguration(of: partition.id, to: gone.map(\.node))
         advanceHighWatermark(partition, &context)
     }
 

@@ -37,8 +37,7 @@ extension PartitionReplicas {
     mutating func tickCompaction(_ context: inout NodeContext) {
         compactor.budget.refill(nowMs: Int64(context.nowMs))
         // Clients' writes go first.
-        guard context.store.readOnlyReason == nil, context.store.backlogBytes < context.limits.backlogBytesMax / 2
-        else { return }
+        guard context.hasRoomForBackgroundWrites else { return }
         if compactor.pass == nil { beginPass(context) }
         guard compactor.budget.hasTokens, let pass = compactor.pass else { return }
         guard let partition = partitions[pass.partition], partition.isCompacted, let log = partition.log,

@@ -150,9 +150,10 @@ extension PartitionReplicas {
             let wanted = min(appended.end, follower.next > 0 ? follower.next - 1 : 0, end)
             let read = StoreRead.find(.holding(wanted), partition.id, limit: end)
             guard context.isLoaded(read, orPark: .message(.appended(appended), from: node)) else { return }
+            let start = start(ofBatchAt: wanted, in: partition, &context) ?? partition.log?.facts.firstOffset ?? 0
             follower.isProbing = true
             // A late answer may ask for what was acknowledged since: that stays.
-            follower.next = max(follower.acknowledged, start(ofBatchAt: wanted, in: partition, &context))
+            follower.next = max(follower.acknowledged, start)
             follower.inFlightBytes = 0
             follower.lastSentMs = 0
         }
@@ -163,18 +164,15 @@ extension PartitionReplicas {
     }
 
     /// The nearest offset at or below one at which no batch is cut in two: what a follower acknowledges is made of batches,
-    /// and so the high watermark is.
-    private mutating func start(ofBatchAt offset: Offset, in partition: Partition, _ context: inout NodeContext)
-        -> Offset
-    {
+    /// and so the high watermark is. Nil when the log cannot be read.
+    func start(ofBatchAt offset: Offset, in partition: Partition, _ context: inout NodeContext) -> Offset? {
         guard let log = partition.log, offset < log.end else { return offset }
         do throws(StoreError) {
             let mark = try context.store.find(.holding(offset), in: partition.id, limit: log.end)
             return min(offset, mark?.base ?? offset)
         } catch {
-            context.counters.storeErrors += 1
-            context.note(.error, "\(context.identity.name) cannot look into partition \(label(partition.id)): \(error)")
-            return log.facts.firstOffset
+            reportFailure(to: "look into", partition.id, error, &context)
+            return nil
         }
     }
 

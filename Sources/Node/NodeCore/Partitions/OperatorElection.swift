@@ -34,9 +34,7 @@ extension PartitionReplicas {
             )
         }
         guard elections.count < limits.loadingWaitingMax else {
-            context.counters.overloaded += 1
-            return context.refuse(
-                channel, request, .overloaded, "\(elections.count) elections are under way: try again after a pause")
+            return context.refuseAsOverloaded(channel, request, "\(elections.count) elections are under way")
         }
         nextElection += 1
         elections[nextElection] = OperatorElection(order: order, topic: topic, channel: channel, request: request)
@@ -46,7 +44,7 @@ extension PartitionReplicas {
     private mutating func readForElection(_ id: UInt64, _ context: inout NodeContext) {
         guard let partition = elections[id]?.partition else { return }
         elections[id]?.proposal = nil
-        context.start(.read(.quorum), key: PartitionConfiguration.key(partition), for: .election(id))
+        context.readConfiguration(of: partition, for: .election(id))
     }
 
     /// The configuration was read, or written.
@@ -74,7 +72,7 @@ extension PartitionReplicas {
         _ id: UInt64, _ election: OperatorElection, _ cell: Cell?, _ context: inout NodeContext
     ) {
         let partition = election.partition
-        guard let cell, case .value(let bytes) = cell.content, let present = PartitionConfiguration(bytes) else {
+        guard let cell, let present = PartitionConfiguration(in: cell) else {
             return endElection(
                 id, .notReady, "partition \(partition) is not created yet: try again after a pause", &context)
         }
@@ -116,9 +114,7 @@ extension PartitionReplicas {
         }
         guard wanted != present else { return finish(id, election, present, answer, &context) }
         elections[id]?.proposal = (wanted, answer)
-        context.start(
-            .write(.put(value: wanted.encoded, ttlMs: nil, condition: .version(cell.version)), .serial),
-            key: PartitionConfiguration.key(partition), for: .election(id))
+        context.write(wanted, of: partition, over: cell.version, for: .election(id))
     }
 
     /// The configuration says so. Its replicas read it, and this node begins to lead with the next epoch, as always.
@@ -137,9 +133,7 @@ extension PartitionReplicas {
             // It may have been primary before, in an epoch that ended without its knowledge.
             stepDown(partition, because: "an operator has begun a new epoch", &context)
         }
-        for node in configuration.replicas {
-            context.send(.reconfigured(Reconfigured(partition: partition)), to: node)
-        }
+        context.announceConfiguration(of: partition, to: configuration.replicas)
         context.reply(election.channel, election.request, .elected(answer))
     }
 

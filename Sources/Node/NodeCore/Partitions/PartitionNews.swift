@@ -93,6 +93,12 @@ extension PartitionReplicas {
         if let topic { news.lastNamed = (id.topic, topic) }
     }
 
+    /// Counts and logs a failed read of a log. `action` completes "cannot … partition".
+    func reportFailure(to action: String, _ id: PartitionID, _ error: StoreError, _ context: inout NodeContext) {
+        context.counters.storeErrors += 1
+        context.note(.error, "\(context.identity.name) cannot \(action) partition \(label(id)): \(error)")
+    }
+
     /// Writes what has been reported into the log.
     mutating func tickNews(_ context: inout NodeContext) {
         while let (level, text) = news.next(nowMs: context.nowMs) { context.note(level, text) }

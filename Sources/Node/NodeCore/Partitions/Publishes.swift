@@ -54,11 +54,11 @@ extension PartitionReplicas {
                 channel, id, .noQuorum,
                 "\(primary.configuration.minInSync) in-sync replicas are needed, reachable: \(names)")
         }
-        let reason =
-            primary.produces.count < limits.producesWaitingMax
-            ? context.overloadReason
-            : "partition \(label(partition.id)) has \(primary.produces.count) publishes waiting: try again after a pause"
-        if let reason {
+        guard primary.produces.count < limits.producesWaitingMax else {
+            return context.refuseAsOverloaded(
+                channel, id, "partition \(label(partition.id)) has \(primary.produces.count) publishes waiting")
+        }
+        if let reason = context.overloadReason {
             context.counters.overloaded += 1
             return context.refuse(channel, id, .overloaded, reason)
         }
@@ -100,10 +100,8 @@ extension PartitionReplicas {
             return context.reply(wait.channel, wait.request, .produced(Produced(baseOffset: wait.base)))
         }
         guard primary.produces.count < limits.producesWaitingMax else {
-            context.counters.overloaded += 1
-            return context.refuse(
-                wait.channel, wait.request, .overloaded,
-                "\(primary.produces.count) publishes wait already: try again after a pause")
+            return context.refuseAsOverloaded(
+                wait.channel, wait.request, "\(primary.produces.count) publishes wait already")
         }
         let place = primary.produces.lastIndex { $0.end <= wait.end }.map { $0 + 1 } ?? primary.produces.startIndex
         primary.produces.insert(wait, at: place)

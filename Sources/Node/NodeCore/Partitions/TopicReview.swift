@@ -56,8 +56,7 @@ extension PartitionReplicas {
         if let name = partition.topic {
             context.start(.read(.quorum), key: TopicRegister.key(name), for: .topicReview(topic))
         } else {
-            context.start(
-                .read(.quorum), key: PartitionConfiguration.key(partition.id), for: .partition(partition.id, .learn))
+            context.readConfiguration(of: partition.id, for: .partition(partition.id, .learn))
         }
     }
 
@@ -65,8 +64,7 @@ extension PartitionReplicas {
     mutating func topicLearned(_ partition: Partition, _ result: OperationResult, _ context: NodeContext) {
         let topic = partition.id.topic
         topicReviews.end(topic)
-        guard case .read(let accepted?) = result, case .value(let bytes) = accepted.cell.content,
-            let configuration = PartitionConfiguration(bytes)
+        guard case .read(let accepted?) = result, let configuration = PartitionConfiguration(in: accepted.cell)
         else { return }
         for id in partitions(of: topic) {
             partitions[id]?.topic = configuration.topic
@@ -103,9 +101,7 @@ extension PartitionReplicas {
     private mutating func discard(_ partition: Partition, _ primary: Primary, _ context: inout NodeContext) {
         let id = partition.id
         stepDown(id, because: "its topic was deleted", &context)
-        for follower in primary.followers {
-            context.send(.reconfigured(Reconfigured(partition: id)), to: follower.node)
-        }
+        context.announceConfiguration(of: id, to: primary.followers.map(\.node))
         context.start(
             .write(.delete(condition: .version(primary.version)), .serial), key: PartitionConfiguration.key(id),
             for: .partition(id, .discard))
@@ -146,10 +142,7 @@ extension PartitionReplicas {
                 if mark?.base == first { primary.oldestBatch = mark }
             }
         } catch {
-            context.counters.storeErrors += 1
-            return context.note(
-                .error,
-                "\(context.identity.name) cannot look for old records of partition \(label(partition.id)): \(error)")
+            return reportFailure(to: "look for old records of", partition.id, error, &context)
         }
         first = min(first, limit)
         let size = StoreRead.bytes(id, from: facts.firstOffset, limit: first)

@@ -80,9 +80,7 @@ extension RegisterReplica {
     }
 
     mutating func tickDamaged(_ context: inout NodeContext) {
-        guard !damaged.isEmpty, context.ring != nil, context.store.readOnlyReason == nil,
-            context.store.backlogBytes < context.limits.backlogBytesMax / 2
-        else { return }
+        guard !damaged.isEmpty, context.ring != nil, context.hasRoomForBackgroundWrites else { return }
         var inFlight = damaged.inFlight
         for key in damaged.keys where inFlight < limits.recoveriesInFlightMax {
             guard let recovery = damaged[key], !recovery.isWaiting, context.nowMs >= recovery.nextMs else { continue }

@@ -13,9 +13,7 @@ extension AntiEntropy {
         for index in hints.targets.indices where hints.targets[index].pending > 0 { dropOldHints(index, &context) }
         // Whoever is up to date has no place in the table.
         hints.targets.removeAll { $0.pending == 0 && $0.inFlight.isEmpty }
-        guard !hints.targets.isEmpty, context.store.readOnlyReason == nil,
-            context.store.backlogBytes < context.limits.backlogBytesMax / 2
-        else { return }
+        guard !hints.targets.isEmpty, context.hasRoomForBackgroundWrites else { return }
         let elapsed = min(context.nowMs - hints.creditMs, 1_000)
         hints.creditMs = context.nowMs
         hints.credit = min(

@@ -99,8 +99,7 @@ extension RegisterReplica {
                 "\(context.identity.name) has recovered its lost keys from the other replicas (\((context.nowMs - now.startedMs) / 1_000) s) and votes again"
             )
         }
-        guard context.store.readOnlyReason == nil, context.store.backlogBytes < context.limits.backlogBytesMax / 2
-        else { return }
+        guard context.hasRoomForBackgroundWrites else { return }
         guard hasRebuilt(context) else {
             if !rebuild.isWaiting, rebuild.unsettled.isEmpty, context.nowMs >= rebuild.nextMs {
                 askForPage(.stateLoss, &context)

@@ -44,11 +44,8 @@ extension AntiEntropy {
     ) {
         guard context.isReplicaReady else { return refuseTree(channel, id, &context) }
         guard trees.jobs.count < limits.treeJobsMax else {
-            context.counters.overloaded += 1
-            return context.refuse(
-                channel, id, .overloaded,
-                "\(context.identity.name) is building \(limits.treeJobsMax) comparison trees already: try again after a pause"
-            )
+            return context.refuseAsOverloaded(
+                channel, id, "\(context.identity.name) is building \(limits.treeJobsMax) comparison trees already")
         }
         // Who is asked for a tree is asked to collect next, and judges ages by its ceiling.
         context.raiseCeiling(for: context.stamp())

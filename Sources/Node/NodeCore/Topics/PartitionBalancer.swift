@@ -72,9 +72,8 @@ extension TopicAdmin {
             listForBalance(PartitionConfiguration.keyPrefix(nil), after: [], .partitions, &context)
         case (.partitions, .scanned(let page)):
             for item in page.items {
-                guard case .value(let bytes) = item.cell.content,
-                    let id = PartitionConfiguration.partition(of: item.key),
-                    let configuration = PartitionConfiguration(bytes), balancer.factors[id.topic] != nil
+                guard let id = PartitionConfiguration.partition(of: item.key),
+                    let configuration = PartitionConfiguration(in: item.cell), balancer.factors[id.topic] != nil
                 else { continue }
                 balancer.found.append(
                     PartitionBalancer.Found(id: id, configuration: configuration, version: item.cell.version))
@@ -114,9 +113,8 @@ extension TopicAdmin {
             var configuration = entry.configuration
             configuration.target = change.replicas == configuration.replicas ? [] : change.replicas
             counters.targetsSet += 1
-            context.start(
-                .write(.put(value: configuration.encoded, ttlMs: nil, condition: .version(entry.version)), .serial),
-                key: PartitionConfiguration.key(change.id),
+            context.write(
+                configuration, of: change.id, over: entry.version,
                 for: .balance(.target(change.id, primary: configuration.primary)))
         }
     }

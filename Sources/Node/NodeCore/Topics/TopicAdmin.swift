@@ -115,9 +115,7 @@ struct TopicAdmin {
             )
         }
         guard procedures.count < context.limits.operationsMax else {
-            context.counters.overloaded += 1
-            return context.refuse(
-                channel, request, .overloaded, "too many requests about topics: try again after a pause")
+            return context.refuseAsOverloaded(channel, request, "too many requests about topics")
         }
         nextProcedure += 1
         let id = ProcedureID(rawValue: nextProcedure)
@@ -160,9 +158,8 @@ struct TopicAdmin {
             listPartitions(id, &context)
         case (.listPartitions, .scanned(let page)):
             for item in page.items {
-                guard case .value(let bytes) = item.cell.content,
-                    let partition = PartitionConfiguration.partition(of: item.key),
-                    let configuration = PartitionConfiguration(bytes)
+                guard let partition = PartitionConfiguration.partition(of: item.key),
+                    let configuration = PartitionConfiguration(in: item.cell)
                 else { continue }
                 procedures[id]?.partitions.append((partition, configuration))
             }
@@ -304,9 +301,7 @@ struct TopicAdmin {
     private mutating func partitionsDeleted(_ id: ProcedureID, _ context: inout NodeContext) {
         guard let procedure = procedures.removeValue(forKey: id) else { return }
         for entry in procedure.partitions {
-            for node in entry.configuration.replicas {
-                context.send(.reconfigured(Reconfigured(partition: entry.id)), to: node)
-            }
+            context.announceConfiguration(of: entry.id, to: entry.configuration.replicas)
         }
         context.reply(procedure.channel, procedure.request, .deleted)
     }

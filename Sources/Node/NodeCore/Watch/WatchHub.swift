@@ -24,17 +24,12 @@ struct WatchHub {
             return context.refuse(channel, id, .noRing, "\(context.identity.name) has no ring yet")
         }
         guard let watch = watch(of: request.prefix, &context) else {
-            context.counters.overloaded += 1
-            return context.refuse(
-                channel, id, .overloaded,
-                "\(limits.watchesMax) prefixes are watched already: try again after a pause")
+            return context.refuseAsOverloaded(channel, id, "\(limits.watchesMax) prefixes are watched already")
         }
         watch.usedMs = context.nowMs
         guard watch.waiters.count + watch.starters.count < limits.watchWaitersMax else {
-            context.counters.overloaded += 1
-            return context.refuse(
-                channel, id, .overloaded,
-                "\(limits.watchWaitersMax) requests wait for this prefix already: try again after a pause")
+            return context.refuseAsOverloaded(
+                channel, id, "\(limits.watchWaitersMax) requests wait for this prefix already")
         }
         guard watch.since != nil else {
             watch.starters.append((channel, id, request))
