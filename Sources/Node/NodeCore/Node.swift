@@ -67,7 +67,7 @@ package struct Node {
         context.advance(to: time)
         if isOriginPending { actOnOrigin(before: input) }
         context.isReplicaReady = replica.isReady && !context.isAwaitingMarks
-        partitions.visits.wake(input.disturbed)
+        partitions.wake(input.disturbed)
         switch input {
         case .request(let channel, let peer, let header, let message):
             receive(message, header, from: peer, on: channel)
@@ -111,7 +111,7 @@ package struct Node {
                 resume(step)
                 settle()
             }
-        case .leaving: partitions.isLeaving = true
+        case .leaving: partitions.beginLeaving()
         case .tick: tick()
         }
         settle()
@@ -127,8 +127,8 @@ package struct Node {
             let isIdle =
                 context.ring != nil && context.ring?.next == nil && coordinator.operations.count == 0
                 && !isReadOnly && disk.isIdle && replica.isIdle && repair.isIdle && rollback.isIdle(context)
-                && partitions.compactor.pass == nil && partitions.repairing.isEmpty && !scrubber.isRunning
-            let dueMs = min(context.nowMs + context.limits.idleTickMs, partitions.visits.dueMs, watches.nextTickMs)
+                && !scrubber.isRunning
+            let dueMs = min(context.nowMs + context.limits.idleTickMs, partitions.nextTickMs, watches.nextTickMs)
             nextTickMs = isIdle ? dueMs : 0
         // Idle nodes greet each other.
         case .request(_, _, _, .ringRequest): break
@@ -139,14 +139,12 @@ package struct Node {
     /// Time has passed: every part does what is due.
     private mutating func tick() {
         tickDisk()
-        if disk.tick(&context) { partitions.visits.wake(.all) }
+        if disk.tick(&context) { partitions.wake(.all) }
         rollback.tick(&context)
         coordinator.resumeHeld(&context)
         coordinator.tickOperations(&context)
         settle()
-        partitions.tickPartitions(&context)
-        partitions.tickCompaction(&context)
-        partitions.tickRepairs(&context)
+        partitions.tick(&context)
         tickScrubber()
         settle()
         topics.tickBalancer(&context)
@@ -170,7 +168,7 @@ package struct Node {
         let reason = context.store.readOnlyReason
         guard isReadOnly != (reason != nil) else { return }
         isReadOnly.toggle()
-        partitions.visits.wake(.all)
+        partitions.wake(.all)
         if let reason {
             context.note(
                 .error, "\(context.identity.name) is read-only: \(reason). Writes resume when the disk accepts them.")
@@ -246,7 +244,7 @@ package struct Node {
     }
 
     private mutating func deliver(_ message: InternalMessage) {
-        partitions.visits.wake(message.disturbed)
+        partitions.wake(message.disturbed)
         switch message {
         case .start(let goal, let key, let requester): coordinator.start(goal, key: key, for: requester, &context)
         case .result(let result, let requester, let stampMs): deliver(result, to: requester, stampMs: stampMs)
@@ -457,7 +455,7 @@ extension Node {
         var counters = context.counters
         counters.coordinator = coordinator.counters
         counters.replica = replica.counters
-        counters.partitions = partitions.counters
+        counters.partitions = partitions.totals
         counters.topics = topics.counters
         counters.repair = repair.counters
         counters.watches = watches.counters
@@ -487,7 +485,7 @@ extension Node {
     package static func number(ofForeign request: RequestID) -> UInt32 { OperationTable.number(ofForeign: request) }
 
     /// Partitions of which something is kept in memory.
-    package var partitionCount: Int { partitions.partitions.count }
+    package var partitionCount: Int { partitions.partitionCount }
 
     /// Whether this node leads partitions that another one could lead.
     package var leadsWithOthers: Bool { partitions.leadsWithOthers }

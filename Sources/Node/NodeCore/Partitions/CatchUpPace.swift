@@ -1,5 +1,33 @@
 import Wire
 
+/// Limits what a primary ships to replicas outside of the in-sync set: by one budget for all nodes, and by a pace for each.
+struct CatchUpThrottle {
+    private var budget: TokenBucket
+    private var paces: [NodeID: CatchUpPace] = [:]
+
+    init(bytesPerSecond: Int) { budget = TokenBucket(perSecond: bytesPerSecond) }
+
+    mutating func refill(nowMs: UInt64) { budget.refill(nowMs: Int64(nowMs)) }
+
+    /// The bytes of the chunk that a node may be sent now; nil while it has to wait.
+    mutating func allowance(of node: NodeID, nowMs: UInt64, patienceMs: UInt64) -> Int? {
+        guard budget.hasTokens, paces[node, default: CatchUpPace()].maySend(nowMs: nowMs, patienceMs: patienceMs)
+        else { return nil }
+        return paces[node]?.chunkBytes
+    }
+
+    mutating func recordSent(_ batches: [RecordBatch], of id: PartitionID, to node: NodeID, nowMs: UInt64) {
+        budget.spend(Double(batches.reduce(0) { $0 + $1.encodedCount }))
+        if let last = batches.last { paces[node]?.sent(id, end: last.endOffset, nowMs: nowMs) }
+    }
+
+    mutating func recordAcknowledged(_ id: PartitionID, end: Offset, by node: NodeID, nowMs: UInt64, bytesMax: Int) {
+        paces[node]?.acknowledged(id, end: end, nowMs: nowMs, bytesMax: bytesMax)
+    }
+
+    mutating func forget(_ node: NodeID) { paces[node] = nil }
+}
+
 /// How fast one node is sent the records that it lacks, by how fast its disk and the way to it are at the moment.
 ///
 /// One chunk is on its way at a time, over all partitions. When it is durable there, the node rests for as long as that

@@ -3,11 +3,17 @@ import Wire
 /// Compaction by key, of one partition at a time: one table of keys is in memory.
 struct LogCompactor {
     /// The pass under way.
-    var pass: CompactionPass?
+    fileprivate var pass: CompactionPass?
     /// The bytes that it may read, so that live traffic keeps its latency.
-    var budget: TokenBucket
+    fileprivate var budget: TokenBucket
     /// When the node looks for the next partition.
-    var nextLookMs: UInt64 = 0
+    fileprivate var nextLookMs: UInt64 = 0
+
+    init(bytesPerSecond: Int) { budget = TokenBucket(perSecond: bytesPerSecond) }
+
+    var isIdle: Bool { pass == nil }
+
+    mutating func abandonPass(over id: PartitionID) { if pass?.partition == id { pass = nil } }
 }
 
 /// Why a pass ended early. Nothing is taken from what cannot be read.
@@ -77,10 +83,8 @@ extension PartitionReplicas {
         guard context.nowMs >= compactor.nextLookMs else { return }
         compactor.nextLookMs = context.nowMs + limits.compactionLookMs
         var best: (partition: Partition, dirty: UInt64)?
-        for id in partitionOrder {
-            guard let partition = partitions[id], partition.isCompacted, let dirty = dirtyBytes(partition, context),
-                best.map({ $0.dirty < dirty }) ?? true
-            else { continue }
+        for partition in partitions.all where partition.isCompacted {
+            guard let dirty = dirtyBytes(partition, context), best.map({ $0.dirty < dirty }) ?? true else { continue }
             best = (partition, dirty)
         }
         guard let partition = best?.partition, let log = partition.log, let horizon = horizon(partition) else { return }

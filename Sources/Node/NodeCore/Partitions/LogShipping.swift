@@ -31,22 +31,23 @@ extension PartitionReplicas {
         while primary.followers[index].next < end,
             primary.followers[index].inFlightBytes < limits.appendWindowBytes
         {
-            guard !isThrottled || mayCatchUp(follower.node, context) else {
+            let allowance =
+                isThrottled
+                ? catchUp.allowance(of: follower.node, nowMs: context.nowMs, patienceMs: limits.appendResendMs) : .max
+            guard let allowance else {
                 counters.catchUpsThrottled += 1
                 return beat(index, partition, primary, &context)
             }
-            let pace = isThrottled ? catchUpPaces[follower.node] : nil
-            let (from, bytesMax) = (primary.followers[index].next, min(pace?.chunkBytes ?? .max, limits.appendBytesMax))
+            let (from, bytesMax) = (primary.followers[index].next, min(allowance, limits.appendBytesMax))
             let read = StoreRead.batches(partition.id, from: from, limit: end, bytesMax: bytesMax)
             guard context.isLoaded(read, orPark: .job(.shipping(partition.id, to: follower.node))) else {
                 return beat(index, partition, primary, &context)
             }
             do throws(StoreError) {
                 let batches = try context.store.batches(partition.id, from: from, limit: end, bytesMax: bytesMax)
-                guard let last = batches.last else { return }
+                guard !batches.isEmpty else { return }
                 if isThrottled {
-                    catchUpBudget.spend(Double(batches.reduce(0) { $0 + $1.encodedCount }))
-                    catchUpPaces[follower.node]?.sent(partition.id, end: last.endOffset, nowMs: context.nowMs)
+                    catchUp.recordSent(batches, of: partition.id, to: follower.node, nowMs: context.nowMs)
                 }
                 send(batches, to: index, partition, primary, &context)
             } catch {
@@ -68,13 +69,6 @@ extension PartitionReplicas {
             let index = primary.followers.firstIndex(where: { $0.node == node })
         else { return }
         ship(partition, primary, index, &context)
-    }
-
-    /// Whether a node outside of the in-sync set may be sent more of what it lacks now.
-    private mutating func mayCatchUp(_ node: NodeID, _ context: NodeContext) -> Bool {
-        catchUpBudget.hasTokens
-            && catchUpPaces[node, default: CatchUpPace()].maySend(
-                nowMs: context.nowMs, patienceMs: limits.appendResendMs)
     }
 
     /// A follower that is not sent the next batch now must not pass for dead.
@@ -144,8 +138,9 @@ extension PartitionReplicas {
         follower.lastAnsweredMs = context.nowMs
         if appended.matched {
             follower.take(acknowledged: min(appended.end, end))
-            catchUpPaces[node]?.acknowledged(
-                partition.id, end: follower.acknowledged, nowMs: context.nowMs, bytesMax: limits.appendBytesMax)
+            catchUp.recordAcknowledged(
+                partition.id, end: follower.acknowledged, by: node, nowMs: context.nowMs,
+                bytesMax: limits.appendBytesMax)
         } else {
             let wanted = min(appended.end, follower.next > 0 ? follower.next - 1 : 0, end)
             let read = StoreRead.find(.holding(wanted), partition.id, limit: end)

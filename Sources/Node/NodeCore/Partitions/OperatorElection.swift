@@ -1,7 +1,7 @@
 import Wire
 
 /// An operator's order that this node lead a partition, while it is carried out.
-struct OperatorElection {
+private struct OperatorElection {
     let order: ElectPrimary
     let topic: TopicRegister
     /// Where the answer goes.
@@ -16,6 +16,12 @@ struct OperatorElection {
 
     /// How many collisions are accepted.
     static let collisionsMax = 8
+}
+
+/// Operators' elections under way, by number.
+struct OperatorElections {
+    fileprivate var running: [UInt64: OperatorElection] = [:]
+    fileprivate var lastNumber: UInt64 = 0
 }
 
 /// A member of the in-sync set takes over the leadership in the orderly way. Any other replica may lack records that were
@@ -33,23 +39,24 @@ extension PartitionReplicas {
                 "topic '\(topic.name)' has \(topic.configuration.partitions) partitions, not partition \(order.partition)"
             )
         }
-        guard elections.count < limits.loadingWaitingMax else {
-            return context.refuseAsOverloaded(channel, request, "\(elections.count) elections are under way")
+        guard elections.running.count < limits.loadingWaitingMax else {
+            return context.refuseAsOverloaded(channel, request, "\(elections.running.count) elections are under way")
         }
-        nextElection += 1
-        elections[nextElection] = OperatorElection(order: order, topic: topic, channel: channel, request: request)
-        readForElection(nextElection, &context)
+        elections.lastNumber += 1
+        elections.running[elections.lastNumber] = OperatorElection(
+            order: order, topic: topic, channel: channel, request: request)
+        readForElection(elections.lastNumber, &context)
     }
 
     private mutating func readForElection(_ id: UInt64, _ context: inout NodeContext) {
-        guard let partition = elections[id]?.partition else { return }
-        elections[id]?.proposal = nil
+        guard let partition = elections.running[id]?.partition else { return }
+        elections.running[id]?.proposal = nil
         context.readConfiguration(of: partition, for: .election(id))
     }
 
     /// The configuration was read, or written.
     mutating func electionStepDone(_ id: UInt64, _ result: OperationResult, _ context: inout NodeContext) {
-        guard let election = elections[id] else { return }
+        guard let election = elections.running[id] else { return }
         switch (result, election.proposal) {
         case (.read(let accepted), nil): propose(id, election, accepted?.cell, &context)
         case (.written(let written), let proposal?):
@@ -58,7 +65,7 @@ extension PartitionReplicas {
                 return endElection(
                     id, .notReady, "partition \(election.partition) is being changed by others", &context)
             }
-            elections[id]?.collisions += 1
+            elections.running[id]?.collisions += 1
             readForElection(id, &context)
         // Asking again is harmless: what has been written is found so.
         case (.failed(let code, let detail), _):
@@ -113,7 +120,7 @@ extension PartitionReplicas {
             wanted.uncleanEpoch = present.epoch + 1
         }
         guard wanted != present else { return finish(id, election, present, answer, &context) }
-        elections[id]?.proposal = (wanted, answer)
+        elections.running[id]?.proposal = (wanted, answer)
         context.write(wanted, of: partition, over: cell.version, for: .election(id))
     }
 
@@ -122,7 +129,7 @@ extension PartitionReplicas {
         _ id: UInt64, _ election: OperatorElection, _ configuration: PartitionConfiguration, _ answer: Elected,
         _ context: inout NodeContext
     ) {
-        elections[id] = nil
+        elections.running[id] = nil
         let partition = election.partition
         if answer.unclean {
             counters.uncleanElections += 1
@@ -138,7 +145,7 @@ extension PartitionReplicas {
     }
 
     private mutating func endElection(_ id: UInt64, _ code: ErrorCode, _ detail: String, _ context: inout NodeContext) {
-        guard let election = elections.removeValue(forKey: id) else { return }
+        guard let election = elections.running.removeValue(forKey: id) else { return }
         context.refuse(election.channel, election.request, code, detail)
     }
 }

@@ -81,7 +81,7 @@ extension PartitionReplicas {
         let partition = partitions[id]
         if let name = partition?.topic ?? partition?.primary?.configuration.topic { return name }
         if let named = news.lastNamed, named.id == id.topic { return named.name }
-        return partitions(of: id.topic).lazy.compactMap { partitions[$0]?.topic }.first
+        return partitions.all(of: id.topic).lazy.compactMap(\.topic).first
     }
 
     /// Reports a change of a partition, together with the same changes of others.
@@ -97,10 +97,5 @@ extension PartitionReplicas {
     func reportFailure(to action: String, _ id: PartitionID, _ error: StoreError, _ context: inout NodeContext) {
         context.counters.storeErrors += 1
         context.note(.error, "\(context.identity.name) cannot \(action) partition \(label(id)): \(error)")
-    }
-
-    /// Writes what has been reported into the log.
-    mutating func tickNews(_ context: inout NodeContext) {
-        while let (level, text) = news.next(nowMs: context.nowMs) { context.note(level, text) }
     }
 }

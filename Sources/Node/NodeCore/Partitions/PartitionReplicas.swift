@@ -2,77 +2,44 @@ import DequeModule
 import Wire
 
 /// Partitions: what this node has of them, and who does what when time passes or peers come and go.
+///
+/// Only the extensions in this folder use the fields; `TidyTests` checks it. A part such as `elections` hides its own fields from
+/// all files but one.
 struct PartitionReplicas {
     let limits: CoreLimits.Partitions
+    private(set) var partitions = PartitionTable()
+    private var visits = PartitionVisits()
+    /// Set when the node is about to stop.
+    private(set) var isLeaving = false
     var counters = CoreCounters.Partitions()
-    var partitions: [PartitionID: Partition] = [:]
-    /// Their ids, in order.
-    var partitionOrder: [PartitionID] = []
-    var visits = PartitionVisits()
     var topicReviews = TopicReviews()
-    /// The bytes that may be sent to replicas outside of the in-sync set.
-    var catchUpBudget: TokenBucket
-    /// By node that is sent what it lacks.
-    var catchUpPaces: [NodeID: CatchUpPace] = [:]
+    var catchUp: CatchUpThrottle
     var compactor: LogCompactor
-    /// The partitions that have a `LogRepair`.
-    var repairing: [PartitionID] = []
-    /// Operators' elections under way, by number.
-    var elections: [UInt64: OperatorElection] = [:]
-    var nextElection: UInt64 = 0
+    var repairs = BatchRepairs()
+    var elections = OperatorElections()
     /// What operators will hear of.
     var news = PartitionNews()
-    /// Set when the node is about to stop.
-    var isLeaving = false
 
     /// The partitions that the store has found on disk.
     init(_ context: NodeContext) {
         limits = context.limits.partitions
-        catchUpBudget = TokenBucket(perSecond: limits.catchUpBytesPerSecond)
-        compactor = LogCompactor(budget: TokenBucket(perSecond: limits.compactionBytesPerSecond))
-        recoverPartitions(context)
-    }
-
-    /// Takes up what the store has found at start.
-    mutating func recoverPartitions(_ context: NodeContext) {
+        catchUp = CatchUpThrottle(bytesPerSecond: limits.catchUpBytesPerSecond)
+        compactor = LogCompactor(bytesPerSecond: limits.compactionBytesPerSecond)
         for recovered in context.store.recoveredLogs() {
             let partition = Partition(id: recovered.partition)
             partition.log = ReplicaLog(recovered)
             partition.savedHighWatermark.offset = recovered.facts.highWatermark
-            partitions[partition.id] = partition
-            partitionOrder.append(partition.id)
+            partitions.insert(partition)
         }
-        partitionOrder.sort()
     }
 
     /// The partition's entry, made when there is none.
-    @discardableResult
     mutating func touch(_ id: PartitionID) -> Partition {
         if let partition = partitions[id] { return partition }
         let partition = Partition(id: id)
-        partitions[id] = partition
-        partitionOrder.insert(id, at: place(of: id))
-        visits.wake(.one(id))
+        partitions.insert(partition)
+        wake(.one(id))
         return partition
-    }
-
-    /// Where a partition stands, or would stand, in the order.
-    func place(of id: PartitionID) -> Int {
-        var low = 0
-        var high = partitionOrder.count
-        while low < high {
-            let middle = (low + high) / 2
-            if partitionOrder[middle] < id { low = middle + 1 } else { high = middle }
-        }
-        return low
-    }
-
-    /// The partitions of a topic that this node has something of, in order.
-    func partitions(of topic: TopicID) -> ArraySlice<PartitionID> {
-        let start = place(of: PartitionID(topic: topic, index: 0))
-        var end = start
-        while end < partitionOrder.count, partitionOrder[end].topic == topic { end += 1 }
-        return partitionOrder[start..<end]
     }
 
     /// Forgets a partition of which this node is no replica and serves nothing: clients may ask for any number of
@@ -81,8 +48,7 @@ struct PartitionReplicas {
         guard let partition = partitions[id], partition.log == nil, partition.waiting.isEmpty,
             case .follower(let follower) = partition.role, !follower.isLoading, follower.isReplica != true
         else { return }
-        partitions[id] = nil
-        partitionOrder.remove(at: place(of: id))
+        partitions.remove(id)
         visits.forget(id)
     }
 
@@ -115,6 +81,19 @@ struct PartitionReplicas {
         partition.log = ReplicaLog(facts: facts)
         partition.primary?.durableEnd = 0
         partition.lastChange = context.store.apply(.renew(id, facts))
+    }
+
+    /// After a rollback, gives every log a new id, so that no in-sync set counts it until it has caught up. The records stay: they
+    /// may be the last copy, and a primary needs to ship only the rest.
+    mutating func leaveInSyncSets(_ context: inout NodeContext) {
+        for partition in partitions.all {
+            stepDown(partition.id, because: "its data directory was rolled back", &context)
+            guard var facts = partition.log?.facts else { continue }
+            if !Mutation.rolledBackLogKeepsID.isOn { facts.logID = context.random.next() }
+            partition.log?.facts = facts
+            partition.generation += 1
+            partition.lastChange = context.store.apply(.log(partition.id, facts))
+        }
     }
 
     /// Notifies the partition when its log is durable up to `end`.
@@ -153,17 +132,25 @@ struct PartitionReplicas {
 
     // MARK: Time, peers and channels
 
-    mutating func tickPartitions(_ context: inout NodeContext) {
-        catchUpBudget.refill(nowMs: Int64(context.nowMs))
+    mutating func tick(_ context: inout NodeContext) {
+        catchUp.refill(nowMs: context.nowMs)
         visitPartitions(&context)
-        tickNews(&context)
+        while let (level, text) = news.next(nowMs: context.nowMs) { context.note(level, text) }
+        tickCompaction(&context)
+        tickRepairs(&context)
     }
+
+    /// Ends the rests of these partitions, so that the next ticks visit them.
+    mutating func wake(_ disturbed: Disturbed) { visits.wake(disturbed) }
+
+    /// From now on the node hands its leaderships over, and takes no new ones.
+    mutating func beginLeaving() { isLeaving = true }
 
     private mutating func visitPartitions(_ context: inout NodeContext) {
         // A slice at a time when there are many, so that a tick stays short; each has its turn within the time of a
         // heartbeat.
-        let countMax = max(limits.tickPartitionsMin, partitionOrder.count / limits.tickTurns + 1)
-        for id in visits.takeDue(of: partitionOrder, countMax: countMax, nowMs: context.nowMs) {
+        let countMax = max(limits.tickPartitionsMin, partitionCount / limits.tickTurns + 1)
+        for id in visits.takeDue(of: partitions.all.lazy.map(\.id), countMax: countMax, nowMs: context.nowMs) {
             guard let partition = partitions[id] else { continue }
             saveHighWatermark(of: partition, context)
             switch partition.role {
@@ -194,9 +181,8 @@ struct PartitionReplicas {
     }
 
     mutating func peerCameUp(_ node: NodeID, _ context: inout NodeContext) {
-        for id in partitionOrder {
-            guard let partition = partitions[id], let primary = partition.primary,
-                let index = primary.followers.firstIndex(where: { $0.node == node })
+        for partition in partitions.all {
+            guard let primary = partition.primary, let index = primary.followers.firstIndex(where: { $0.node == node })
             else { continue }
             // The follower may have restarted from an older image, without records that it had acknowledged.
             primary.followers[index].acknowledged = 0
@@ -204,35 +190,38 @@ struct PartitionReplicas {
         }
     }
 
-    mutating func peerWentDown(_ node: NodeID) { catchUpPaces[node] = nil }
+    mutating func peerWentDown(_ node: NodeID) { catchUp.forget(node) }
 
     /// Answers for a closed connection need not be made.
     mutating func forgetWaiters(of channel: ChannelID) {
-        for id in partitionOrder {
-            partitions[id]?.waiting.removeAll { $0.channel == channel }
-            partitions[id]?.primary?.fetches.removeAll { $0.channel == channel }
+        for partition in partitions.all {
+            partition.waiting.removeAll { $0.channel == channel }
+            partition.primary?.fetches.removeAll { $0.channel == channel }
         }
     }
-}
 
-extension PartitionReplicas {
+    // MARK: What the node sees
+
+    /// When the next tick is due, by the monotonic clock; 0 while a log is compacted or repaired.
+    var nextTickMs: UInt64 { compactor.isIdle && repairs.isIdle ? visits.dueMs : 0 }
+
+    var partitionCount: Int { partitions.all.count }
+
+    /// The counters, as a copy.
+    var totals: CoreCounters.Partitions { counters }
+
     /// Whether this node leads partitions that another one could lead.
-    var leadsWithOthers: Bool {
-        partitionOrder.contains { partitions[$0]?.primary.map { $0.configuration.inSync.count > 1 } ?? false }
-    }
+    var leadsWithOthers: Bool { partitions.all.contains { $0.primary?.configuration.inSync.count ?? 0 > 1 } }
 
     /// What this node is to its partitions.
     var gauges: [NodeStatistics.Item] {
-        [
-            .init(name: "partitions_led", value: UInt64(partitionOrder.count { partitions[$0]?.isPrimary == true })),
-            .init(
-                name: "partitions_under_replicated",
-                value: UInt64(partitionOrder.count { partitions[$0]?.primary?.isUnderReplicated == true })),
-            .init(
-                name: "logs_in_conflict",
-                value: UInt64(partitionOrder.count { partitions[$0]?.follower?.refusedEpoch != nil })),
+        func count(_ isCounted: (Partition) -> Bool) -> UInt64 { UInt64(partitions.all.count(where: isCounted)) }
+        return [
+            .init(name: "partitions_led", value: count(\.isPrimary)),
+            .init(name: "partitions_under_replicated", value: count { $0.primary?.isUnderReplicated == true }),
+            .init(name: "logs_in_conflict", value: count { $0.follower?.refusedEpoch != nil }),
             .init(name: "records_damaged", value: damagedRecords),
-            .init(name: "logs_damaged", value: UInt64(partitionOrder.count { partitions[$0]?.isDamaged == true })),
+            .init(name: "logs_damaged", value: count(\.isDamaged)),
         ]
     }
 }

@@ -26,7 +26,7 @@ struct PartitionVisits {
     }
 
     /// Removes and returns up to `countMax` partitions to visit now. Each one that still exists is then given to `record`.
-    mutating func takeDue(of all: [PartitionID], countMax: Int, nowMs: UInt64) -> [PartitionID] {
+    mutating func takeDue(of all: some Sequence<PartitionID>, countMax: Int, nowMs: UInt64) -> [PartitionID] {
         if nowMs >= firstEndMs {
             firstEndMs = .max
             for id in all {

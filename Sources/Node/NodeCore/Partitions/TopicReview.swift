@@ -4,13 +4,7 @@ import Wire
 /// deleting a topic, and configurations change: the topic's own register decides.
 struct TopicReviews {
     /// Topics whose register is being read.
-    private(set) var inFlight: Set<TopicID> = []
-
-    /// Whether the read may begin.
-    mutating func begin(_ topic: TopicID) -> Bool { inFlight.insert(topic).inserted }
-
-    /// It has ended.
-    mutating func end(_ topic: TopicID) { inFlight.remove(topic) }
+    fileprivate var inFlight: Set<TopicID> = []
 }
 
 /// Where retention wants a log to begin. The searches are fixed at the review, so that those that are loaded are those that run.
@@ -27,11 +21,11 @@ extension PartitionReplicas {
         guard context.nowMs >= primary.nextReviewMs, context.hasRoomForBackgroundWork else { return }
         let topic = partition.id.topic
         // One read is for all partitions of the topic here; one that is under way may be too old for whom is due now.
-        guard topicReviews.begin(topic) else { return }
+        guard topicReviews.inFlight.insert(topic).inserted else { return }
         let nextMs =
             primary.isResting && context.nowMs - primary.beganMs >= limits.restAfterMs
             ? Self.nextMultiple(of: limits.topicReviewMs, afterMs: context.nowMs) : context.nowMs + limits.topicReviewMs
-        for id in partitions(of: topic) { partitions[id]?.primary?.nextReviewMs = nextMs }
+        for sibling in partitions.all(of: topic) { sibling.primary?.nextReviewMs = nextMs }
         context.start(
             .read(.quorum), key: TopicRegister.key(primary.configuration.topic), for: .topicReview(topic))
     }
@@ -48,11 +42,11 @@ extension PartitionReplicas {
             context.hasRoomForBackgroundWork
         else { return }
         let topic = partition.id.topic
-        guard topicReviews.begin(topic) else { return }
+        guard topicReviews.inFlight.insert(topic).inserted else { return }
         if expectsSilence(follower, context) {
             nextMs = Self.nextMultiple(of: limits.followerReviewMs, afterMs: context.nowMs)
         }
-        for id in partitions(of: topic) { partitions[id]?.follower?.nextReviewMs = nextMs }
+        for sibling in partitions.all(of: topic) { sibling.follower?.nextReviewMs = nextMs }
         if let name = partition.topic {
             context.start(.read(.quorum), key: TopicRegister.key(name), for: .topicReview(topic))
         } else {
@@ -63,18 +57,18 @@ extension PartitionReplicas {
     /// A follower has read the configuration, which has the topic's name.
     mutating func topicLearned(_ partition: Partition, _ result: OperationResult, _ context: NodeContext) {
         let topic = partition.id.topic
-        topicReviews.end(topic)
+        topicReviews.inFlight.remove(topic)
         guard case .read(let accepted?) = result, let configuration = PartitionConfiguration(in: accepted.cell)
         else { return }
-        for id in partitions(of: topic) {
-            partitions[id]?.topic = configuration.topic
-            partitions[id]?.follower?.nextReviewMs = context.nowMs
+        for sibling in partitions.all(of: topic) {
+            sibling.topic = configuration.topic
+            sibling.follower?.nextReviewMs = context.nowMs
         }
     }
 
     /// The topic's register was read. It began after a configuration of the topic was known, so the topic existed before.
     mutating func topicReviewed(_ topic: TopicID, _ result: OperationResult, _ context: inout NodeContext) {
-        topicReviews.end(topic)
+        topicReviews.inFlight.remove(topic)
         guard case .read(let accepted?) = result else { return }
         var register: TopicRegister?
         switch accepted.cell.content {
@@ -84,8 +78,7 @@ extension PartitionReplicas {
             if found.id == topic { register = found }
         case .tombstone: break
         }
-        for id in Array(partitions(of: topic)) {
-            guard let partition = partitions[id] else { continue }
+        for partition in partitions.all(of: topic) {
             partition.isCompacted = register?.configuration.cleanup == .compact
             guard let primary = partition.primary else { continue }
             primary.retention = nil
@@ -152,7 +145,7 @@ extension PartitionReplicas {
         primary.retention = nil
         let dropped = self.bytes(of: partition.id, from: facts.firstOffset, limit: first, &context)
         // Resting followers have to hear of the new first offset.
-        visits.wake(.one(id))
+        wake(.one(id))
         counters.recordsRetired += first - facts.firstOffset
         partition.trimmed(to: first, bytes: dropped)
         partition.log?.producers.forget(

@@ -48,19 +48,3 @@ extension RegisterReplica {
         raisePromiseFloor(&context)
     }
 }
-
-/// Logs after a rollback.
-extension PartitionReplicas {
-    /// Gives every log a new id, so that no in-sync set counts it until it has caught up. The records stay: they may be
-    /// the last copy, and a primary needs to ship only the rest.
-    mutating func leaveInSyncSets(_ context: inout NodeContext) {
-        for id in partitionOrder {
-            stepDown(id, because: "its data directory was rolled back", &context)
-            guard let partition = partitions[id], var facts = partition.log?.facts else { continue }
-            if !Mutation.rolledBackLogKeepsID.isOn { facts.logID = context.random.next() }
-            partition.log?.facts = facts
-            partition.generation += 1
-            partition.lastChange = context.store.apply(.log(id, facts))
-        }
-    }
-}

@@ -1,5 +1,12 @@
 import Wire
 
+/// The partitions that have a `LogRepair`, in the order in which those began.
+struct BatchRepairs {
+    fileprivate var ids: [PartitionID] = []
+
+    var isIdle: Bool { ids.isEmpty }
+}
+
 /// The repair of damaged batches, one by one, from any replica that can read them. Logs that have the same epoch at an offset have
 /// the same batch there, so a copy needs neither the primary nor an agreement.
 ///
@@ -7,13 +14,13 @@ import Wire
 /// primary (`mayReplaceDamagedLog`). Without one it keeps what it has.
 extension PartitionReplicas {
     /// Offsets in damaged batches, in all logs.
-    var damagedRecords: UInt64 { repairing.reduce(0) { $0 + (partitions[$1]?.repair?.damagedCount ?? 0) } }
+    var damagedRecords: UInt64 { repairs.ids.reduce(0) { $0 + (partitions[$1]?.repair?.damagedCount ?? 0) } }
 
     /// The first log with records from a partition on.
     func storedLog(from first: PartitionID) -> StoredLog? {
-        for id in partitionOrder[place(of: first)...] {
-            guard let log = partitions[id]?.log, log.facts.firstOffset < log.end else { continue }
-            return StoredLog(id: id, offsets: log.facts.firstOffset..<log.end)
+        for partition in partitions.all(from: first) {
+            guard let log = partition.log, log.facts.firstOffset < log.end else { continue }
+            return StoredLog(id: partition.id, offsets: log.facts.firstOffset..<log.end)
         }
         return nil
     }
@@ -41,23 +48,23 @@ extension PartitionReplicas {
         if let repair = partition.repair { return repair }
         let repair = LogRepair(limits: context.limits.scrub)
         partition.repair = repair
-        if !repairing.contains(partition.id) { repairing.append(partition.id) }
+        if !repairs.ids.contains(partition.id) { repairs.ids.append(partition.id) }
         return repair
     }
 
     // MARK: Time
 
     mutating func tickRepairs(_ context: inout NodeContext) {
-        guard !repairing.isEmpty else { return }
-        for id in repairing {
+        guard !repairs.isIdle else { return }
+        for id in repairs.ids {
             guard let partition = partitions[id], let repair = partition.repair else { continue }
             if repair.isOver(nowMs: context.nowMs) { partition.repair = nil }
             queryCopies(partition, repair, &context)
             resignIfStalled(partition, repair, &context)
         }
-        repairing = repairing.filter { partitions[$0]?.repair != nil }
+        repairs.ids = repairs.ids.filter { partitions[$0]?.repair != nil }
         // One slice in a tick, however many logs wait.
-        if let id = repairing.first(where: { partitions[$0]?.repair?.uninspected?.isEmpty == false }) {
+        if let id = repairs.ids.first(where: { partitions[$0]?.repair?.uninspected?.isEmpty == false }) {
             inspectLog(id, &context)
         }
     }
@@ -81,7 +88,7 @@ extension PartitionReplicas {
         guard let successor = ready.first(where: repair.verifiedPeers.contains) ?? (stopsPublishes ? ready.first : nil)
         else { return }
         resign(partition, to: successor, because: "its replica is damaged", &context)
-        visits.wake(.one(partition.id))
+        wake(.one(partition.id))
     }
 
     /// Reads the next slice of a log's inspection.
@@ -171,7 +178,7 @@ extension PartitionReplicas {
             partition.clean = CleanPart()
             partition.follower?.copiedIn = nil
         }
-        if compactor.pass?.partition == partition.id { compactor.pass = nil }
+        compactor.abandonPass(over: partition.id)
         _ = context.store.apply(.compact(partition.id, run))
         partition.log?.shrink(by: savedBytes)
         counters.batchesRepaired += UInt64(run.count)
