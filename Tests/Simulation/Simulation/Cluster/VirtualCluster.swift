@@ -418,8 +418,7 @@ package final class VirtualCluster {
             guard let header = header(index, message, request, answer: false) else { return }
             observer?.happened(.sent(by: index, to: node, message))
             let channel = ChannelID(UInt64(virtualNodes[index].run) << 32 | UInt64(index) << 16 | UInt64(to))
-            if weather.losesLogStates, message.type == .logState { return }
-            if weather.losesBatchCopies, message.type == .batchCopies { return }
+            if weather.lostTypes.contains(message.type) { return }
             // Marks describe the moment of a connection, and no connection outlives its ends.
             let outlives = weather.outlivesEnds && message.type != .marks
             transmit(

@@ -1,3 +1,5 @@
+import Wire
+
 /// How the network treats messages. Chances are 0 to 1, times are milliseconds.
 package struct Weather: Sendable, Hashable {
     /// Chance that a message between nodes is lost.
@@ -21,8 +23,6 @@ package struct Weather: Sendable, Hashable {
     /// Whether requests between nodes are also delivered to a later run of the receiver, and everything after the sender's
     /// end; else messages die with either end, as those of a connection do.
     var outlivesEnds = false
-    /// Whether every response to a comparison of logs is lost.
-    package var losesLogStates = false
-    /// Whether every copy that would repair a damaged batch is lost.
-    var losesBatchCopies = false
+    /// The types of requests and one-way messages between nodes that are always lost.
+    var lostTypes: Set<MessageType> = []
 }

@@ -40,9 +40,9 @@ extension Simulator {
         for fault in plan.faults where fault.kind == .rot {
             if let configuration = configuration(of: fault.partition) { rotBatch(fault, configuration, isAtRest: true) }
         }
-        cluster.weather.losesBatchCopies = true
+        cluster.weather.lostTypes.insert(.batchCopies)
         cluster.run(forMs: 2 * scenario.limits.scrub.intervalMs + scenario.limits.scrub.patienceMs)
-        cluster.weather.losesBatchCopies = false
+        cluster.weather.lostTypes.remove(.batchCopies)
         recoverAllLogs()
     }
 

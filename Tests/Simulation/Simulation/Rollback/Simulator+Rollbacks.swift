@@ -42,7 +42,8 @@ extension Simulator {
         let offset = known[Int(fault.draw % UInt64(known.count))].baseOffset
         note("n\(node + 1) loses \(id) from offset \(offset) on: \(fault.circumstance)")
         statistics.add(.faults, "tails of logs lost")
-        cluster.weather.losesLogStates = fault.circumstance == .comparisonFails
+        cluster.weather.lostTypes.remove(.logState)
+        if fault.circumstance == .comparisonFails { cluster.weather.lostTypes.insert(.logState) }
         for index in cluster.virtualNodes.indices where index == node || fault.circumstance == .clusterRestarts {
             crash(index, downMs: 1)
         }
