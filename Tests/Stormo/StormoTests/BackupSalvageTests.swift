@@ -186,10 +186,7 @@ import Wire
         #expect(throws: StoreError.self) { try store.batches(partition, from: 1, limit: 4, bytesMax: 1) }
         _ = store.apply(.renew(partition, LogFacts(logID: 10, epoch: 2, highWatermark: 0, firstOffset: 0)))
         store.flush()
-        while !store.frozen.isEmpty {
-            try await Task.sleep(for: .milliseconds(5))
-            store.commit()
-        }
+        try await store.waitUntilFlushed()
         try store.close()
 
         let quarantine = nodes.directory(1) + "/damaged-1"

@@ -1,5 +1,6 @@
 import Foundation
 import NodeCore
+import Testing
 import Wire
 
 @testable import CommandKit
@@ -40,10 +41,7 @@ final class StoredNodes {
         ).store(in: directory(node))
         for entry in [.fact(.ring, ring.encoded)] + entries { _ = store.apply(entry) }
         if isFlushed { store.flush() }
-        while !store.frozen.isEmpty {
-            try await Task.sleep(for: .milliseconds(5))
-            store.commit()
-        }
+        try await store.waitUntilFlushed()
         try store.close()
     }
 
@@ -64,5 +62,19 @@ final class StoredNodes {
             isFound = true
         }
         return isFound
+    }
+}
+
+extension StorageEngine {
+    /// Waits until every frozen memtable has reached SQLite and the topic files. The test fails if that takes a minute.
+    func waitUntilFlushed(sourceLocation: SourceLocation = #_sourceLocation) async throws {
+        let deadline = ContinuousClock.now + .seconds(60)
+        while !frozen.isEmpty {
+            let isInTime = ContinuousClock.now < deadline
+            try #require(
+                isInTime, "the flush did not end: \(readOnlyReason ?? "no error")", sourceLocation: sourceLocation)
+            try await Task.sleep(for: .milliseconds(5))
+            commit()
+        }
     }
 }
