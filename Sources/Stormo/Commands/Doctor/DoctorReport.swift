@@ -112,7 +112,7 @@ struct DoctorReport: Encodable, Sendable {
             check("certificates", [.certificateExpires, .certificateExpired, .credentialsUnusable], certificates),
             check(
                 "versions", [.differentVersions],
-                versions.isEmpty ? .unknown("") : together(versions.joined(separator: ", ") + " everywhere")),
+                versions.isEmpty ? .unknown("") : together(versions.joined(separator: ", ") + " on all nodes")),
             check("settings", [.differentSettings], together("those that must agree do")),
         ]
         severity = .worst(problems)
