@@ -7,21 +7,23 @@ import StormoClient
 /// DroneDispatch: a fleet of delivery drones over a city.
 package enum DroneDispatchApplication: Application {
     package static let name = "fleet"
-    /// Its parts, in the order in which their agents start and the references list them.
-    static let features: [any FleetFeature.Type] = [
-        OverviewFeature.self, CityFeature.self, RoutingFeature.self, AssignmentFeature.self, SimulationFeature.self,
-        OrderFeature.self, VehicleFeature.self, MapFeature.self,
+    package static let agents: [any Agent.Type] = [
+        DispatcherAgent.self, DroneSimulatorAgent.self, OrderGeneratorAgent.self, DeliveryWebhookAgent.self,
     ]
-
-    package static let agents = features.flatMap { $0.agents }
-    package static let commands = features.flatMap { $0.commands }
-    package static let benchmarks = features.flatMap { $0.benchmarks }
-    package static let pages = features.flatMap { $0.pages }
+    package static let commands: [any ParsableCommand.Type] = [
+        FleetCommand.self, DeliveryCommand.self, ScenarioCommand.self, ServiceLevelCommand.self,
+    ]
+    package static let benchmarks: [any ParsableCommand.Type] = [
+        RouteBenchCommand.self, AssignmentBenchCommand.self, DispatchBenchCommand.self,
+    ]
+    package static let pages = [Page(path: "/dashboard", title: "Fleet", file: "fleet.html")]
     /// Grants can name a drone by its id.
     package static let resourceKinds: [ResourceKind] = [.drone]
-    package static let settings = gatewaySettings + features.flatMap { $0.agentSettings }
-    /// The rules that gateways and agents share, and each feature's settings for gateways.
-    package static let gatewaySettings = DroneDispatchSettings.rules + features.flatMap { $0.gatewaySettings }
+    package static let settings: [SettingDefinition] =
+        gatewaySettings + DispatcherAgent.ownSettings + DroneSimulatorAgent.ownSettings
+        + OrderGeneratorAgent.ownSettings + DeliveryWebhookAgent.settings
+    /// The rules that gateways and agents share, and the background of the map.
+    package static let gatewaySettings = DroneDispatchSettings.rules + MapRoutes.settings
 
     /// What it adds to a gateway: `/deliveries`, `/drones`, `/fleet`, the map.
     package static func gatewayExtension(
@@ -32,9 +34,36 @@ package enum DroneDispatchApplication: Application {
         let statistics = FleetStatistics(
             fleet: fleet, client: gateway.client, maxAgeMs: gateway.configuration.limits.statisticsMs,
             logger: gateway.logger)
-        let context = FleetGateway(gateway: gateway, settings: settings, fleet: fleet, statistics: statistics)
+        let stream = gateway.stream("fleet", of: FleetRoutes.sources) { () async throws(ClientError) in
+            try await gateway.client.ensureFleetTopics()
+        }
+        let history = FleetHistory(client: gateway.client, logger: gateway.logger)
+        let alerts = AlertMetrics(fleet)
+        let map = try MapRoutes(settings)
+
         var addition = GatewayExtension(pagesOf: Self.self)
-        for feature in features { try feature.extend(&addition, in: context) }
+        addition.routes += HistoryRoutes(history: history, fleet: fleet).routes
+        addition.routes += FleetRoutes(statistics: statistics, stream: stream).routes
+        addition.routes += CityRoutes(fleet: fleet).routes
+        addition.routes += DeliveryRoutes(gateway: gateway, fleet: fleet).routes
+        addition.routes += DroneRoutes(gateway: gateway, fleet: fleet).routes
+        addition.routes += VehicleRoutes(gateway: gateway, fleet: fleet).routes
+        addition.routes += AlertRoutes(fleet: fleet, statistics: statistics).routes
+        addition.routes += map.routes
+        addition.streams = [stream]
+        addition.unlistedPages = [(TrackingLink.pathPrefix + "{token}", "track.html")]
+        if let origin = map.tiles?.origin { addition.imageOrigins = [origin] }
+        addition.computedKeys = FleetComputedKeys(client: gateway.client, fleet: fleet)
+        addition.metrics = {
+            statistics.write(to: &$0)
+            alerts.write(to: &$0)
+        }
+        addition.background = [
+            { await statistics.run() }, { await history.run() },
+            // Streams of missions use `lastCity`, and cannot wait for a read.
+            { await every(ms: UInt64(fleet.settings.cityRememberedMs / 2)) { await fleet.refreshCity() } },
+            { await alerts.followEvents() }, { await alerts.countOpenAlerts() },
+        ]
         return addition
     }
 }

@@ -6,30 +6,47 @@ import StormoClient
 
 /// EnergyGuard: the meters of a building, what is unusual about them, and whom to notify.
 package enum EnergyGuardApplication: Application {
-    /// The parts of the application, in the order of their agents, commands and routes.
-    static let features: [any EnergyFeature.Type] = [
-        MetersFeature.self, ConsumptionFeature.self, FilesFeature.self, AlertsFeature.self, BuildingFeature.self,
-        DetectionFeature.self,
-    ]
-
     package static let name = "energy"
-    package static let agents: [any Agent.Type] = features.flatMap { $0.agents }
+    package static let agents: [any Agent.Type] = [
+        IngestorAgent.self, MQTTAgent.self, DetectorAgent.self, SensorSimulatorAgent.self,
+    ]
     package static let commands: [any ParsableCommand.Type] = [EnergyCommand.self]
     package static let pages = [Page(path: "/dashboard/energy", title: "Energy", file: "energy.html")]
     /// Grants can name a floor by its number.
     package static let resourceKinds: [ResourceKind] = [.floor]
-    package static let settings = EnergyGuardSettings.all
+    package static let settings: [SettingDefinition] =
+        gatewaySettings + IngestorAgent.ownSettings + MQTTAgent.ownSettings + SensorSimulatorAgent.ownSettings
+        + DetectorAgent.ownSettings
     /// What gateways and agents share, and the token of alerts from other systems.
-    package static let gatewaySettings = EnergyGuardSettings.shared + EnergyGuardSettings.gateway
+    package static let gatewaySettings = EnergyGuardSettings.shared + [EnergyGuardSettings.broadcastToken.definition]
 
     /// What it adds to a gateway: `/readings`, `/floors`, `/notifications`, the charts.
     package static func gatewayExtension(
         _ gateway: GatewayContext, _ settings: ResolvedSettings
     ) throws(ConfigurationError) -> GatewayExtension {
         let energy = try EnergyStore(settings, client: gateway.client, logger: gateway.logger)
-        let context = EnergyGateway(gateway: gateway, energy: energy, settings: settings)
+        let devices = DeviceStore(cluster: gateway.client, logger: gateway.logger)
+        let stream = gateway.stream("anomalies", of: AlertRoutes.sources) { () async throws(ClientError) in
+            try await energy.makeTopics()
+        }
+        let token = try settings.optional(EnergyGuardSettings.broadcastToken)
+
         var addition = GatewayExtension(pagesOf: Self.self)
-        for feature in features { try feature.extend(&addition, context) }
+        addition.routes += ReadingRoutes(gateway: gateway, energy: energy).routes
+        addition.routes += DeviceRoutes(devices: devices, rules: energy.settings.rules).routes
+        addition.routes += FloorRoutes(gateway: gateway, energy: energy).routes
+        addition.routes += ConsumptionRoutes(energy: energy).routes
+        addition.routes += ImportRoutes(gateway: gateway, energy: energy).routes
+        addition.routes += ThresholdRoutes(gateway: gateway, energy: energy).routes
+        addition.routes += AlertRoutes(energy: energy, stream: stream, broadcastToken: token).routes
+        addition.routes += NotificationRoutes(gateway: gateway, energy: energy).routes
+        addition.routes += SilenceRoutes(energy: energy).routes
+        addition.routes += DestinationRoutes(energy: energy).routes
+        addition.routes += BuildingRoutes(gateway: gateway, energy: energy).routes
+        addition.routes += BaselineRoutes(energy: energy).routes
+        addition.routes += CalendarRoutes(energy: energy).routes
+        addition.streams = [stream]
+        addition.computedKeys = EnergyComputedKeys(energy: energy)
         return addition
     }
 }

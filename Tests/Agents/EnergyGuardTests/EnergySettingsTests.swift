@@ -31,7 +31,7 @@ import WireTransport
         #expect(shared.notificationsMax == 50)
         #expect(shared.rules.notifications.suppressMs == 90_000)
         let cooldown = try settings(DetectorAgent.self, environment: ["EDGE_COOLDOWN_SECS": "45"])
-        #expect(try cooldown.value(EnergyGuardSettings.cooldown) == 45_000)
+        #expect(try cooldown.value(DetectorAgent.cooldown) == 45_000)
         let defaults = try EnergyAgentSettings(settings(DetectorAgent.self))
         #expect(defaults.notificationsMax == EnergyAgentSettings().notificationsMax)
         #expect(defaults.rules.notifications.suppressMs == EnergyAgentSettings().rules.notifications.suppressMs)
@@ -41,7 +41,7 @@ import WireTransport
     @Test func `floors are numbers and ranges`() throws {
         func floors(_ text: String) throws -> [Int]? {
             try settings(SensorSimulatorAgent.self, flags: ["energy.floors": text]).optional(
-                EnergyGuardSettings.floors)
+                SensorSimulatorAgent.floors)
         }
         #expect(try floors("1-3, 7") == [1, 2, 3, 7])
         #expect(try floors("0-99999")?.count == 100_000)
@@ -55,14 +55,16 @@ import WireTransport
         let settings = try settings(
             SensorSimulatorAgent.self, flags: ["energy.replay": SampleFiles.path("meter.csv")])
         #expect(throws: Never.self) {
-            try SensorSimulator(settings, client: client, logger: Logger(label: "test"))
+            try SensorSimulatorAgent.service(
+                AgentContext(name: "a", settings: settings, client: client, logger: Logger(label: "test")))
         }
     }
 
     @Test func `a file that is not there is a matter of configuration`() throws {
         let settings = try settings(SensorSimulatorAgent.self, flags: ["energy.replay": "/nonexistent.csv"])
         let error = #expect(throws: ConfigurationError.self) {
-            try SensorSimulator(settings, client: client, logger: Logger(label: "test"))
+            try SensorSimulatorAgent.service(
+                AgentContext(name: "a", settings: settings, client: client, logger: Logger(label: "test")))
         }
         #expect("\(String(describing: error))".contains("/nonexistent.csv"))
     }

@@ -9,7 +9,11 @@ import WireTransport
 struct FleetCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "fleet", abstract: "Watch and command the fleet, change its city, fit its energy model.",
-        subcommands: DroneDispatchApplication.features.flatMap { $0.fleetCommands })
+        subcommands: [
+            Drones.self, Stats.self, Reset.self, FleetCalibrateCommand.self, FleetCityCommand.self,
+            FleetRouteCommand.self, ClosureCommands.Close.self, ClosureCommands.List.self, ClosureCommands.Extend.self,
+            ClosureCommands.Reopen.self, Alerts.self, Acknowledge.self, Ground.self, Recall.self, Resume.self,
+        ])
 
     struct Drones: AsyncParsableCommand {
         static let configuration = CommandConfiguration(abstract: "List the drones.")

@@ -6,11 +6,11 @@ import WireTransport
 
 /// The settings of a client, and those that decide which areas and routes matter.
 enum FleetScope: SettingScope {
-    static let definitions = ClientScope.definitions + RoutingFeature.ruleSettings
+    static let definitions = ClientScope.definitions + RoutingSettings.all
 
     static func rules(_ flags: SettingFlags<Self>) throws -> FleetSettings {
         var rules = FleetSettings()
-        try RoutingFeature.configure(&rules, from: CommandContext(flags).settings)
+        try RoutingSettings.configure(&rules, from: CommandContext(flags).settings)
         return rules
     }
 }

@@ -13,7 +13,15 @@ extension FleetSettings {
         if let path = try settings.optional(DroneDispatchSettings.energyModel) {
             do throws(DocumentError) { use(try EnergyModelFile(path: path)) } catch { throw .refused("\(error)") }
         }
-        for feature in DroneDispatchApplication.features { try feature.configure(&self, from: settings) }
+        try RoutingSettings.configure(&self, from: settings)
+        wakeAfterMs = Int64(clamping: try settings.value(DroneDispatchSettings.wakeAfter))
+        quietBeforeRetiringMs = Int64(clamping: try settings.value(DroneDispatchSettings.retireAfter))
+        policy.repositions = try settings.value(DroneDispatchSettings.reposition)
+        policy.lookAheadMs = Double(try settings.value(DroneDispatchSettings.lookAhead))
+        // A gateway does not have the agents' `speed`.
+        flightSpeed = (try? settings.flightSpeed()) ?? 1
+        silentAfterMs = Int64(clamping: try settings.value(DroneDispatchSettings.silentAfter))
+        offRouteM = try settings.value(DroneDispatchSettings.offRoute)
         if let problem = problem() { throw .refused("fleet: \(problem)") }
     }
 }

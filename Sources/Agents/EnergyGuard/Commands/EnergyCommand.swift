@@ -7,7 +7,10 @@ import StormoClient
 struct EnergyCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "energy", abstract: "Import meter readings, fill a building's past, judge the detector.",
-        subcommands: EnergyGuardApplication.features.flatMap { $0.commands })
+        subcommands: [
+            EnergyImportsCommand.self, EnergyImportCommand.self, EnergyBackfillCommand.self, EnergyScoreCommand.self,
+            EnergyCalendarCommand.self,
+        ])
 }
 
 /// The documents of EnergyGuard for a command.

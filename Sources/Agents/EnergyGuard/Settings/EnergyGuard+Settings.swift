@@ -18,7 +18,8 @@ extension EnergyAgentSettings {
             rules.simulator.zone = zone
             rules.replay.zone = zone
         }
-        for feature in EnergyGuardApplication.features { try feature.configure(&self, from: settings) }
+        notificationsMax = try settings.value(EnergyGuardSettings.notificationsMax)
+        rules.notifications.suppressMs = Int64(clamping: try settings.value(EnergyGuardSettings.suppress))
     }
 }
 

@@ -1,7 +1,7 @@
 import EnergyGuardRules
 import Settings
 
-/// The settings of EnergyGuard. Each ``EnergyFeature`` declares and lists its own.
+/// The settings of EnergyGuard that gateways take. Each agent declares its own.
 enum EnergyGuardSettings {
     static let historyTTL = Setting.duration(
         .energy, "history-ttl", default: "30d", in: 60_000...(3_653 * 86_400_000), unit: "d",
@@ -9,17 +9,23 @@ enum EnergyGuardSettings {
     static let timeZone = Setting.text(
         .energy, "time-zone", default: "UTC",
         "Time zone of the building, as in Europe/Rome: what is a day, a weekday and a half hour.")
+    static let notificationsMax = Setting.integer(
+        .energy, "notifications-max", default: 1_000, in: 1...100_000, unit: "notifications",
+        aliases: [EnvironmentAlias("NOTIFY_BUFFER_SIZE")],
+        "Number of notifications that are kept. The oldest are deleted.")
+    static let suppress = Setting.duration(
+        .energy, "suppress", default: "1m", in: 0...86_400_000,
+        aliases: [EnvironmentAlias("NOTIFY_SUPPRESS_SECS", suffix: "s")],
+        "Alerts of one floor and type that follow each other within this time make one notification.")
 
-    private static let features = EnergyGuardApplication.features
+    static let broadcastToken = Setting.text(
+        .energy, "broadcast-token",
+        aliases: [EnvironmentAlias("STORMO_GATEWAY_BROADCAST_TOKEN"), EnvironmentAlias("INTERNAL_BROADCAST_TOKEN")],
+        channels: .secret,
+        "Token that POST /internal/broadcast must carry as _token. Without it the gateway refuses that call.")
 
     /// The settings that gateways and all agents take.
-    static let shared = [historyTTL.definition, timeZone.definition] + features.flatMap { $0.sharedSettings }
-    /// The settings that only gateways take.
-    static let gateway = features.flatMap { $0.gatewaySettings }
-    /// The settings that only the detector takes.
-    static let detector = features.flatMap { $0.detectorSettings }
-    /// All settings, in the order of the reference.
-    static let all = shared + gateway + features.flatMap { $0.agentSettings } + detector
+    static let shared = [historyTTL.definition, timeZone.definition, notificationsMax.definition, suppress.definition]
 }
 
 extension SettingSection {

@@ -1,8 +1,6 @@
-import Gateway
 import Settings
 
-/// The fleet's page and the background of its map.
-enum MapFeature: FleetFeature {
+extension MapRoutes {
     private static let baseMap = Setting.path(
         .fleet, "base-map",
         "GeoJSON file with rivers, roads, parks and names (property `kind`) that the map shows under the fleet. Default: a small "
@@ -19,17 +17,13 @@ enum MapFeature: FleetFeature {
         .fleet, "tiles-max-zoom", default: 18, in: 1...18,
         "Highest zoom level that the tile server of --tiles has. The map enlarges those tiles for closer views.")
 
-    static let pages = [Page(path: "/dashboard", title: "Fleet", file: "fleet.html")]
-    static let gatewaySettings = [
-        baseMap.definition, tiles.definition, tilesAttribution.definition, tilesMaxZoom.definition,
-    ]
+    static let settings = [baseMap.definition, tiles.definition, tilesAttribution.definition, tilesMaxZoom.definition]
 
-    static func extend(_ addition: inout GatewayExtension, in context: FleetGateway) throws(ConfigurationError) {
-        let settings = context.settings
-        let routes = MapRoutes(
-            baseMap: try BaseMap(path: try settings.optional(baseMap)), tiles: try settings.optional(tiles),
-            tilesAttribution: try settings.optional(tilesAttribution), tilesMaxZoom: try settings.value(tilesMaxZoom))
-        addition.routes += routes.routes
-        if let origin = routes.tiles?.origin { addition.imageOrigins.append(origin) }
+    /// The background of the fleet's map as the settings say.
+    init(_ settings: ResolvedSettings) throws(ConfigurationError) {
+        self.init(
+            baseMap: try BaseMap(path: try settings.optional(Self.baseMap)), tiles: try settings.optional(Self.tiles),
+            tilesAttribution: try settings.optional(Self.tilesAttribution),
+            tilesMaxZoom: try settings.value(Self.tilesMaxZoom))
     }
 }

@@ -1,40 +1,18 @@
 import ApplicationKit
-import ArgumentParser
 import EnergyGuardRules
-import Gateway
-import Logging
 import ServiceLifecycle
 import Settings
-import StormoClient
-
-/// The building as a whole, and the simulated meters that demonstrate it.
-enum BuildingFeature: EnergyFeature {
-    static let agents: [any Agent.Type] = [SensorSimulatorAgent.self]
-    static let commands: [any ParsableCommand.Type] = [EnergyBackfillCommand.self]
-    static let agentSettings = [
-        EnergyGuardSettings.floors.definition, EnergyGuardSettings.interval.definition,
-        EnergyGuardSettings.anomalyRate.definition, EnergyGuardSettings.replay.definition,
-        EnergyGuardSettings.stamps.definition, EnergyGuardSettings.replaySpeed.definition,
-        EnergyGuardSettings.thenLive.definition, EnergyGuardSettings.sampleBuilding.definition,
-    ]
-
-    static func extend(_ addition: inout GatewayExtension, _ context: EnergyGateway) {
-        addition.routes += BuildingRoutes(gateway: context.gateway, energy: context.energy).routes
-    }
-}
 
 /// `stormo agent sensor-sim`.
 enum SensorSimulatorAgent: Agent {
     static let name = "sensor-sim"
     static let summary = "Publish the readings of meters: synthetic ones, or those of a file."
-    static let settings = EnergyGuardSettings.shared + BuildingFeature.agentSettings
+    static let settings = EnergyGuardSettings.shared + ownSettings
+    static let ownSettings = [
+        floors.definition, interval.definition, anomalyRate.definition, replay.definition, stamps.definition,
+        replaySpeed.definition, thenLive.definition, sampleBuilding.definition,
+    ]
 
-    static func service(_ context: AgentContext) throws(ConfigurationError) -> any Service {
-        try SensorSimulator(context.settings, client: context.client, logger: context.logger)
-    }
-}
-
-extension EnergyGuardSettings {
     static let floors = Setting.floors(
         .energy, "floors", default: "1-3",
         "Floors that report. The replay of a file of readings takes all floors in the file unless this is set.")
@@ -61,40 +39,37 @@ extension EnergyGuardSettings {
         .energy, "sample-building",
         "Simulate a whole building in place of single floors: a main meter, floors, a sub-meter and solar panels, with the last two "
             + "months, a meter tree and a tariff. A meter file to replay takes precedence.")
-}
 
-extension SensorSimulator {
-    /// A simulator of meters as the settings say. It logs what is wrong with single lines of a meter file.
-    convenience init(_ settings: ResolvedSettings, client: StormoClient, logger: Logger) throws(ConfigurationError) {
+    static func service(_ context: AgentContext) throws(ConfigurationError) -> any Service {
+        let settings = context.settings
         let speed = try settings.value(AgentSettings.speed)
         var shared = try EnergyAgentSettings(settings)
-        let intervalMs = try settings.value(EnergyGuardSettings.interval)
+        let intervalMs = try settings.value(interval)
         shared.rules.simulator.intervalMs = max(1, Int64((Double(intervalMs) / speed).rounded()))
-        shared.rules.simulator.anomalyRate = try settings.value(EnergyGuardSettings.anomalyRate)
+        shared.rules.simulator.anomalyRate = try settings.value(anomalyRate)
         var configuration = SensorSimulatorConfiguration()
-        configuration.floors = try settings.value(EnergyGuardSettings.floors)
-        if let path = try settings.optional(EnergyGuardSettings.replay) {
+        configuration.floors = try settings.value(floors)
+        if let path = try settings.optional(replay) {
             let series: MeterSeries
             do { series = try SensorSource.meterFile(path: path, settings: shared.rules.replay) } catch {
                 throw .refused("\(error)")
             }
-            let stamps = ReplayStamps(rawValue: try settings.value(EnergyGuardSettings.stamps)) ?? .shifted
-            let replaySpeed = try settings.optional(EnergyGuardSettings.replaySpeed) ?? speed
+            let stamps = ReplayStamps(rawValue: try settings.value(Self.stamps)) ?? .shifted
+            let replaySpeed = try settings.optional(Self.replaySpeed) ?? speed
             configuration.source = .replay(series, speed: replaySpeed, stamps: stamps)
-            configuration.goesOnLive = try settings.value(EnergyGuardSettings.thenLive)
+            configuration.goesOnLive = try settings.value(thenLive)
             // A file of readings names its floors itself, unless somebody names some of them.
-            if !settings.isGiven(EnergyGuardSettings.floors.definition), series.format == .readings {
+            if !settings.isGiven(floors.definition), series.format == .readings {
                 configuration.floors = []
             }
-        } else if try settings.value(EnergyGuardSettings.sampleBuilding) {
+        } else if try settings.value(sampleBuilding) {
             configuration.source = .building
             configuration.floors = []
             configuration.goesOnLive = true
             // Its working hours must match the tariff's bands, which follow the building's clocks.
             shared.rules.simulator.zone = shared.rules.baseline.zone
         }
-        self.init(
-            store: EnergyStore(client: client, settings: shared, logger: logger), configuration: configuration,
-            logger: logger)
+        let store = EnergyStore(client: context.client, settings: shared, logger: context.logger)
+        return SensorSimulator(store: store, configuration: configuration, logger: context.logger)
     }
 }

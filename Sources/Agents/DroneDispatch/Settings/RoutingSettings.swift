@@ -1,9 +1,8 @@
-import ArgumentParser
 import DroneDispatchRules
 import Settings
 
-/// Route planning around the no-fly areas.
-enum RoutingFeature: FleetFeature {
+/// The settings of route planning around the no-fly areas, which commands take too.
+enum RoutingSettings {
     private static let margin = Setting.number(
         .fleet, "margin", default: 30, in: AirspaceRules.marginRangeM, unit: "m",
         "Distance that routes keep from every no-fly area. Give all gateways and agents the same value.")
@@ -18,10 +17,9 @@ enum RoutingFeature: FleetFeature {
         .fleet, "area-lead", default: "5m", in: 0...3_600_000,
         "Drones avoid a no-fly area for this long before it becomes active, so that they have left it by then.")
 
-    static let ruleSettings = [
+    static let all = [
         margin.definition, cruiseAltitude.definition, groundElevation.definition, areaLead.definition,
     ]
-    static let benchmarks: [any ParsableCommand.Type] = [RouteBenchCommand.self]
 
     static func configure(_ rules: inout FleetSettings, from settings: ResolvedSettings) throws(ConfigurationError) {
         rules.marginM = try settings.value(margin)

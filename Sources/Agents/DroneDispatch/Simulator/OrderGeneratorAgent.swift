@@ -1,13 +1,20 @@
 import ApplicationKit
-import ArgumentParser
 import DroneDispatchRules
-import Gateway
 import Logging
 import ServiceLifecycle
 import Settings
 
-/// Orders: placing, generating and following them.
-enum OrderFeature: FleetFeature {
+/// `stormo agent order-gen`.
+enum OrderGeneratorAgent: Agent {
+    static let name = "order-gen"
+    static let summary = "Place orders: random ones, or those of a file."
+    static let settings = DroneDispatchSettings.rules + ownSettings
+    static let ownSettings =
+        [
+            orders.definition, atOnce.definition, pattern.definition, count.definition, replay.definition,
+            again.definition, weights.definition,
+        ] + replayOptions.map(\.setting.definition)
+
     fileprivate static let orders = Setting.number(
         .fleet, "orders", default: 1.6, in: 0...1_000_000, unit: "a minute",
         "Random orders per minute, on average.")
@@ -35,34 +42,6 @@ enum OrderFeature: FleetFeature {
     fileprivate static let replayOptions = OrderFileOptions.Name.allCases.map {
         (name: $0, setting: Setting<String>.text(.fleet, "replay-\($0.rawValue)", $0.help))
     }
-    fileprivate static let generatorSettings =
-        [
-            orders.definition, atOnce.definition, pattern.definition, count.definition, replay.definition,
-            again.definition, weights.definition,
-        ] + replayOptions.map(\.setting.definition)
-
-    static let agents: [any Agent.Type] = [OrderGeneratorAgent.self, DeliveryWebhookAgent.self]
-    static let commands: [any ParsableCommand.Type] = [
-        DeliveryCommand.self, ScenarioCommand.self, ServiceLevelCommand.self,
-    ]
-    static let agentSettings = generatorSettings + DeliveryWebhookAgent.settings
-
-    static func configure(_ rules: inout FleetSettings, from settings: ResolvedSettings) throws(ConfigurationError) {
-        // A gateway does not have the agents' `speed`.
-        rules.flightSpeed = (try? settings.flightSpeed()) ?? 1
-    }
-
-    static func extend(_ addition: inout GatewayExtension, in context: FleetGateway) throws(ConfigurationError) {
-        addition.routes += DeliveryRoutes(gateway: context.gateway, fleet: context.fleet).routes
-        addition.unlistedPages.append((TrackingLink.pathPrefix + "{token}", "track.html"))
-    }
-}
-
-/// `stormo agent order-gen`.
-enum OrderGeneratorAgent: Agent {
-    static let name = "order-gen"
-    static let summary = "Place orders: random ones, or those of a file."
-    static let settings = DroneDispatchSettings.rules + OrderFeature.generatorSettings
 
     static func service(_ context: AgentContext) throws(ConfigurationError) -> any Service {
         let generator = OrderGenerator(
@@ -82,23 +61,23 @@ extension OrderGeneratorConfiguration {
     init(_ settings: ResolvedSettings, logger: Logger) throws(ConfigurationError) {
         let speed = try settings.flightSpeed()
         var weights = WeightTable.marketplace
-        if let path = try settings.optional(OrderFeature.weights) {
+        if let path = try settings.optional(OrderGeneratorAgent.weights) {
             do throws(OrderFileError) { weights = try WeightFile.weights(path: path) } catch {
                 throw .refused("\(error)")
             }
         }
         self.init(source: try Self.randomOrders(settings, speed: speed))
-        if let path = try settings.optional(OrderFeature.replay) {
+        if let path = try settings.optional(OrderGeneratorAgent.replay) {
             var given: [OrderFileOptions.Name: String] = [:]
-            for (name, setting) in OrderFeature.replayOptions { given[name] = try settings.optional(setting) }
+            for (name, setting) in OrderGeneratorAgent.replayOptions { given[name] = try settings.optional(setting) }
             do { file = try OrderFile(path: path, options: OrderFileOptions(given, flagPrefix: "--replay-")) } catch {
                 throw .refused("\(error)")
             }
-            source = .replay([], speedFactor: speed, repeats: try settings.value(OrderFeature.again))
+            source = .replay([], speedFactor: speed, repeats: try settings.value(OrderGeneratorAgent.again))
         }
         self.weights = weights
-        count = try settings.optional(OrderFeature.count)
-        atOnce = try settings.value(OrderFeature.atOnce)
+        count = try settings.optional(OrderGeneratorAgent.count)
+        atOnce = try settings.value(OrderGeneratorAgent.atOnce)
         // Random orders differ at every start.
         seed = .random(in: 0 ... .max)
     }
@@ -106,8 +85,8 @@ extension OrderGeneratorConfiguration {
     private static func randomOrders(
         _ settings: ResolvedSettings, speed: Double
     ) throws(ConfigurationError) -> Source {
-        let perMinute = try settings.value(OrderFeature.orders) * speed
-        guard try settings.value(OrderFeature.pattern) == "bursty" else {
+        let perMinute = try settings.value(OrderGeneratorAgent.orders) * speed
+        guard try settings.value(OrderGeneratorAgent.pattern) == "bursty" else {
             return .random(.poisson(perMinute: perMinute))
         }
         // Calm and burst together give the mean that was asked for.
