@@ -17,6 +17,12 @@ package struct DocumentError: Error, Sendable, Hashable, CustomStringConvertible
         self.isFile = isFile
     }
 
+    /// The error of a document whose parser has thrown `cause`.
+    init(key: String, cause: any Error) {
+        let problem = (cause as? DocumentError)?.problem ?? (cause as? DecodingError).map(JSONDocument.problem)
+        self.init(key: key, problem: problem ?? "\(cause)")
+    }
+
     /// The error of an intact document that a later release has written.
     init(key: String, laterVersion: Int) {
         self.init(key: key, problem: "it has version \(laterVersion), which needs a later stormo")
@@ -47,12 +53,6 @@ package enum StoredJSON {
     package static func decode<Document: Decodable>(
         _ type: Document.Type, from bytes: [UInt8], key: @autoclosure () -> String
     ) throws(DocumentError) -> Document {
-        do {
-            return try JSONDocument.decode(type, from: bytes)
-        } catch let error as DecodingError {
-            throw DocumentError(key: key(), problem: JSONDocument.problem(error))
-        } catch {
-            throw DocumentError(key: key(), problem: "\(error)")
-        }
+        do { return try JSONDocument.decode(type, from: bytes) } catch { throw DocumentError(key: key(), cause: error) }
     }
 }

@@ -35,7 +35,7 @@ import Wire
                 "timestamp":"1970-01-01T00:00:01.000Z","weight":1.5,"zone":null,\
                 "unpublished":[{"at":"1970-01-01T00:00:01.000Z","revision":1,"status":"pending"}]\(more)}
                 """
-            return try StoredJSON.decode(DeliveryDocument.self, from: Array(text.utf8), key: "k").delivery
+            return try Delivery.decode(Array(text.utf8), at: Key("k"))
         }
         let first = try read("")
         #expect(first.terms == DeliveryTerms() && !first.isLate && first.marks.map(\.kind) == [.created])
@@ -47,7 +47,7 @@ import Wire
         #expect(second.terms == DeliveryTerms(reference: "A", priority: .high, earliestMs: 2_000, latestMs: 3_000))
         #expect(second.isLate && second.trackingPath == "/track/D")
         #expect(
-            try StoredJSON.decode(DeliveryDocument.self, from: DeliveryDocument(second).bytes, key: "k").delivery
+            try Delivery.decode(DeliveryDocument(second).bytes, at: Key("k"))
                 == second)
         #expect(throws: DocumentError.self) { try read(#","version":3"#) }
     }

@@ -48,11 +48,11 @@ struct FleetDocumentTests {
         delivery = try delivery.applying(.pickUp, nowMs: 3_000)
         delivery = try delivery.applying(.fail(reason: "drone_lost"), nowMs: 4_000)
         let bytes = StoredJSON.encode(DeliveryDocument(delivery))
-        #expect(try StoredJSON.decode(DeliveryDocument.self, from: bytes, key: "k").delivery == delivery)
+        #expect(try Delivery.decode(bytes, at: Key("k")) == delivery)
         let shown = StoredJSON.encode(DeliveryDocument.shown(delivery))
         #expect(try members(shown).contains("unpublished") == false)
         #expect(try members(bytes).contains("unpublished"))
-        #expect(try StoredJSON.decode(DeliveryDocument.self, from: shown, key: "k").delivery.marks.isEmpty)
+        #expect(try Delivery.decode(shown, at: Key("k")).marks.isEmpty)
     }
 
     @Test func aDroneHasTheFieldsOfTheContractAndComesBack() throws {
@@ -65,13 +65,13 @@ struct FleetDocumentTests {
                 "altitude", "at_charge", "battery", "delivery_id", "heading", "id", "position", "speed", "status",
                 "type", "updated_at",
             ])
-        #expect(try StoredJSON.decode(DroneDocument.self, from: bytes, key: "k").drone == idle)
+        #expect(try Drone.decode(bytes, at: Key("k")) == idle)
         let busy = idle.assigned(
             Mission(
                 deliveryID: "D", origin: destination, destination: destination, weightKg: 2, stage: .toDestination),
             token: "t")
         let busyBytes = StoredJSON.encode(DroneDocument(busy))
-        #expect(try StoredJSON.decode(DroneDocument.self, from: busyBytes, key: "k").drone == busy)
+        #expect(try Drone.decode(busyBytes, at: Key("k")) == busy)
         #expect(String(decoding: busyBytes, as: UTF8.self).contains("\"delivery_id\":\"D\""))
     }
 
@@ -91,7 +91,7 @@ struct FleetDocumentTests {
     ])
     func aDocumentThatCannotBeReadSaysWhy(_ text: String, _ why: String) {
         #expect {
-            _ = try StoredJSON.decode(DroneDocument.self, from: Array(text.utf8), key: "drone:a")
+            _ = try Drone.decode(Array(text.utf8), at: Key("drone:a"))
         } throws: { error in
             guard let error = error as? DocumentError else { return false }
             return error.key == "drone:a" && (why.isEmpty || error.problem.contains(why))
@@ -100,7 +100,7 @@ struct FleetDocumentTests {
 
     @Test func theCityComesBackInTheFormThatClientsGet() throws {
         let bytes = StoredJSON.encode(StoredCity(.rome))
-        #expect(try StoredCity(bytes: bytes).city(atMs: 0) == .rome)
+        #expect(try StoredCity.decode(bytes, at: FleetNames.zonesConfig).city(atMs: 0) == .rome)
         #expect(try members(bytes) == ["bounds", "charge_points", "no_fly", "zones"])
         #expect(bytes == StoredJSON.encode(ZonesConfig(.rome)))
     }

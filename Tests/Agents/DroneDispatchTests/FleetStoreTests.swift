@@ -258,6 +258,23 @@ struct FleetStoreTests {
         #expect(try await store.drones().count == 1)
     }
 
+    @Test(arguments: [(#""id":"a","version":2"#, "version 2"), (#""id":"b""#, "its id is b")])
+    func `a drone of a later version or with another id is neither read nor changed`(
+        members: String, problem: String
+    ) async throws {
+        let store = memoryStore(cluster)
+        let drone = Drone(id: "a", type: .light, status: .idle, battery: 50, position: demand.origin)
+        _ = try await store.registerDrone(drone)
+        let start = try #require(await store.drone("a"))
+        let text = String(decoding: drone.storedBytes(), as: UTF8.self).replacing(#""id":"a""#, with: members)
+        try await cluster.put(FleetNames.drone("a"), Array(text.utf8), ttlMs: nil, consistency: .quorum)
+        let error = await #expect(throws: FleetStoreError.self) { try await store.updateDrone(start) { $0.freed() } }
+        #expect(error?.description.contains(problem) == true)
+        await #expect(throws: FleetStoreError.self) { try await store.drone("a") }
+        #expect(try await store.drones().isEmpty)
+        #expect(try await cluster.get(FleetNames.drone("a"), consistency: .quorum)?.value == Array(text.utf8))
+    }
+
     @Test func anOperatorPatchesADroneAndItsMissionGoes() async throws {
         let store = memoryStore(cluster)
         let busy = Drone(id: "a", type: .light, status: .idle, battery: 50, position: demand.origin).assigned(

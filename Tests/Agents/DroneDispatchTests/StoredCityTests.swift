@@ -31,7 +31,9 @@ struct StoredCityTests {
         "shapes":[{"radius":300,"rings":[[7.69,45.09]]}]}],"version":2,"zones":[]}
         """
 
-    func city(_ json: String) throws -> City { try StoredCity(bytes: Array(json.utf8)).city(atMs: 3_000) }
+    func city(_ json: String) throws -> City {
+        try StoredCity.decode(Array(json.utf8), at: FleetNames.zonesConfig).city(atMs: 3_000)
+    }
 
     func stored() async throws -> [UInt8] {
         try #require(try await cluster.get(FleetNames.zonesConfig, consistency: .quorum)).value

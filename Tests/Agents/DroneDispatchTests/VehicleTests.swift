@@ -111,7 +111,7 @@ struct VehicleTests {
         report.isAtCharge = true
         _ = try await fleet.report("v", [report])
         let events = try cluster.records(FleetNames.fleetAlerts).map {
-            try StoredJSON.decode(AlertDocument.self, from: $0.value, key: "")
+            try AlertDocument.decode($0.value, at: Key("k"))
         }
         #expect(events.map { $0.clearedAtMs != nil } == [false, true] && Set(events.map(\.id)).count == 1)
         #expect(events.first?.alert.deliveryID == delivery.id)

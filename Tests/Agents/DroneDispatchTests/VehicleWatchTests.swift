@@ -3,6 +3,7 @@ import DroneDispatch
 import DroneDispatchRules
 import Foundation
 import Testing
+import Wire
 
 /// One vehicle under the rules that watch it, in a city of ±6 km whose places are given in metres east and north.
 private struct WatchedVehicle {
@@ -59,7 +60,7 @@ private struct WatchedVehicle {
         next.updateFaultAlert(previous: drone.fault, nowMs: nowMs)
         raised += next.alerts.filter { !drone.alerts.contains($0) }.map(\.kind)
         #expect(throws: Never.self) {
-            drone = try StoredJSON.decode(DroneDocument.self, from: DroneDocument(next).bytes, key: "v").drone
+            drone = try Drone.decode(DroneDocument(next).bytes, at: Key("v"))
         }
     }
 
@@ -459,10 +460,10 @@ struct VehicleWatchTests {
             "id":"v:off_route:1769847330250","kind":"off_route","position":{"lat":45,"lon":7.5},\
             "since":"2026-01-31T08:15:30.250Z","version":1}
             """
-        let document = try StoredJSON.decode(AlertDocument.self, from: Array(json.utf8), key: "k")
+        let document = try AlertDocument.decode(Array(json.utf8), at: Key("k"))
         #expect(document.alert.kind == .offRoute && document.clearedAtMs == 1_769_847_360_000)
         #expect(String(decoding: StoredJSON.encode(document), as: UTF8.self) == json)
         let later = Array(json.replacing(#""version":1"#, with: #""version":2"#).utf8)
-        #expect(throws: DocumentError.self) { try StoredJSON.decode(AlertDocument.self, from: later, key: "k") }
+        #expect(throws: DocumentError.self) { try AlertDocument.decode(later, at: Key("k")) }
     }
 }

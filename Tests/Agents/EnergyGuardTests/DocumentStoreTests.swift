@@ -22,7 +22,7 @@ import Wire
         try await store.update(Tally.self, at: key) { Tally(count: ($0?.count ?? 0) + 1) }
     }
 
-    @Test(arguments: [#"{"count":1,"version":2}"#, #"{ "version" : 10, "count": "another shape" }"#])
+    @Test(arguments: [#"{"count":1,"v":"vv","version":2}"#, #"{ "version" : 10, "count": "another shape" }"#])
     func `a later version is neither absent nor overwritten`(text: String) async throws {
         try await put(text, at: key)
         let refusal = ClientError.laterVersion(key)
@@ -35,7 +35,10 @@ import Wire
         #expect(try await store.value(at: key)?.value == Array(text.utf8))
     }
 
-    @Test(arguments: [(#"{"count":4,"part":{"version":9}}"#, 5), (#"{"count":4,"version":1}"#, 5), ("damaged", 1)])
+    @Test(arguments: [
+        (#"{"count":4,"part":{"version":9}}"#, 5), (#"{"count":4,"version":1}"#, 5), ("damaged", 1), ("", 1),
+        (#"{"count":4,"subversion":9}"#, 5), (#"{"v"#, 1), (#"{"version""#, 1),
+    ])
     func `a known document is changed, and a damaged one replaced`(text: String, count: Int) async throws {
         try await put(text, at: key)
         try await increment()

@@ -13,6 +13,8 @@ package struct DocumentChange: Sendable {
 
     private let store: DocumentStore
     private var known: [Key: VersionedValue?]
+    /// The keys whose format a read has checked.
+    private var checked: [Key] = []
     private(set) var writes: [Write] = []
     /// Whether an earlier attempt had a conflict. Reading the contested key then takes no request.
     package let isRetry: Bool
@@ -33,8 +35,9 @@ package struct DocumentChange: Sendable {
     package mutating func read<Document: StoredDocument>(_ type: Document.Type, at key: Key)
         async throws(ClientError) -> Document?
     {
-        let bytes = try await value(at: key)?.value
-        return try store.decode(type, bytes, key)
+        let document = try await store.decode(type, value(at: key)?.value, key)
+        checked.append(key)
+        return document
     }
 
     /// Writes a document, provided that the key is still as it was read. A key that was not read must be absent, unless the
@@ -51,7 +54,7 @@ package struct DocumentChange: Sendable {
         _ bytes: [UInt8]?, formatVersion: Int, at key: Key, if condition: Condition? = nil, ttlMs: UInt64? = nil
     ) throws(ClientError) {
         let present = known[key] ?? nil
-        try store.requireFormat(of: present?.value, at: key, upTo: formatVersion)
+        if !checked.contains(key) { try store.requireFormat(of: present?.value, at: key, upTo: formatVersion) }
         let condition = condition ?? present.map { .version($0.version) } ?? .absent
         writes.append(Write(key: key, value: bytes, condition: condition, ttlMs: ttlMs))
     }

@@ -94,6 +94,14 @@ package struct DocumentStore: Sendable {
         try await cluster.put(key, bytes, ttlMs: ttlMs, consistency: .quorum)
     }
 
+    /// Makes one compare-and-set, for a caller that handles a conflict itself. `condition` is `absent` or names a version
+    /// that the caller has parsed, so no later format is overwritten.
+    package func write(_ bytes: [UInt8], at key: Key, if condition: Condition, ttlMs: UInt64? = nil)
+        async throws(ClientError) -> WriteAnswer
+    {
+        try await cluster.replace(key, with: bytes, if: condition, ttlMs: ttlMs, attemptsMax: limits.unansweredMax)
+    }
+
     /// Replaces an encoded document as a whole if a client's condition holds. Without a condition it replaces any value,
     /// even a damaged one, except one of a later format.
     @discardableResult
@@ -154,8 +162,7 @@ package struct DocumentStore: Sendable {
         var last: (key: Key, answer: WriteAnswer)?
         for write in writes where last?.answer.applied ?? true {
             if let value = write.value {
-                let answer = try await cluster.replace(
-                    write.key, with: value, if: write.condition, ttlMs: write.ttlMs, attemptsMax: limits.unansweredMax)
+                let answer = try await self.write(value, at: write.key, if: write.condition, ttlMs: write.ttlMs)
                 last = (write.key, answer)
             } else {
                 let answer = try await cluster.delete(write.key, if: write.condition)

@@ -1,3 +1,4 @@
+import Glibc
 import JSON
 package import Wire
 
@@ -20,10 +21,7 @@ extension StoredDocument {
     /// Parses a key's value. The error tells a later format from damage.
     package static func decode(_ bytes: [UInt8], at key: Key) throws(DocumentError) -> Self {
         try StoredJSON.requireFormat(of: bytes, at: key, upTo: formatVersion)
-        do { return try Self(storedBytes: bytes) } catch {
-            let problem = (error as? DecodingError).map(JSONDocument.problem) ?? "\(error)"
-            throw DocumentError(key: key.description, problem: problem)
-        }
+        do { return try Self(storedBytes: bytes) } catch { throw DocumentError(key: key.description, cause: error) }
     }
 }
 
@@ -38,10 +36,10 @@ extension StoredDocument where Self: Encodable {
 }
 
 extension StoredJSON {
-    private static let versionName = Array(#""version""#.utf8)
+    private static let restOfName = Array(#"ersion""#.utf8)
 
     /// Throws if the document's `version` is above `known`, whatever its other members are.
-    package static func requireFormat(of bytes: [UInt8], at key: Key, upTo known: Int) throws(DocumentError) {
+    static func requireFormat(of bytes: [UInt8], at key: Key, upTo known: Int) throws(DocumentError) {
         struct Header: Decodable { let version: Int }
         guard mentionsVersion(above: known, in: bytes),
             let version = try? JSONDocument.decode(Header.self, from: bytes).version, version > known
@@ -50,15 +48,19 @@ extension StoredJSON {
     }
 
     /// Whether any member `version`, at any depth, is above `known`. This search spares most documents a second parse.
+    ///
+    /// Members are sorted, so `version` is rarely at the start. `memchr` skips to each `v`, of which a document has few.
     private static func mentionsVersion(above known: Int, in bytes: [UInt8]) -> Bool {
-        var index = 0
-        while index + versionName.count < bytes.count {
-            defer { index += 1 }
-            guard bytes[index + 1] == UInt8(ascii: "v"), bytes[index...].starts(with: versionName) else { continue }
-            let digits = bytes[(index + versionName.count)...].drop { $0 == UInt8(ascii: ":") || $0 <= 0x20 }
-                .prefix { (UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) }
-            if Int(String(decoding: digits, as: UTF8.self)) ?? 0 > known { return true }
+        bytes.withUnsafeBytes { buffer in
+            var rest = buffer
+            while let start = rest.baseAddress, let found = memchr(start, Int32(UInt8(ascii: "v")), rest.count) {
+                rest = UnsafeRawBufferPointer(rebasing: rest[(UnsafeRawPointer(found) - start + 1)...])
+                guard rest.starts(with: restOfName) else { continue }
+                let digits = rest.dropFirst(restOfName.count).drop { $0 == UInt8(ascii: ":") || $0 <= 0x20 }
+                    .prefix { (UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) }
+                if Int(String(decoding: digits, as: UTF8.self)) ?? 0 > known { return true }
+            }
+            return false
         }
-        return false
     }
 }

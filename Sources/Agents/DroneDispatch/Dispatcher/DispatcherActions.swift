@@ -104,15 +104,14 @@ extension Dispatcher {
         let named = try await change(delivery, .reassign(droneID: new.value.id, etaMs: etaMs))
         guard named.value.status == .assigned, named.value.droneID == new.value.id else { return }
         feed(.drone(try await store.takeBack(id, from: old)))
-        let (taken, taking) = try await store.updateDrone(new) { drone in
+        let (taken, isTaken) = try await store.updateDrone(new) { drone in
             drone.status == .idle ? drone.assigned(mission(of: delivery.value, for: drone), token: token) : nil
         }
         feed(.drone(taken))
-        guard let taking else {
+        guard isTaken else {
             try await change(named, .release(reason: "reassigned"))
             return
         }
-        await store.publishDrone(taken, document: taking)
         counters.add(.reassigned)
     }
 

@@ -40,7 +40,7 @@ final class AlertMetrics: Sendable {
     /// Counts raised alerts until the task is cancelled.
     func followEvents() async {
         await fleet.follow(FleetNames.fleetAlerts, pausesMs: 500...10_000) { record in
-            guard let event = try? StoredJSON.decode(AlertDocument.self, from: record.value, key: "") else { return }
+            guard let event = try? AlertDocument(storedBytes: record.value) else { return }
             self.counts.withLock {
                 $0.dueMs = 0
                 if event.clearedAtMs == nil { $0.raised[event.alert.kind, default: 0] += 1 }

@@ -55,7 +55,7 @@ struct DroneRoutes {
                 readable, base: Array(FleetNames.dronePrefix.utf8), after: after, limit: limit - items.count)
             for item in page.items {
                 guard case .value(let bytes) = item.cell.content,
-                    let drone = try? StoredJSON.decode(DroneDocument.self, from: bytes, key: "").drone,
+                    let drone = try? Drone(storedBytes: bytes),
                     status.map({ $0 == drone.status }) ?? true, type.map({ $0 == drone.type }) ?? true
                 else { continue }
                 items.append(bytes)

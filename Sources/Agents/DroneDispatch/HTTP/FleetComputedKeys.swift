@@ -23,7 +23,9 @@ struct FleetComputedKeys: ComputedKeys {
             let detail = "only a city without `version` and `upcoming` can be written as a key; use `stormo fleet city`"
             throw .invalidBody([FieldError(field: "value", detail: detail)])
         }
-        do throws(DocumentError) { _ = try StoredCity(bytes: value).city(atMs: fleet.nowMs()) } catch {
+        do throws(DocumentError) {
+            _ = try StoredCity.decode(value, at: FleetNames.zonesConfig).city(atMs: fleet.nowMs())
+        } catch {
             throw .invalidBody([FieldError(field: "value", detail: "\(error)")])
         }
     }

@@ -209,7 +209,7 @@ struct VehicleRoutes {
 
     private static func drone(_ id: String, in change: WatchEvent.Change) -> Drone? {
         guard case .put(let key, let value) = change, key == FleetNames.drone(id) else { return nil }
-        return try? StoredJSON.decode(DroneDocument.self, from: value.value, key: id).drone
+        return try? Drone(storedBytes: value.value)
     }
 }
 

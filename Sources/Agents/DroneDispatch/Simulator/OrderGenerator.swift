@@ -82,10 +82,8 @@ package final class OrderGenerator<Cluster: ApplicationCluster>: Service {
     private func progress(of source: OrderGeneratorConfiguration.Source) async throws -> ReplayProgress? {
         guard case .replay(let orders, _, _) = source else { return nil }
         let begun = ReplayProgress(of: orders)
-        let key = FleetNames.orderReplay
-        let stored = try await retrying { try await store.get(key) }
-        let known = stored.flatMap {
-            try? StoredJSON.decode(ReplayProgress.self, from: $0.value, key: key.description)
+        let known = try await retrying {
+            try await store.documents.read(ReplayProgress.self, at: FleetNames.orderReplay)
         }
         guard let known, known.recording == begun.recording else { return begun }
         logger.info("going on with the replay", metadata: ["after_s": "\(known.elapsedMs / 1_000)"])

@@ -1,9 +1,10 @@
+import ApplicationKit
 import DroneDispatchRules
 import Wire
 
 /// How far recorded orders have been played back. It is kept in the cluster, so that a generator that starts again goes on there and
 /// places no order twice.
-struct ReplayProgress: Codable, Equatable, Sendable {
+struct ReplayProgress: Codable, Equatable, StoredDocument {
     /// A digest of the orders.
     let recording: String
     /// Names this playback: each of its orders is placed once.

@@ -1,13 +1,10 @@
-package import ApplicationKit
+import ApplicationKit
 package import DroneDispatchRules
 import JSON
 import Wire
 
 /// An alert as drones' documents, the topic `fleet_alerts`, HTTP and commands have it.
 package struct AlertDocument: Encodable, Sendable, Hashable {
-    /// The format's version. A reader refuses a later one.
-    static let version = 1
-
     /// The drone that the alert is about.
     package let droneID: String
     package let alert: DroneAlert
@@ -34,7 +31,7 @@ package struct AlertDocument: Encodable, Sendable, Hashable {
     /// Writes `delivery_id` also when it is null, as the other items of `/fleet/alerts` do.
     package func encode(to encoder: any Encoder) throws {
         var members = encoder.container(keyedBy: CodingKeys.self)
-        try members.encode(Self.version, forKey: .version)
+        try members.encode(Self.formatVersion, forKey: .version)
         try members.encode(id, forKey: .id)
         try members.encode(alert.kind.rawValue, forKey: .kind)
         try members.encode(droneID, forKey: .droneID)
@@ -47,21 +44,15 @@ package struct AlertDocument: Encodable, Sendable, Hashable {
     }
 }
 
-extension StoredJSON {
+extension AlertDocument: StoredDocument {
     /// Reads a record of `fleet_alerts`.
-    package static func decode(
-        _ type: AlertDocument.Type, from bytes: [UInt8], key: @autoclosure () -> String
-    ) throws(DocumentError) -> AlertDocument {
-        var fields = try fields(of: bytes, key: key())
-        guard let document = fields.alert() else { throw DocumentError(key: key(), errors: fields.errors) }
-        return document
-    }
+    package init(storedBytes: [UInt8]) throws { self = try FieldReader.parse(storedBytes) { $0.alert() } }
 }
 
 extension FieldReader {
     /// Reads this object as an alert.
     mutating func alert() -> AlertDocument? {
-        _ = whole("version", 1...AlertDocument.version)
+        _ = whole("version", 1...AlertDocument.formatVersion)
         let (kind, droneID) = (word("kind", DroneAlert.Kind.self), text("drone_id"))
         let (sinceMs, detail, position) = (moment("since"), string("detail"), point("position"))
         let deliveryID = has("delivery_id") ? text("delivery_id") : nil

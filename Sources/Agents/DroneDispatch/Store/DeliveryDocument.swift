@@ -8,9 +8,6 @@ import JSON
 /// Beside the fields of the HTTP contract it holds `revision`, `token` (the fencing token of the dispatcher that last
 /// decided on it) and, in the cluster only, `unpublished`: the changes whose events may still have to be published.
 package struct DeliveryDocument: Sendable, Hashable {
-    /// The stored format. Version 1 has no `version`, terms or tracking link, and is read with their defaults.
-    static let version = 2
-
     /// The delivery.
     package var delivery: Delivery
     /// Whether the marks of unpublished changes are written: in the cluster yes, to everybody else no.
@@ -71,7 +68,7 @@ package struct DeliveryDocument: Sendable, Hashable {
                     }
                 }
             }
-            if showsMarks { writer.member("version", Self.version) }
+            if showsMarks { writer.member("version", Delivery.formatVersion) }
             writer.member("weight", delivery.weightKg)
             writer.member("zone", delivery.zone)
         }
@@ -124,16 +121,18 @@ extension DeliveryDocument: Encodable {
 extension StoredJSON {
     /// See ``DeliveryDocument/bytes``.
     package static func encode(_ document: DeliveryDocument) -> [UInt8] { document.bytes }
+}
 
-    /// Reads a delivery back.
-    package static func decode(
-        _ type: DeliveryDocument.Type, from bytes: [UInt8], key: @autoclosure () -> String
-    ) throws(DocumentError) -> DeliveryDocument {
-        var fields = try fields(of: bytes, key: key())
-        let delivery = fields.delivery()
-        guard let delivery, fields.errors.isEmpty else { throw DocumentError(key: key(), errors: fields.errors) }
-        return DeliveryDocument(delivery)
-    }
+extension Delivery: FleetDocument {
+    static var keyPrefix: String { FleetNames.deliveryPrefix }
+    /// Version 1 has no `version`, terms or tracking link, and is read with their defaults.
+    package static var formatVersion: Int { 2 }
+
+    /// Reads a delivery back, with or without its marks.
+    package init(storedBytes: [UInt8]) throws { self = try FieldReader.parse(storedBytes) { $0.delivery() } }
+
+    /// The document with the marks of unpublished changes.
+    package func storedBytes() -> [UInt8] { DeliveryDocument(self).bytes }
 }
 
 extension FieldReader {
@@ -146,7 +145,7 @@ extension FieldReader {
         func optional<Value>(_ name: String, _ read: (inout FieldReader, String) -> Value?) -> Value? {
             has(name) ? read(&self, name) : nil
         }
-        if has("version") { _ = whole("version", 1...DeliveryDocument.version) }
+        if has("version") { _ = whole("version", 1...Delivery.formatVersion) }
         let marks = has("unpublished") ? self.marks() : []
         guard let id, let status, let origin, let destination, let weight, let timestampMs else { return nil }
         var delivery = Delivery(

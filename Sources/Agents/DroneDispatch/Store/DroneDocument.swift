@@ -13,9 +13,6 @@ import Wire
 /// A reader of release 0.1.0 needs a number in `battery` and refuses a `fault` that it does not know. Therefore `battery_unknown`
 /// and `suspended` are members of their own.
 package struct DroneDocument: Sendable, Hashable {
-    /// The format, which this version does not write as a member.
-    static let version = 1
-
     /// The drone.
     package var drone: Drone
 
@@ -115,36 +112,17 @@ extension JSONWriter {
 extension StoredJSON {
     /// See ``DroneDocument/bytes``.
     package static func encode(_ document: DroneDocument) -> [UInt8] { document.bytes }
+}
+
+extension Drone: FleetDocument {
+    static var keyPrefix: String { FleetNames.dronePrefix }
 
     /// Reads a drone back; what a hand-written document may leave out has a default. By hand too: a dispatcher reads thousands a
     /// second.
-    package static func decode(
-        _ type: DroneDocument.Type, from bytes: [UInt8], key: @autoclosure () -> String
-    ) throws(DocumentError) -> DroneDocument {
-        var fields = try fields(of: bytes, key: key())
-        let drone = fields.drone()
-        guard let drone, fields.errors.isEmpty else { throw DocumentError(key: key(), errors: fields.errors) }
-        return DroneDocument(drone)
-    }
+    package init(storedBytes: [UInt8]) throws { self = try FieldReader.parse(storedBytes) { $0.drone() } }
 
-    /// The members of a document.
-    static func fields(of bytes: [UInt8], key: @autoclosure () -> String) throws(DocumentError) -> FieldReader {
-        let value: JSONValue
-        do { value = try JSONValue(parsing: bytes) } catch {
-            throw DocumentError(key: key(), problem: error.description)
-        }
-        guard case .object(let object) = value else {
-            throw DocumentError(key: key(), problem: "expected an object, found \(value.kind)")
-        }
-        return FieldReader(object)
-    }
-}
-
-extension DocumentError {
-    /// A document with bad fields.
-    init(key: String, errors: [FieldError]) {
-        self.init(key: key, problem: errors.map { "\($0.field): \($0.detail)" }.joined(separator: "; "))
-    }
+    /// Format 1, which has no member `version`.
+    package func storedBytes() -> [UInt8] { DroneDocument(self).bytes }
 }
 
 extension FieldReader {

@@ -106,11 +106,9 @@ package enum FleetEvent: Sendable, Hashable {
             throw DocumentError(key: key, problem: "the record on \(topic) has no version header")
         }
         if topic == FleetNames.droneUpdates {
-            let document = try StoredJSON.decode(DroneDocument.self, from: record.value, key: key)
-            self = .drone(document.drone, version: version)
+            self = .drone(try Drone.decode(record.value, at: Key(key)), version: version)
         } else {
-            let document = try StoredJSON.decode(DeliveryDocument.self, from: record.value, key: key)
-            self = .delivery(document.delivery, version: version)
+            self = .delivery(try Delivery.decode(record.value, at: Key(key)), version: version)
         }
     }
 }

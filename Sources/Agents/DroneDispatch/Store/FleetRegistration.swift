@@ -40,7 +40,7 @@ package struct FleetPlan: Sendable, Hashable {
 }
 
 /// What `drones_index` holds.
-private struct DronesIndex: Codable {
+private struct DronesIndex: Codable, StoredDocument {
     /// How many drones are being registered; absent once all are.
     var registering: Int?
     /// The ids, at most ``FleetStore/indexedDronesMax``.
@@ -57,34 +57,26 @@ extension FleetStore {
     /// plan are the same whoever makes them, and each is stored only when it does not exist.
     /// - Returns: how many drones this call stored; 0 when the cluster had a fleet.
     package func registerFleet(_ plan: FleetPlan, concurrency: Int = 256) async throws(FleetStoreError) -> Int {
-        let key = FleetNames.dronesIndex
         var plan = plan
-        let stored = try await get(key)
-        let index = stored.flatMap { try? StoredJSON.decode(DronesIndex.self, from: $0.value, key: key.description) }
-        if let begun = index?.registering {
-            plan.drones = begun
-        } else {
-            var fleet = KeyPages(cluster, prefix: FleetNames.dronePrefix)
-            guard plan.drones > 0, try await next(of: &fleet, limit: 1)?.isEmpty ?? true
-            else { return 0 }
-            let mark = DronesIndex(registering: plan.drones, ids: [])
-            let condition = stored.map { Condition.version($0.version) } ?? .absent
-            let outcome = try await replace(key, condition, with: StoredJSON.encode(mark), value: mark) {
-                found throws(DocumentError) in
-                try StoredJSON.decode(DronesIndex.self, from: found.value, key: key.description)
-            }
-            switch outcome {
-            case .applied: break
-            case .refused(let found):
-                guard let begun = found?.value.registering else { return 0 }
-                plan.drones = begun
-            }
-        }
+        do { plan.drones = try await beginRegistration(of: plan.drones) } catch { throw .cluster(error) }
+        guard plan.drones > 0 else { return 0 }
         let drones = plan.make(city: try await zones(), nowMs: nowMs())
         let made = try await register(drones, concurrency: concurrency)
         let done = DronesIndex(registering: nil, ids: drones.prefix(Self.indexedDronesMax).map(\.id))
-        try await put(key, done)
+        try await put(FleetNames.dronesIndex, done)
         return made
+    }
+
+    /// Returns the size of the registration that has begun, by this call or an earlier one; 0 if the cluster has a fleet.
+    private func beginRegistration(of drones: Int) async throws(ClientError) -> Int {
+        let key = FleetNames.dronesIndex
+        return try await documents.change { attempt throws(ClientError) -> Int in
+            if let begun = try await attempt.read(DronesIndex.self, at: key)?.registering { return begun }
+            var fleet = KeyPages(cluster, prefix: FleetNames.dronePrefix)
+            guard drones > 0, try await fleet.next(limit: 1)?.isEmpty ?? true else { return 0 }
+            try attempt.set(DronesIndex(registering: drones, ids: []), at: key)
+            return drones
+        }.result
     }
 
     private func register(_ drones: [Drone], concurrency: Int) async throws(FleetStoreError) -> Int {

@@ -92,12 +92,11 @@ extension StoredJSON {
         }
         return writer.bytes
     }
+}
 
-    /// Reads a record's value.
-    package static func decode(
-        _ type: FleetSnapshot.Type, from bytes: [UInt8], key: @autoclosure () -> String
-    ) throws(DocumentError) -> FleetSnapshot {
-        var fields = try fields(of: bytes, key: key())
+extension FleetSnapshot {
+    /// Reads the members of a record's value.
+    init?(_ fields: inout FieldReader) {
         let atMs = fields.moment("at")
         let counts = fields.fields("deliveries")
         let elements = fields.elements("drones") ?? []
@@ -110,9 +109,7 @@ extension StoredJSON {
             }
             drones.append(drone)
         }
-        guard let atMs, let counts, fields.errors.isEmpty else {
-            throw DocumentError(key: key(), errors: fields.errors)
-        }
+        guard let atMs, let counts else { return nil }
         var deliveries: [DeliveryStatus: Int] = [:]
         for member in counts.object.members {
             guard let status = DeliveryStatus(rawValue: member.name), case .number(let count) = member.value else {
@@ -120,7 +117,7 @@ extension StoredJSON {
             }
             deliveries[status] = Int(count.text)
         }
-        return FleetSnapshot(atMs: atMs, deliveries: deliveries, drones: drones)
+        self.init(atMs: atMs, deliveries: deliveries, drones: drones)
     }
 }
 

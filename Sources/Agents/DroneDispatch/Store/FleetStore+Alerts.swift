@@ -53,7 +53,7 @@ extension FleetStore where Cluster == StormoClient {
         }
         return records.sorted { $0.timestampMs < $1.timestampMs }.suffix(limit).reversed().compactMap { record in
             do throws(DocumentError) {
-                return try StoredJSON.decode(AlertDocument.self, from: record.value, key: topic)
+                return try AlertDocument.decode(record.value, at: Key(topic))
             } catch {
                 warn(error)
                 return nil

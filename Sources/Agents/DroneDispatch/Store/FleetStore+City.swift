@@ -121,7 +121,7 @@ extension FleetStore {
 
     private func decodeCity(_ stored: VersionedValue) async throws(FleetStoreError) -> CityCache.Entry {
         do {
-            let document = try StoredCity(bytes: stored.value)
+            let document = try StoredCity.decode(stored.value, at: FleetNames.zonesConfig)
             let city = try await city(of: document, atMs: nowMs())
             if let parts = document.parts { cityCache.parts = (parts, city.publishedAreas) }
             return CityCache.Entry(version: stored.version, document: document, city: city)
@@ -159,7 +159,7 @@ extension FleetStore {
             let condition: Condition = (present?.version ?? stored?.version).map { .version($0) } ?? .absent
             do throws(ClientError) {
                 try attempt.set(
-                    bytes, formatVersion: StoredCity.latestVersion, at: FleetNames.zonesConfig, if: condition)
+                    bytes, formatVersion: StoredCity.formatVersion, at: FleetNames.zonesConfig, if: condition)
             } catch { throw .cluster(error) }
             return (city, document, present?.document)
         }

@@ -69,11 +69,9 @@ extension FleetStore {
         if let mission = start.value.mission, mission.stage == .arrived {
             _ = try await advanceDelivery(mission.deliveryID, by: start.value)
         }
-        let (stored, document) = try await updateDrone(start) { drone in
+        return try await updateDrone(start) { drone in
             let next = drone.obeying(command, nowMs: nowMs())
             return next == drone ? nil : next
         }
-        if let document { await publishDrone(stored, document: document) }
-        return (stored, document != nil)
     }
 }

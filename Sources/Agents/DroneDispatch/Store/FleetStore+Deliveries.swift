@@ -2,7 +2,6 @@ import ApplicationKit
 package import DroneDispatchRules
 import StormoClient
 import Wire
-import WireTransport
 
 /// A page of deliveries.
 package struct DeliveryPage: Sendable {
@@ -17,12 +16,7 @@ extension FleetStore {
 
     /// One delivery; nil when there is none of that id.
     package func delivery(_ id: String) async throws(FleetStoreError) -> Versioned<Delivery>? {
-        guard let stored = try await get(FleetNames.delivery(id)) else { return nil }
-        do {
-            return Versioned(try Self.readDelivery(id)(stored), version: stored.version)
-        } catch {
-            throw .damaged(error)
-        }
+        try await read(FleetNames.delivery(id))
     }
 
     /// A page of deliveries, newest first: ids sort by time.
@@ -47,9 +41,9 @@ extension FleetStore {
             cluster, prefix: prefix, after: cursor.map { Array((prefix + $0).utf8) } ?? [], isDescending: true)
         while let items = try await next(of: &pages, limit: pageSize) {
             for item in items {
-                let stored =
-                    reference == nil ? VersionedValue(item.cell) : try await get(FleetNames.delivery(id(item.key)))
-                guard let delivery = readable(stored, id: id(item.key)),
+                let key = FleetNames.delivery(id(item.key))
+                let stored = reference == nil ? VersionedValue(item.cell) : try await get(key)
+                guard let delivery: Versioned<Delivery> = readable(stored, at: key),
                     statuses?.contains(delivery.value.status) ?? true
                 else { continue }
                 // One more than wanted: there is another page.
@@ -69,54 +63,9 @@ extension FleetStore {
         from: String = "", isPaced: Bool = false, _ body: (Versioned<Delivery>) -> Void
     ) async throws(FleetStoreError) {
         let after = from.isEmpty ? [] : Array((FleetNames.deliveryPrefix + from.dropLast()).utf8)
-        try await forEachPage(prefix: FleetNames.deliveryPrefix, after: after, isPaced: isPaced) { items in
-            for item in items {
-                let id = String(item.key.description.dropFirst(FleetNames.deliveryPrefix.count))
-                if id >= from, let delivery = readable(VersionedValue(item.cell), id: id) { body(delivery) }
-            }
+        try await forEach(Delivery.self, after: after, isPaced: isPaced) { delivery in
+            if delivery.value.id >= from { body(delivery) }
             return true
-        }
-    }
-
-    /// Hands over all documents behind a prefix, page by page, as long as `body` wants more.
-    /// - Parameter isPaced: reads small pages with pauses between them: a large fleet read at once delays orders.
-    func forEachPage(
-        prefix: String, after: [UInt8] = [], isPaced: Bool, _ body: ([ScanItem]) -> Bool
-    ) async throws(FleetStoreError) {
-        var pages = KeyPages(cluster, prefix: prefix, after: after)
-        while true {
-            let begunMs = SystemClock.monotonicMs
-            let items = try await next(of: &pages, limit: isPaced ? settings.pacedScanItems : WireLimits.scanItemsMax)
-            guard let items, body(items), pages.resumeAfter != nil else { return }
-            guard isPaced else { continue }
-            let pauseMs = Double(SystemClock.monotonicMs - begunMs) * (1 / settings.scanShare - 1)
-            do { try await Task.sleep(for: .milliseconds(pauseMs)) } catch { throw .cluster(.closed) }
-        }
-    }
-
-    func next(of pages: inout KeyPages, limit: Int) async throws(FleetStoreError) -> [ScanItem]? {
-        do { return try await pages.next(limit: limit) } catch { throw .cluster(error) }
-    }
-
-    /// A listed delivery; nil, with a warning, for a document that cannot be read.
-    private func readable(_ stored: VersionedValue?, id: String) -> Versioned<Delivery>? {
-        guard let stored else { return nil }
-        do {
-            return Versioned(try Self.readDelivery(id)(stored), version: stored.version)
-        } catch {
-            warn(error)
-            return nil
-        }
-    }
-
-    /// Reads the document of a delivery, which must be stored under its own id.
-    static func readDelivery(_ id: String) -> @Sendable (VersionedValue) throws(DocumentError) -> Delivery {
-        { stored throws(DocumentError) in
-            let key = FleetNames.deliveryPrefix + id
-            try StoredJSON.requireFormat(of: stored.value, at: Key(key), upTo: DeliveryDocument.version)
-            let delivery = try StoredJSON.decode(DeliveryDocument.self, from: stored.value, key: key).delivery
-            guard delivery.id == id else { throw DocumentError(key: key, problem: "its id is \(delivery.id)") }
-            return delivery
         }
     }
 
@@ -166,19 +115,9 @@ extension FleetStore {
     package func updateDelivery(
         _ start: Versioned<Delivery>, _ change: (Delivery) throws(DeliveryRefusal) -> Delivery?
     ) async throws(FleetStoreError) -> Versioned<Delivery> {
-        try await update(
-            FleetNames.delivery(start.value.id), from: start, formatVersion: DeliveryDocument.version,
-            read: Self.readDelivery(start.value.id)
-        ) { delivery throws(FleetStoreError) in
-            let next: Delivery
-            do throws(DeliveryRefusal) {
-                guard let changed = try change(delivery) else { return nil }
-                next = changed
-            } catch { throw .refused(error) }
-            return (
-                next, StoredJSON.encode(DeliveryDocument(next)),
-                next.status.isClosed ? settings.closedDeliveryTtlMs : nil
-            )
+        try await update(start) { delivery in
+            guard let next = try change(delivery) else { return nil }
+            return (next, next.storedBytes(), next.status.isClosed ? settings.closedDeliveryTtlMs : nil)
         }
     }
 

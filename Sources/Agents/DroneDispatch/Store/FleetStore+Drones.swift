@@ -26,42 +26,18 @@ extension FleetStore {
 
     /// One drone; nil when there is none of that id.
     package func drone(_ id: String) async throws(FleetStoreError) -> Versioned<Drone>? {
-        guard let stored = try await get(FleetNames.drone(id)) else { return nil }
-        do {
-            return Versioned(try Self.readDrone(id)(stored), version: stored.version)
-        } catch {
-            throw .damaged(error)
-        }
+        try await read(FleetNames.drone(id))
     }
 
     /// All drones in the order of their ids; documents that cannot be read are skipped with a warning.
     /// - Parameter isPaced: takes its time, see ``FleetStoreSettings/scanShare``.
     package func drones(isPaced: Bool = false) async throws(FleetStoreError) -> [Versioned<Drone>] {
         var found: [Versioned<Drone>] = []
-        try await forEachPage(prefix: FleetNames.dronePrefix, isPaced: isPaced) { items in
-            for item in items {
-                guard let stored = VersionedValue(item.cell) else { continue }
-                let id = String(item.key.description.dropFirst(FleetNames.dronePrefix.count))
-                do throws(DocumentError) {
-                    found.append(Versioned(try Self.readDrone(id)(stored), version: stored.version))
-                } catch {
-                    warn(error)
-                }
-            }
+        try await forEach(Drone.self, isPaced: isPaced) { drone in
+            found.append(drone)
             return found.count < settings.dronesMax
         }
         return found
-    }
-
-    /// Reads the document of a drone, which must be stored under its own id.
-    static func readDrone(_ id: String) -> @Sendable (VersionedValue) throws(DocumentError) -> Drone {
-        { stored throws(DocumentError) in
-            let key = FleetNames.dronePrefix + id
-            try StoredJSON.requireFormat(of: stored.value, at: Key(key), upTo: DroneDocument.version)
-            let drone = try StoredJSON.decode(DroneDocument.self, from: stored.value, key: key).drone
-            guard drone.id == id else { throw DocumentError(key: key, problem: "its id is \(drone.id)") }
-            return drone
-        }
     }
 
     // MARK: Changing
@@ -72,39 +48,35 @@ extension FleetStore {
     ) async throws(FleetStoreError) -> (outcome: Replacement<Drone>, document: [UInt8]) {
         var next = next
         if next.fault != old.value.fault { next.updateFaultAlert(previous: old.value.fault, nowMs: nowMs()) }
-        let document = StoredJSON.encode(DroneDocument(next))
-        let outcome = try await replace(
-            FleetNames.drone(next.id), .version(old.version), with: document, value: next,
-            read: Self.readDrone(next.id))
+        let document = next.storedBytes()
+        let outcome = try await write(next, as: document, if: .version(old.version))
         if case .applied = outcome { await publishAlerts(of: next.id, from: old.value.alerts, to: next.alerts) }
         return (outcome, document)
     }
 
-    /// Changes a drone by compare-and-set; when somebody else was first, `change` is asked again about what is there.
+    /// Changes a drone by compare-and-set and publishes that; when somebody else was first, `change` is asked again about what is there.
     /// - Parameters:
     ///   - keepsTime: leaves `updatedAtMs`, from which a vehicle's silence counts.
     ///   - change: the next state, or nil to leave it.
-    /// - Returns: the drone as it is afterwards, and its document when this call has changed it.
+    /// - Returns: the drone as it is afterwards, and whether this call has changed it.
     package func updateDrone(
         _ start: Versioned<Drone>, keepsTime: Bool = false, _ change: (Drone) throws(FleetStoreError) -> Drone?
-    ) async throws(FleetStoreError) -> (drone: Versioned<Drone>, document: [UInt8]?) {
+    ) async throws(FleetStoreError) -> (drone: Versioned<Drone>, isChanged: Bool) {
         var written: (document: [UInt8], oldAlerts: [DroneAlert], alerts: [DroneAlert])?
-        let id = start.value.id
-        let stored = try await update(
-            FleetNames.drone(id), from: start, formatVersion: DroneDocument.version, read: Self.readDrone(id)
-        ) {
-            drone throws(FleetStoreError) in
+        let stored = try await update(start) { drone in
             written = nil
             guard var next = try change(drone) else { return nil }
             let now = nowMs()
             if !keepsTime { next.updatedAtMs = now }
             next.updateFaultAlert(previous: drone.fault, nowMs: now)
-            let bytes = StoredJSON.encode(DroneDocument(next))
+            let bytes = next.storedBytes()
             written = (bytes, drone.alerts, next.alerts)
             return (next, bytes, nil)
         }
-        if let written { await publishAlerts(of: id, from: written.oldAlerts, to: written.alerts) }
-        return (stored, written?.document)
+        guard let written else { return (stored, false) }
+        await publishAlerts(of: start.value.id, from: written.oldAlerts, to: written.alerts)
+        await publishDrone(stored, document: written.document)
+        return (stored, true)
     }
 
     /// Takes a delivery's mission from a drone and publishes that. A drone that has another mission by now keeps it, and so does, unless
@@ -113,19 +85,15 @@ extension FleetStore {
     func takeBack(
         _ deliveryID: String, from drone: Versioned<Drone>, evenPickedUp: Bool = false
     ) async throws(FleetStoreError) -> Versioned<Drone> {
-        let (freed, document) = try await updateDrone(drone) { drone in
+        try await updateDrone(drone) { drone in
             guard drone.deliveryID == deliveryID else { return nil }
             return evenPickedUp || drone.mission?.stage == .toOrigin ? drone.freed() : nil
-        }
-        if let document { await publishDrone(freed, document: document) }
-        return freed
+        }.drone
     }
 
     /// Stores a drone that does not exist yet; refused when it does.
     package func registerDrone(_ drone: Drone) async throws(FleetStoreError) -> Replacement<Drone> {
-        try await replace(
-            FleetNames.drone(drone.id), .absent, with: StoredJSON.encode(DroneDocument(drone)), value: drone,
-            read: Self.readDrone(drone.id))
+        try await write(drone, as: drone.storedBytes(), if: .absent)
     }
 
     /// Changes a drone by an operator's hand, whatever it is doing, and reports it.
@@ -142,7 +110,7 @@ extension FleetStore {
         }
         guard let start = try await drone(id) else { throw .notFound(FleetNames.drone(id).description) }
         let city = try await recentZones()
-        let (stored, document) = try await updateDrone(start) { drone throws(FleetStoreError) in
+        return try await updateDrone(start) { drone throws(FleetStoreError) in
             var problems = problems
             if patch.status == .busy, drone.status != .busy {
                 problems.append(.init("status", "a drone gets busy by a delivery only"))
@@ -152,9 +120,7 @@ extension FleetStore {
             }
             guard problems.isEmpty else { throw .invalid(problems) }
             return patched(drone, patch, city)
-        }
-        if let document { await publishDrone(stored, document: document) }
-        return stored
+        }.drone
     }
 
     private func patched(_ drone: Drone, _ patch: DronePatch, _ city: City) -> Drone {

@@ -1,5 +1,6 @@
 import ApplicationKit
 import DroneDispatchRules
+import JSON
 import StormoClient
 package import Wire
 
@@ -51,12 +52,10 @@ package enum FleetHistoryRecord: Sendable, Hashable {
             guard let late = try? StoredJSON.decode(LateReports.self, from: record.value, key: "") else { return nil }
             self = .late(late)
         } else if record.key == Self.cityKey {
-            guard let city = try? StoredCity(bytes: record.value) else { return nil }
+            guard let city = try? StoredCity.decode(record.value, at: FleetNames.zonesConfig) else { return nil }
             self = .city(city, atMs: Int64(record.timestampMs))
         } else {
-            guard let snapshot = try? StoredJSON.decode(FleetSnapshot.self, from: record.value, key: "") else {
-                return nil
-            }
+            guard let snapshot = try? FieldReader.parse(record.value, { FleetSnapshot(&$0) }) else { return nil }
             self = .snapshot(snapshot)
         }
     }

@@ -124,10 +124,7 @@ extension FleetStore {
                 try await cluster.put(key, Array("1".utf8), ttlMs: ReferenceIndex.lifetimeMs, consistency: .quorum)
             } catch { throw .cluster(error) }
         }
-        let outcome = try await replace(
-            FleetNames.delivery(delivery.id), .absent, with: StoredJSON.encode(DeliveryDocument(delivery)),
-            value: delivery, read: Self.readDelivery(delivery.id))
-        switch outcome {
+        switch try await write(delivery, as: delivery.storedBytes(), if: .absent) {
         case .applied(let stored): return (await publishMarks(of: stored), true)
         case .refused(.some(let found)) where mayExist: return (found, false)
         case .refused: throw .contended(FleetNames.delivery(delivery.id).description)

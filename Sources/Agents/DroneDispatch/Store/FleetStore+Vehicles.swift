@@ -28,11 +28,11 @@ extension FleetStore {
         vehicle.updatedAtMs = nowMs()
         switch try await registerDrone(vehicle) {
         case .applied(let stored):
-            await publishDrone(stored, document: StoredJSON.encode(DroneDocument(stored.value)))
+            await publishDrone(stored, document: stored.value.storedBytes())
             await publishAlerts(of: drone.id, from: [], to: vehicle.alerts)
             return (stored, true)
         case .refused(.some(let found)):
-            let (stored, document) = try await updateDrone(found) { present throws(FleetStoreError) in
+            let stored = try await updateDrone(found) { present throws(FleetStoreError) in
                 // A mistyped name does not take a drone from the simulator.
                 guard present.isVehicle else { throw .notAVehicle(drone.id) }
                 // Its mission was chosen for what it is.
@@ -41,8 +41,7 @@ extension FleetStore {
                     throw .onMission(drone.id)
                 }
                 return watch.registering(drone, over: present, nowMs: nowMs())
-            }
-            if let document { await publishDrone(stored, document: document) }
+            }.drone
             return (stored, false)
         case .refused(nil): throw .contended(FleetNames.drone(drone.id).description)
         }
@@ -55,14 +54,10 @@ extension FleetStore {
         guard present.value.mission == nil else {
             throw .onMission(id)
         }
-        do {
-            let answer = try await cluster.delete(FleetNames.drone(id), if: .version(present.version))
-            guard answer.applied else { throw FleetStoreError.contended(FleetNames.drone(id).description) }
-        } catch let error as ClientError {
-            throw .cluster(error)
-        } catch {
-            throw .contended(FleetNames.drone(id).description)
-        }
+        let key = present.value.key
+        let answer: WriteAnswer
+        do { answer = try await cluster.delete(key, if: .version(present.version)) } catch { throw .cluster(error) }
+        guard answer.applied else { throw .contended(key.description) }
         await publishAlerts(of: id, from: present.value.alerts, to: [])
     }
 
@@ -89,11 +84,10 @@ extension FleetStore {
         // With others before it the last one belongs to the same part of the way.
         if ordered.count > 1 || new.isEmpty { try await recordTrail(ordered, of: start.value) }
         var mission: Mission?
-        let (stored, document) = try await updateDrone(start) { drone in
+        let stored = try await updateDrone(start) { drone in
             mission = drone.mission
             return watch.applying(new, to: drone, nowMs: now)
-        }
-        if let document { await publishDrone(stored, document: document) }
+        }.drone
         if let mission, stored.value.mission == nil {
             let reason = mission.stage == .toOrigin ? nil : stored.value.fault?.rawValue
             try await giveUp(mission, of: stored.value.id, reason: reason ?? "low_energy", isRefusal: false)
@@ -116,11 +110,9 @@ extension FleetStore {
     func changeSilent(
         _ start: Versioned<Drone>, _ change: (Drone) -> Drone?
     ) async throws(FleetStoreError) -> Versioned<Drone> {
-        let (stored, document) = try await updateDrone(start, keepsTime: true) { drone in
+        try await updateDrone(start, keepsTime: true) { drone in
             change(drone).flatMap { $0 == drone ? nil : $0 }
-        }
-        if let document { await publishDrone(stored, document: document) }
-        return stored
+        }.drone
     }
 
     /// Takes in how far a vehicle is with its mission; what was said before is answered alike.
@@ -132,7 +124,7 @@ extension FleetStore {
         if start.value.deliveryID != deliveryID, try await isKnown(event, of: id, deliveryID) { return start }
         guard event != .refused else { return try await refuse(start, deliveryID, reason: reason) }
         let watch = try await watch()
-        let (stored, document) = try await updateDrone(start) { drone throws(FleetStoreError) in
+        let stored = try await updateDrone(start) { drone throws(FleetStoreError) in
             guard let mission = drone.mission, mission.deliveryID == deliveryID else { throw .missionGone(deliveryID) }
             var stage = mission.stage
             switch (event, stage) {
@@ -143,8 +135,7 @@ extension FleetStore {
             }
             let next = watch.advancing(drone, to: stage, nowMs: nowMs())
             return next == drone ? nil : next
-        }
-        if let document { await publishDrone(stored, document: document) }
+        }.drone
         // Written after the vehicle: if somebody has taken its mission away, the pick-up is refused and the delivery unchanged.
         guard event != .accepted else { return stored }
         let isItsOwn = try await advanceDelivery(deliveryID, by: stored.value)
@@ -173,14 +164,13 @@ extension FleetStore {
         _ start: Versioned<Drone>, _ deliveryID: String, reason: String?
     ) async throws(FleetStoreError) -> Versioned<Drone> {
         var mission: Mission?
-        let (stored, document) = try await updateDrone(start) { drone throws(FleetStoreError) in
+        let stored = try await updateDrone(start) { drone throws(FleetStoreError) in
             guard drone.deliveryID == deliveryID else { throw .missionGone(deliveryID) }
             mission = drone.mission
             var next = drone.freed()
             next.ignoredOffers = 0
             return next
-        }
-        if let document { await publishDrone(stored, document: document) }
+        }.drone
         if let mission { try await giveUp(mission, of: stored.value.id, reason: reason ?? "refused", isRefusal: true) }
         return stored
     }

@@ -162,11 +162,47 @@ package struct FleetStore<Cluster: ApplicationCluster>: Sendable {
     // MARK: Registers
 
     func get(_ key: Key) async throws(FleetStoreError) -> VersionedValue? {
-        do {
-            return try await cluster.get(key, consistency: .quorum)
-        } catch {
-            throw .cluster(error)
+        do { return try await documents.value(at: key) } catch { throw .cluster(error) }
+    }
+
+    /// Returns a drone or a delivery; nil if the key is absent.
+    func read<Value: FleetDocument>(_ key: Key) async throws(FleetStoreError) -> Versioned<Value>? {
+        guard let stored = try await get(key) else { return nil }
+        do { return try Versioned(stored, at: key) } catch { throw .damaged(error) }
+    }
+
+    /// Parses a listed document; nil, with a warning, if it cannot be read.
+    func readable<Value: FleetDocument>(_ stored: VersionedValue?, at key: Key) -> Versioned<Value>? {
+        guard let stored else { return nil }
+        do { return try Versioned(stored, at: key) } catch {
+            warn(error)
+            return nil
         }
+    }
+
+    /// Passes the readable drones or deliveries after a key to `body`, in the order of their ids, until it returns false.
+    /// - Parameter isPaced: reads small pages with pauses between them: a large fleet read at once delays orders.
+    func forEach<Value: FleetDocument>(
+        _ type: Value.Type, after: [UInt8] = [], isPaced: Bool, _ body: (Versioned<Value>) -> Bool
+    ) async throws(FleetStoreError) {
+        var pages = KeyPages(cluster, prefix: Value.keyPrefix, after: after)
+        while pages.resumeAfter != nil {
+            let begunMs = SystemClock.monotonicMs
+            let limit = isPaced ? settings.pacedScanItems : WireLimits.scanItemsMax
+            for item in try await next(of: &pages, limit: limit) ?? [] {
+                guard let document: Versioned<Value> = readable(VersionedValue(item.cell), at: item.key) else {
+                    continue
+                }
+                guard body(document) else { return }
+            }
+            guard isPaced, pages.resumeAfter != nil else { continue }
+            let pauseMs = Double(SystemClock.monotonicMs - begunMs) * (1 / settings.scanShare - 1)
+            do { try await Task.sleep(for: .milliseconds(pauseMs)) } catch { throw .cluster(.closed) }
+        }
+    }
+
+    func next(of pages: inout KeyPages, limit: Int) async throws(FleetStoreError) -> [ScanItem]? {
+        do { return try await pages.next(limit: limit) } catch { throw .cluster(error) }
     }
 
     /// Stores a document, whatever the key holds.
@@ -178,22 +214,17 @@ package struct FleetStore<Cluster: ApplicationCluster>: Sendable {
         }
     }
 
-    /// Replaces a document under the version that was read.
-    func replace<Value>(
-        _ key: Key, _ old: Condition, with bytes: [UInt8], value: Value,
-        read: (VersionedValue) throws(DocumentError) -> Value
+    /// Stores `value`, encoded as `bytes`, if its key is absent or has the version that was read.
+    func write<Value: FleetDocument>(
+        _ value: Value, as bytes: [UInt8], if condition: Condition
     ) async throws(FleetStoreError) -> Replacement<Value> {
+        let key = value.key
         do {
-            let answer = try await cluster.replace(
-                key, with: bytes, if: old, attemptsMax: settings.changes.unansweredMax)
-            if answer.applied {
-                if let version = answer.version { return .applied(Versioned(value, version: version)) }
-                // Replaced again already: what counts now is what is there.
-                guard let current = try await cluster.get(key, consistency: .quorum) else { return .refused(nil) }
-                return .applied(try versioned(current, read))
+            let answer = try await documents.write(bytes, at: key, if: condition)
+            guard answer.applied else {
+                return .refused(try VersionedValue(answer.current).map { try Versioned($0, at: key) })
             }
-            guard let current = VersionedValue(answer.current) else { return .refused(nil) }
-            return .refused(try versioned(current, read))
+            return try await versioned(value, by: answer).map(Replacement.applied) ?? .refused(nil)
         } catch {
             throw Self.storeError(error)
         }
@@ -204,37 +235,33 @@ package struct FleetStore<Cluster: ApplicationCluster>: Sendable {
     /// - Parameters:
     ///   - change: the next value with its bytes, or nil to leave the document.
     /// - Returns: the document as it is afterwards.
-    func update<Value>(
-        _ key: Key, from start: Versioned<Value>, formatVersion: Int,
-        read: (VersionedValue) throws(DocumentError) -> Value,
-        _ change: (Value) throws(FleetStoreError) -> (value: Value, bytes: [UInt8], ttlMs: UInt64?)?
+    func update<Value: FleetDocument>(
+        _ start: Versioned<Value>, _ change: (Value) throws -> (value: Value, bytes: [UInt8], ttlMs: UInt64?)?
     ) async throws(FleetStoreError) -> Versioned<Value> {
-        var present = start
-        let (next, written) = try await documents.change { attempt throws(FleetStoreError) -> Value? in
+        let key = start.value.key
+        // This version has been parsed, so the first attempt needs neither a read nor the bytes.
+        let assumed = VersionedValue(value: [], version: start.version)
+        let (result, written) = try await documents.change(assuming: [key: assumed]) {
+            attempt throws(FleetStoreError) -> Versioned<Value> in
             do {
-                if attempt.isRetry {
-                    guard let found = try await attempt.value(at: key) else {
-                        throw FleetStoreError.notFound(key.description)
-                    }
-                    present = try versioned(found, read)
-                }
-                guard let next = try change(present.value) else { return nil }
-                try attempt.set(
-                    next.bytes, formatVersion: formatVersion, at: key, if: .version(present.version), ttlMs: next.ttlMs)
-                return next.value
+                guard let found = try await attempt.value(at: key) else { throw FleetStoreError.notFound("\(key)") }
+                let present = found.version == start.version ? start : try Versioned<Value>(found, at: key)
+                guard let next = try change(present.value) else { return present }
+                try attempt.set(next.bytes, formatVersion: Value.formatVersion, at: key, ttlMs: next.ttlMs)
+                return Versioned(next.value, version: present.version)
             } catch { throw Self.storeError(error) }
         }
-        guard let next else { return present }
-        if let version = written?.version { return Versioned(next, version: version) }
-        // The write was applied, and has been replaced already.
-        guard let current = try await get(key) else { throw .notFound(key.description) }
-        do throws(DocumentError) { return try versioned(current, read) } catch { throw .damaged(error) }
+        guard let written else { return result }
+        guard let stored = try await versioned(result.value, by: written) else { throw .notFound("\(key)") }
+        return stored
     }
 
-    private func versioned<Value>(
-        _ stored: VersionedValue, _ read: (VersionedValue) throws(DocumentError) -> Value
-    ) throws(DocumentError) -> Versioned<Value> {
-        Versioned(try read(stored), version: stored.version)
+    /// Returns a value that has been written with its version, or the key's present document if it has been replaced already.
+    private func versioned<Value: FleetDocument>(
+        _ value: Value, by answer: WriteAnswer
+    ) async throws(FleetStoreError) -> Versioned<Value>? {
+        guard let version = answer.version else { return try await read(value.key) }
+        return Versioned(value, version: version)
     }
 
     static func storeError(_ error: any Error) -> FleetStoreError {

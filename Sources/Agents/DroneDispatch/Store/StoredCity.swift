@@ -1,13 +1,12 @@
 package import ApplicationKit
 package import DroneDispatchRules
-import Wire
 
 /// The city as it is stored under `zones_config`, and in the fleet's history.
 ///
 /// A city that release 0.1.0 can express is stored in that release's form, which has no `version`. Any other city has version 2, and
 /// its areas are in `areas` or `parts`, and in `closures`. Processes of the release ignore those members. For them `no_fly` covers
 /// every area at all times, or is absent so that they refuse the document: they never read a city with fewer restrictions.
-package struct StoredCity: Codable, Sendable, Hashable {
+package struct StoredCity: Codable, StoredDocument, Hashable {
     /// The keys that hold the JSON of the published areas when it is too large for this document. They never change.
     struct Parts: Codable, Sendable, Hashable {
         /// Sorts by the time of writing.
@@ -16,7 +15,8 @@ package struct StoredCity: Codable, Sendable, Hashable {
     }
 
     static let key = "zones_config"
-    static let latestVersion = 2
+    /// The format of a city that release 0.1.0 cannot express.
+    package static let formatVersion = 2
     /// The corners that release 0.1.0 accepts in all no-fly areas together.
     static let releasedCornersMax = 400
 
@@ -46,16 +46,10 @@ package struct StoredCity: Codable, Sendable, Hashable {
         let cover = Self.cover(of: city)
         noFly = cover?.map(ZonesConfig.Area.init)
         guard cover?.map({ NoFlyArea($0) }) != city.areas else { return }
-        version = Self.latestVersion
+        version = Self.formatVersion
         self.parts = parts
         areas = parts == nil ? city.publishedAreas.map(StoredArea.init) : nil
         closures = city.areas.filter(\.isClosure).map(StoredArea.init)
-    }
-
-    /// Reads a document, and refuses one of a later version.
-    package init(bytes: [UInt8]) throws(DocumentError) {
-        try StoredJSON.requireFormat(of: bytes, at: FleetNames.zonesConfig, upTo: Self.latestVersion)
-        self = try StoredJSON.decode(Self.self, from: bytes, key: Self.key)
     }
 
     /// Whether the document has the form of release 0.1.0, so that its processes lose nothing of it.
