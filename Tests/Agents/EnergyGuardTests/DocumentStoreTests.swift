@@ -45,6 +45,22 @@ import Wire
         #expect(try await store.read(Tally.self, at: key)?.count == count)
     }
 
+    @Test func `a store that refuses damage leaves the damaged value`() async throws {
+        try await put("damaged", at: key)
+        let strict = DocumentStore(cluster: cluster, refusesDamage: true, logger: Logger(label: "test"))
+        let error = await #expect(throws: ClientError.self) {
+            try await strict.update(Tally.self, at: key) { _ in Tally() }
+        }
+        #expect(error?.description.contains("tally:a cannot be read") == true)
+        #expect(try await store.value(at: key)?.value == Array("damaged".utf8))
+    }
+
+    @Test func `creating a document keeps the one that exists`() async throws {
+        #expect(try await store.create(Tally(count: 1), at: key)?.applied == true)
+        #expect(try await store.create(Tally(count: 2), at: key)?.applied == false)
+        #expect(try await store.read(Tally.self, at: key)?.count == 1)
+    }
+
     @Test func `concurrent changes all count`() async throws {
         try await withThrowingTaskGroup(of: Void.self) { group in
             for _ in 0..<12 { group.addTask { try await increment() } }

@@ -24,11 +24,15 @@ package struct DocumentStore: Sendable {
 
     private let cluster: any ApplicationCluster
     private let limits: Limits
+    private let refusesDamage: Bool
     private let logger: Logger
 
     /// A store that warns of damaged documents through `logger`.
-    package init(cluster: any ApplicationCluster, limits: Limits = Limits(), logger: Logger) {
-        (self.cluster, self.limits, self.logger) = (cluster, limits, logger)
+    /// - Parameter refusesDamage: makes a damaged document an error (`invalid`), where a result that lacks it would be wrong.
+    package init(
+        cluster: any ApplicationCluster, limits: Limits = Limits(), refusesDamage: Bool = false, logger: Logger
+    ) {
+        (self.cluster, self.limits, self.refusesDamage, self.logger) = (cluster, limits, refusesDamage, logger)
     }
 
     // MARK: Reading
@@ -64,6 +68,7 @@ package struct DocumentStore: Sendable {
         guard let bytes else { return nil }
         do throws(DocumentError) { return try Document.decode(bytes, at: key) } catch {
             if error.isLaterVersion { throw .laterVersion(key) }
+            if refusesDamage { throw .refused(.invalid, error.description) }
             logger.warning(
                 "skipped a stored document that cannot be read",
                 metadata: ["key": "\(key)", "error": "\(error.problem)"])
@@ -100,6 +105,13 @@ package struct DocumentStore: Sendable {
         async throws(ClientError) -> WriteAnswer
     {
         try await cluster.replace(key, with: bytes, if: condition, ttlMs: ttlMs, attemptsMax: limits.unansweredMax)
+    }
+
+    /// Stores a document unless its key exists. Returns nil for one that cannot be encoded.
+    @discardableResult
+    package func create(_ document: some StoredDocument, at key: Key) async throws(ClientError) -> WriteAnswer? {
+        guard let bytes = bytes(of: document) else { return nil }
+        return try await write(bytes, at: key, if: .absent)
     }
 
     /// Replaces an encoded document as a whole if a client's condition holds. Without a condition it replaces any value,

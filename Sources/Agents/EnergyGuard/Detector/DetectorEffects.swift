@@ -80,7 +80,7 @@ final class DetectorEffects: Sendable {
         case .store(let floor, let document, let condition):
             guard !isDryRun else { return .stored(floor: floor, version: .zero) }
             guard let value = store.documents.bytes(of: document) else { return nil }
-            let answer = try await store.cluster.replace(EnergyKeys.detector(floor: floor), with: value, if: condition)
+            let answer = try await store.documents.write(value, at: EnergyKeys.detector(floor: floor), if: condition)
             return answer.applied ? answer.version.map { .stored(floor: floor, version: $0) } : nil
         case .deliver(let floor, let delivery):
             let baseline = try await deliver(delivery, floor: floor, isRetry: isRetry)

@@ -64,10 +64,10 @@ struct DeviceStore<Cluster: ApplicationCluster>: Sendable {
     /// Stores and deletes states. Repeating the call changes nothing.
     func save(_ states: [String: DeviceState], deleting deleted: [String] = []) async throws(ClientError) {
         let devices = Array(states.keys) + deleted
-        _ = try await pipelined(devices, inFlightMax: Self.inFlightMax) { device throws(ClientError) -> WriteAnswer in
+        _ = try await pipelined(devices, inFlightMax: Self.inFlightMax) { device throws(ClientError) in
             let key = Key(EnergyKeys.devicesPrefix + device)
-            guard let state = states[device] else { return try await cluster.delete(key, if: .none) }
-            return try await cluster.put(key, StoredJSON.encode(Document(state)), ttlMs: nil, consistency: .quorum)
+            if let state = states[device] { return try await store.overwrite(key, with: Document(state)) }
+            try await cluster.delete(key, if: .none)
         }
     }
 

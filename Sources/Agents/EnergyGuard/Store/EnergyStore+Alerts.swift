@@ -85,9 +85,7 @@ extension EnergyStore {
         let done = try await pipelined(steps, inFlightMax: steps.count) { alert throws(ClientError) in
             guard var alert else { return try await publish(alerts) }
             alert.isUnpublished = true
-            if let value = documents.bytes(of: alert) {
-                _ = try await cluster.compareAndSet(EnergyKeys.alert(id: alert.id), value, if: .absent, ttlMs: nil)
-            }
+            try await documents.create(alert, at: EnergyKeys.alert(id: alert.id))
             return RaisedAlerts()
         }
         return done[0]
@@ -169,8 +167,7 @@ extension EnergyStore {
         var marked = alert
         marked.isUnpublished = !alert.isSilenced
         let key = EnergyKeys.alert(id: alert.id)
-        guard let value = documents.bytes(of: marked) else { return RaisedAlerts() }
-        let answer = try await cluster.compareAndSet(key, value, if: .absent, ttlMs: nil)
+        guard let answer = try await documents.create(marked, at: key) else { return RaisedAlerts() }
         if !answer.applied {
             guard let present = try documents.decode(AlertDocument.self, VersionedValue(answer.current)?.value, key),
                 present.isUnpublished
@@ -284,19 +281,18 @@ extension EnergyStore {
 
     /// The newest alerts, as many as are kept. All are looked at, since their keys are in the order of floors.
     func newestAlerts() async throws(ClientError) -> [AlertDocument] {
+        let (kept, lasting) = (settings.notificationsMax, settings.lastingNotificationsMax)
         var newest: [AlertDocument] = []
-        var pages = KeyPages(cluster, prefix: EnergyKeys.alertsPrefix)
-        while let items = try await pages.next() {
-            for item in items {
-                guard var alert = try documents.decode(AlertDocument.self, VersionedValue(item.cell)?.value, item.key)
-                else { continue }
-                alert.isUnpublished = false
-                newest.append(alert)
+        try await documents.forEach(AlertDocument.self, in: KeyPages(cluster, prefix: EnergyKeys.alertsPrefix)) {
+            var alert = $1
+            alert.isUnpublished = false
+            newest.append(alert)
+            if newest.count >= kept + lasting + settings.listMax {
+                newest = NotificationList.newest(newest, kept: kept, lasting: lasting)
             }
-            newest = NotificationList.newest(
-                newest, kept: settings.notificationsMax, lasting: settings.lastingNotificationsMax)
+            return true
         }
-        return newest
+        return NotificationList.newest(newest, kept: kept, lasting: lasting)
     }
 }
 

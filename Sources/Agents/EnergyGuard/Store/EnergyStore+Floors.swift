@@ -42,8 +42,7 @@ extension EnergyStore {
 
     /// Puts a floor that reports for the first time into the list.
     func listFloor(_ floor: Int) async throws(ClientError) {
-        guard let value = documents.bytes(of: FloorDocument()) else { return }
-        _ = try await cluster.compareAndSet(EnergyKeys.floor(floor), value, if: .absent, ttlMs: nil)
+        try await documents.create(FloorDocument(), at: EnergyKeys.floor(floor))
     }
 
     /// Names, hides or shows a floor; nil when it has never reported.

@@ -10,15 +10,16 @@ struct ImportCatalog: Sendable {
 
     let cluster: any ApplicationCluster
 
-    /// It logs nothing, because the catalog reports damage as an error.
-    private var documentStore: DocumentStore { DocumentStore(cluster: cluster, logger: Logger(label: "imports")) }
+    /// It refuses a damaged document, because a sum that silently lacks it would be wrong.
+    private var documentStore: DocumentStore {
+        DocumentStore(cluster: cluster, refusesDamage: true, logger: Logger(label: "imports"))
+    }
 
     // MARK: Documents
 
     func document(id: String) async throws(ClientError) -> ImportDocument? {
         guard ImportID.isValid(id) else { return nil }
-        let key = EnergyKeys.importDocument(id: id)
-        return try Self.decode(await cluster.get(key, consistency: .quorum)?.value, key)
+        return try await documentStore.read(ImportDocument.self, at: EnergyKeys.importDocument(id: id))
     }
 
     /// Changes an import's document by compare-and-set, and returns it. A document that refers to no data is absent.
@@ -26,8 +27,7 @@ struct ImportCatalog: Sendable {
     func change(id: String, _ change: (inout ImportDocument) -> Void) async throws(ClientError) -> ImportDocument {
         let key = EnergyKeys.importDocument(id: id)
         return try await documentStore.change { attempt throws(ClientError) -> ImportDocument in
-            let before: ImportDocument =
-                try Self.decode(await attempt.value(at: key)?.value, key) ?? ImportDocument(id: id)
+            let before = try await attempt.read(ImportDocument.self, at: key) ?? ImportDocument(id: id)
             var document = before
             change(&document)
             guard document != before else { return document }
@@ -46,12 +46,10 @@ struct ImportCatalog: Sendable {
     {
         var found: [ImportDocument] = []
         let after = id.map { EnergyKeys.importDocument(id: $0).bytes } ?? []
-        var pages = KeyPages(cluster, prefix: EnergyKeys.importsPrefix, after: after, isDescending: true)
-        while found.count < limit, let items = try await pages.next(limit: 100) {
-            for item in items {
-                let document: ImportDocument? = try Self.decode(VersionedValue(item.cell)?.value, item.key)
-                if let document, isIncluded(document) { found.append(document) }
-            }
+        let pages = KeyPages(cluster, prefix: EnergyKeys.importsPrefix, after: after, isDescending: true)
+        try await documentStore.forEach(ImportDocument.self, in: pages, pageLimit: 100) { _, document in
+            if isIncluded(document) { found.append(document) }
+            return found.count < limit
         }
         return Array(found.prefix(limit))
     }
@@ -142,19 +140,8 @@ struct ImportCatalog: Sendable {
         let committed = names.compactMap { name in parts[name.revision].map { (name, $0.isSummed) } }
         return try await pipelined(committed, inFlightMax: Self.inFlightMax) {
             name, isSummed throws(ClientError) -> LoadedMonth? in
-            let month: ImportMonth? = try Self.decode(
-                await cluster.get(name.key, consistency: .quorum)?.value, name.key)
+            let month = try await documentStore.read(ImportMonth.self, at: name.key)
             return month.map { LoadedMonth(name: name, isSummed: isSummed, samples: $0.samples) }
         }.compactMap { $0 }
-    }
-
-    /// Refuses a damaged or later document, because a sum that silently lacks it would be wrong.
-    private static func decode<Document: StoredDocument>(_ bytes: [UInt8]?, _ key: Key) throws(ClientError)
-        -> Document?
-    {
-        guard let bytes else { return nil }
-        do throws(DocumentError) { return try Document.decode(bytes, at: key) } catch {
-            throw error.isLaterVersion ? .laterVersion(key) : .refused(.invalid, error.description)
-        }
     }
 }
