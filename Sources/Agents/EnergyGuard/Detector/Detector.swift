@@ -1,6 +1,6 @@
 import ApplicationKit
 package import EnergyGuardRules
-package import Logging
+import Logging
 import ServiceLifecycle
 import StormoClient
 import Synchronization
@@ -62,17 +62,18 @@ package final class Detector: Service, Sendable {
     }
 
     private let store: EnergyStore
+    private let client: StormoClient
     private let effects: DetectorEffects
     private let configuration: DetectorConfiguration
     private let logger: Logger
     private let state = Mutex(State())
 
     /// Creates a detector, which does nothing before ``run()``.
-    package init(store: EnergyStore, configuration: DetectorConfiguration = DetectorConfiguration(), logger: Logger) {
-        self.store = store
+    init(store: EnergyStore, client: StormoClient, configuration: DetectorConfiguration, logger: Logger) {
+        (self.store, self.client) = (store, client)
         self.configuration = configuration
         self.logger = logger
-        effects = DetectorEffects(store: store, configuration: configuration, logger: logger)
+        effects = DetectorEffects(store: store, client: client, configuration: configuration, logger: logger)
     }
 
     /// The totals so far.
@@ -93,7 +94,7 @@ package final class Detector: Service, Sendable {
             if answer.applied { logger.notice("the initial thresholds are in force") }
         }
         let consumer = GroupConsumer(
-            client: store.client, topic: EnergyTopics.readings, group: configuration.group,
+            client: client, topic: EnergyTopics.readings, group: configuration.group,
             commitMs: settings.commitMs, isStaticMember: true, logger: logger)
         let chores: [(Logger.Message, UInt64, @Sendable () async throws(ClientError) -> Void)] = [
             ("could not record that meters are watched", settings.silenceCheckMs, extendWatch),
@@ -127,7 +128,7 @@ package final class Detector: Service, Sendable {
 
     /// Follows the topic beside the group. ``DetectorEffects`` drops the writes.
     private func rehearse() async throws {
-        let tail = TopicTail(client: store.client, topic: EnergyTopics.readings, logger: logger)
+        let tail = TopicTail(client: client, topic: EnergyTopics.readings, logger: logger)
         let detectors = Mutex<[UInt32: PartitionDetector]>([:])
         try await tail.run(start: .latest) { [effects, store] records, next in
             var detector =

@@ -49,7 +49,7 @@ enum DetectorAgent: Agent {
             }
         }
         let store = EnergyStore(client: client, settings: shared, logger: logger)
-        let detector = Detector(store: store, configuration: configuration, logger: logger)
+        let detector = Detector(store: store, client: client, configuration: configuration, logger: logger)
         context.statistics.add { detector.statistics }
         guard let notifier = try Notifier(settings, client: client, logger: logger) else { return detector }
         return ServiceGroup(services: [detector, notifier], logger: logger.forServiceGroup)

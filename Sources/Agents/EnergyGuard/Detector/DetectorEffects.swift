@@ -19,13 +19,14 @@ final class DetectorEffects: Sendable {
     }
 
     let store: EnergyStore
+    private let client: StormoClient
     private let rules: RulesInForce
     private let isDryRun: Bool
     private let logger: Logger
     private let state = Mutex(State())
 
-    init(store: EnergyStore, configuration: DetectorConfiguration, logger: Logger) {
-        self.store = store
+    init(store: EnergyStore, client: StormoClient, configuration: DetectorConfiguration, logger: Logger) {
+        (self.store, self.client) = (store, client)
         self.logger = logger
         rules = RulesInForce(store: store, initialThresholds: configuration.initialThresholds, logger: logger)
         isDryRun = configuration.isDryRun
@@ -64,7 +65,7 @@ final class DetectorEffects: Sendable {
         case .fetch(let offset):
             do throws(ClientError) {
                 return .fetched(
-                    try await store.client.fetch(EnergyTopics.readings, partition: partition, offset: offset).records)
+                    try await client.fetch(EnergyTopics.readings, partition: partition, offset: offset).records)
             } catch {
                 guard case .refused(.offsetOutOfRange, _) = error else { throw error }
                 return .fetched([])

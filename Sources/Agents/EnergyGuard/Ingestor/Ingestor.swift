@@ -1,7 +1,6 @@
 import ApplicationKit
 import EnergyGuardRules
 package import Logging
-import ServiceLifecycle
 import StormoClient
 import Synchronization
 import Wire
@@ -25,7 +24,7 @@ package struct IngestorConfiguration: Sendable {
 ///
 /// Every write may happen twice: history keys are made from the reading's time, `latest` is a compare-and-set that
 /// never goes back. Offsets are committed after the writes, so a reading that was published is written, whoever dies.
-package final class Ingestor: Service, Sendable {
+package final class Ingestor: Sendable {
     /// What it has done since its start.
     package struct Counters: Equatable, Sendable {
         /// Readings written to the history.
@@ -55,7 +54,7 @@ package final class Ingestor: Service, Sendable {
     private let pace: WritePace
     private let state: Mutex<State>
 
-    /// An ingestor; nothing happens before ``run()``.
+    /// An ingestor; nothing happens before ``run(consuming:)``.
     package init(store: EnergyStore, configuration: IngestorConfiguration = IngestorConfiguration(), logger: Logger) {
         self.store = store
         self.configuration = configuration
@@ -77,9 +76,9 @@ package final class Ingestor: Service, Sendable {
     }
 
     /// Ingests until it is shut down gracefully or cancelled; a batch that is cut short comes again to the next one.
-    package func run() async throws {
+    func run(consuming client: StormoClient) async throws {
         let consumer = GroupConsumer(
-            client: store.client, topic: EnergyTopics.readings, group: configuration.group,
+            client: client, topic: EnergyTopics.readings, group: configuration.group,
             commitMs: store.settings.commitMs, isStaticMember: true, logger: logger)
         defer { logger.logEnd(of: "ingestor", counters: counters) }
         try await untilEnded {
@@ -95,7 +94,7 @@ package final class Ingestor: Service, Sendable {
                         await self.letReadingsGather(behind: records)
                     }
                 }
-                group.addTask { try await self.others.run() }
+                group.addTask { try await self.others.run(consuming: client) }
                 try await group.next()
                 group.cancelAll()
             }

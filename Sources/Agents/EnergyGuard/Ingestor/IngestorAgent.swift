@@ -27,6 +27,6 @@ enum IngestorAgent: Agent {
         let store = EnergyStore(client: context.client, settings: shared, logger: context.logger)
         let ingestor = Ingestor(store: store, configuration: configuration, logger: context.logger)
         context.statistics.add { ingestor.statistics }
-        return ingestor
+        return ClosureService { try await ingestor.run(consuming: context.client) }
     }
 }

@@ -18,7 +18,7 @@ final class LatestPageWriter: Sendable {
     private let order: Mutex<LatestOrder>
     private let pace: WritePace
 
-    /// A writer; nothing happens before ``run()``.
+    /// A writer; nothing happens before ``run(consuming:)``.
     init(store: EnergyStore, floors: ReportingFloors, group: String, logger: Logger) {
         self.store = store
         self.floors = floors
@@ -32,9 +32,9 @@ final class LatestPageWriter: Sendable {
     var overdue: Int { pace.overdue }
 
     /// Writes until it is cancelled.
-    func run() async throws {
+    func run(consuming client: StormoClient) async throws {
         let consumer = GroupConsumer(
-            client: store.client, topic: EnergyTopics.readings, group: group, commitMs: store.settings.commitMs,
+            client: client, topic: EnergyTopics.readings, group: group, commitMs: store.settings.commitMs,
             isStaticMember: true, logger: logger)
         try await consumer.run { records in
             let beganMs = SystemClock.monotonicMs

@@ -54,7 +54,8 @@ extension Notifier {
             sendmail: Sendmail(path: try settings.optional(Self.sendmail)),
             mailSender: try settings.optional(Self.mailFrom))
         self.init(
-            store: try EnergyStore(settings, client: client, logger: logger), destinations: destinations,
+            store: try EnergyStore(settings, client: client, logger: logger), client: client,
+            destinations: destinations,
             transports: transports, resendMs: try settings.value(Self.resend), logger: logger)
     }
 }

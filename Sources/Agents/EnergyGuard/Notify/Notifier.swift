@@ -9,6 +9,7 @@ import StormoClient
 /// alert, from the same host.
 struct Notifier: Service {
     let store: EnergyStore
+    let client: StormoClient
     let destinations: [Destination]
     let transports: Transports
     /// The time between two postings of all firing alerts to an Alertmanager.
@@ -38,7 +39,7 @@ struct Notifier: Service {
 
     private func relayAlerts(by sender: DestinationSender) async throws {
         let relay = TopicRelay(
-            client: store.client, topic: EnergyTopics.alerts, deadLetterTopic: EnergyTopics.deadWebhooks, logger: logger
+            client: client, topic: EnergyTopics.alerts, deadLetterTopic: EnergyTopics.deadWebhooks, logger: logger
         )
         try await relay.run(group: sender.destination.consumerGroup, receiver: "\(sender.destination)") {
             try await sender.send(event: $0.value)

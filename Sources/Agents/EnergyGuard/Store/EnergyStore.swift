@@ -29,13 +29,6 @@ package struct EnergyStore: Sendable {
         raisedSinceTrim = RaisedCounter()
     }
 
-    /// The connection, for the agents that consume topics.
-    /// - Precondition: the store was made with one. Documents need none.
-    package var client: StormoClient {
-        guard let client = cluster as? StormoClient else { preconditionFailure("consuming needs a real cluster") }
-        return client
-    }
-
     /// Makes the three topics where they do not exist yet.
     package func makeTopics() async throws(ClientError) {
         let configuration = TopicConfiguration(partitions: settings.partitions)
