@@ -155,7 +155,7 @@ func householdText() -> String {
     @Test func `a file that an import reads is replayed without values that it lacks`() throws {
         let rows = (0..<24).map { "2025-10-20T\($0 < 10 ? "0" : "")\($0):00:00Z;\(100 + 2 * $0),5" }
         let series = try parse((["Zeit;Zählerstand (kWh)"] + rows + [""]).joined(separator: "\n"))
-        #expect(series.format == .inferred && series.samples.count == 24 && series.totalKwh == 46)
+        #expect(series.format == nil && series.samples.count == 24 && series.totalKwh == 46)
         var replay = try MeterReplay(series: series, floors: [7], startMs: 0, speed: 1, stamps: .original)
         let last = replay.handle(nowMs: 86_400_000).last
         #expect(last?.piano == 7 && last?.kwh == 1_046 && last?.kw == 2 && last?.amp == nil && last?.volt == nil)

@@ -8,7 +8,7 @@ extension MeterSeries {
     /// Fixed columns bypass the import's inference, which refuses or shifts rows that a replay must play as they are.
     package init(_ source: ByteSource, settings: ReplaySettings = ReplaySettings()) throws {
         let table: Table
-        do { table = try Table(source, headers: MeterFormat.allCases.compactMap(\.columns)) } catch let problem {
+        do { table = try Table(source, headers: MeterFormat.allCases.map(\.columns)) } catch let problem {
             do { try self.init(inferring: source, settings) } catch let refusal as MeterFileRefusal {
                 let other =
                     refusal.reason == "\(problem)" ? "" : "; an import without flags refuses it too: \(refusal.reason)"
@@ -30,7 +30,7 @@ extension MeterSeries {
         }
         guard !samples.isEmpty else { throw MeterFileRefusal("a replay needs energy or power, and no row has them") }
         let lines = LineReport(maxReported: 0, bad: file.summary.skipped + file.summary.withoutRegister)
-        try self.init(sorting: samples, namesFloors ? .readings : .inferred, lines, hasRegister: true)
+        self.init(sorting: samples, namesFloors ? .readings : nil, lines, hasRegister: true)
         warnings = file.summary.warnings
     }
 
@@ -47,7 +47,7 @@ extension MeterSeries {
     private init(_ table: Table, _ settings: ReplaySettings) throws {
         guard table.rowCount <= settings.maxRows + 1 else { throw MeterFileError.tooManyRows(most: settings.maxRows) }
         let columns = Dictionary(table.columns.map { ($0.name.lowercased(), $0) }) { first, _ in first }
-        let format = MeterFormat.allCases.first { $0.columns?.allSatisfy { columns[$0] != nil } == true } ?? .readings
+        let format = MeterFormat.allCases.first { $0.columns.allSatisfy { columns[$0] != nil } } ?? .readings
         var meter = NamedColumns(format, hasRegister: columns["energy_wh"] != nil, settings: settings)
         if format != .household {
             // Ten digits are seconds: as milliseconds they would be in the spring of 1970.
@@ -80,14 +80,14 @@ extension MeterSeries {
                 lines.add(isMissing ? "marked as missing (?)" : error.description, line: line, isMissing: isMissing)
             }
         }
-        try self.init(sorting: samples, format, lines, hasRegister: meter.energy != nil)
+        guard !samples.isEmpty else { throw MeterFileError.noRows(format: format, lines: lines) }
+        self.init(sorting: samples, format, lines, hasRegister: meter.energy != nil)
     }
 
-    private init(sorting samples: [MeterSample], _ format: MeterFormat, _ lines: LineReport, hasRegister: Bool) throws {
+    private init(sorting samples: [MeterSample], _ format: MeterFormat?, _ lines: LineReport, hasRegister: Bool) {
         // Several floors may follow one another in a file. The sort is stable.
         let samples = samples.sorted { $0.timestampMs < $1.timestampMs }
-        guard let first = samples.first else { throw MeterFileError.noRows(format: format, lines: lines) }
-        self.init(format: format, samples: samples, lines: lines, initialKwh: hasRegister ? first.kwh : 0)
+        self.init(format: format, samples: samples, lines: lines, initialKwh: hasRegister ? samples[0].kwh : 0)
     }
 }
 
@@ -96,7 +96,7 @@ extension NamedColumns {
         self.init()
         zone = settings.zone
         switch format {
-        case .readings, .inferred:
+        case .readings:
             voltage?.isRequired = true
         case .household:
             (floor, time, energy) = (0, ["date", "time"], nil)

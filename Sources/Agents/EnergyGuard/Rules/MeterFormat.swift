@@ -10,13 +10,9 @@ package enum MeterFormat: String, Sendable, CaseIterable {
     /// Our own readings: `piano,sensore1_kwh,sensore2_kw,sensore3_corrente,sensore3_tensione,timestamp`.
     case readings
 
-    /// Any other file of one meter that an import reads. If it names its floors, it counts as ``readings``.
-    case inferred
-
-    /// The columns that a file of this format must have, in any order and among others; nil if they are not fixed.
-    package var columns: [String]? {
+    /// The columns that a file of this format must have, in any order and among others.
+    package var columns: [String] {
         switch self {
-        case .inferred: nil
         case .household: ["date", "time", "global_active_power", "voltage", "global_intensity"]
         case .floors: ["t_ms", "power_w", "current_a"]
         case .readings:

@@ -25,8 +25,9 @@ package struct MeterSample: Equatable, Sendable {
 
 /// A meter file read into memory, in the order of time.
 package struct MeterSeries: Equatable, Sendable {
-    /// The file's format.
-    package let format: MeterFormat
+    /// The file's format; nil for any other file of one meter that an import reads. One that names its floors counts as
+    /// ``MeterFormat/readings``.
+    package let format: MeterFormat?
 
     /// Its usable rows; never empty.
     package let samples: [MeterSample]
@@ -44,7 +45,7 @@ package struct MeterSeries: Equatable, Sendable {
     package var totalKwh: Double { (samples.last?.kwh ?? initialKwh) - initialKwh }
 
     /// Creates a series from rows in the order of time.
-    package init(format: MeterFormat, samples: [MeterSample], lines: LineReport, initialKwh: Double) {
+    package init(format: MeterFormat?, samples: [MeterSample], lines: LineReport, initialKwh: Double) {
         (self.format, self.samples, self.lines, self.initialKwh) = (format, samples, lines, initialKwh)
     }
 

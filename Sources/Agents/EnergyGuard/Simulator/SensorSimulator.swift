@@ -137,7 +137,7 @@ package final class SensorSimulator: Service, Sendable {
         logger.info(
             "replaying a meter file",
             metadata: [
-                "format": "\(series.format.rawValue)", "rows": "\(series.samples.count)",
+                "format": "\(series.format?.rawValue ?? "inferred")", "rows": "\(series.samples.count)",
                 "readings": "\(replay.total)", "bad_lines": "\(series.lines.bad)",
                 "missing_lines": "\(series.lines.missing)",
             ])
