@@ -161,11 +161,11 @@ import Wire
         let days = stored.days(changedSince: nil)
         #expect(days.map(\.weekday) == Array(0..<7) && stored.days(changedSince: stored).isEmpty)
         let read = LearnedBaseline.joined(
-            try EnergyJSON.decode(LearnedBaseline.self, EnergyJSON.encode(stored)),
-            try days.map { try EnergyJSON.decode(LearnedDay.self, EnergyJSON.encode($0)) })
+            try JSONDocument.decode(LearnedBaseline.self, from: JSONDocument.encode(stored)),
+            try days.map { try JSONDocument.decode(LearnedDay.self, from: JSONDocument.encode($0)) })
         #expect(read == stored)
         let empty = LearnedBaseline(baseline: Baseline())
-        #expect(try EnergyJSON.decode(LearnedBaseline.self, EnergyJSON.encode(empty)) == empty)
+        #expect(try JSONDocument.decode(LearnedBaseline.self, from: JSONDocument.encode(empty)) == empty)
         #expect(empty.days(changedSince: nil).isEmpty && LearnedBaseline.joined(nil, []) == nil)
     }
 
@@ -175,15 +175,16 @@ import Wire
             LearnedBaseline.adding(
                 observations(readings(3 * 336 * 6, everyMs: 300_000)), to: nil, EnergySettings()))
         #expect(stored.baseline.places.count == 336)
-        let parts = try [EnergyJSON.encode(stored)] + stored.days(changedSince: nil).map { try EnergyJSON.encode($0) }
+        let parts =
+            try [JSONDocument.encode(stored)] + stored.days(changedSince: nil).map { try JSONDocument.encode($0) }
         #expect(parts.count == 8 && parts.allSatisfy { $0.count < 12 << 10 }, "\(parts.map(\.count))")
     }
 
     @Test func aDamagedBaselineIsRefused() {
         func read(_ numbers: [Double], weekday: Int = 0) -> Bool {
-            let buckets = String(decoding: (try? EnergyJSON.encode(PackedNumbers(numbers))) ?? [], as: UTF8.self)
+            let buckets = String(decoding: (try? JSONDocument.encode(PackedNumbers(numbers))) ?? [], as: UTF8.self)
             let text = #"{"weekday":\#(weekday),"through_ms":5,"time_zone":"UTC","buckets":\#(buckets)}"#
-            return (try? EnergyJSON.decode(LearnedDay.self, Array(text.utf8))) != nil
+            return (try? JSONDocument.decode(LearnedDay.self, from: Array(text.utf8))) != nil
         }
         let good = [1, 5.5, 0, 1, 2, 0, 1, 230, 0, 0, 0, 0]
         #expect(read([0] + good + [47] + good) && read([]))
@@ -194,7 +195,7 @@ import Wire
         #expect(!read([4, -1, 5.5, 0, 1, 2, 0, 1, 230, 0, 0, 0, 0]))
         #expect(!read([4, 0, 5.5, 0, 1, 2, 0, 1, 230, 0, 0, 0, 0]))
         #expect(!read([4, 1, 5.5]))
-        #expect((try? EnergyJSON.decode(PackedNumbers<Double>.self, Array(#""AAAA""#.utf8))) == nil)
+        #expect((try? JSONDocument.decode(PackedNumbers<Double>.self, from: Array(#""AAAA""#.utf8))) == nil)
         #expect(!read([4, 1, .nan, 0, 1, 2, 0, 1, 230, 0, 0, 0, 0]))
     }
 
@@ -237,19 +238,19 @@ import Wire
         let waiting = observations(readings(7))
         var document = DetectorDocument(partition: 1, offset: 7, state: FloorState())
         document.waiting = ObservationList(waiting)
-        let bytes = try EnergyJSON.encode(document)
-        #expect(try EnergyJSON.decode(DetectorDocument.self, bytes) == document)
+        let bytes = try JSONDocument.encode(document)
+        #expect(try JSONDocument.decode(DetectorDocument.self, from: bytes) == document)
         let before = DetectorDocument(partition: 1, offset: 7, state: FloorState())
-        #expect(try !String(decoding: EnergyJSON.encode(before), as: UTF8.self).contains("waiting"))
+        #expect(try !String(decoding: JSONDocument.encode(before), as: UTF8.self).contains("waiting"))
         func read(_ numbers: [Double]) -> Bool {
-            let bytes = (try? EnergyJSON.encode(PackedNumbers(numbers))) ?? []
-            return (try? EnergyJSON.decode(ObservationList.self, bytes)) != nil
+            let bytes = (try? JSONDocument.encode(PackedNumbers(numbers))) ?? []
+            return (try? JSONDocument.decode(ObservationList.self, from: bytes)) != nil
         }
         #expect(read([1, .nan, .nan, .nan, .nan, 1]) && !read([1, 1, 1, 1, 1, .nan]) && !read([1, 1, 1, 1, 1]))
         #expect(!read([1e18, 1, 1, 1, 1, 1]) && !read([1, 1, 1, 1, 1, .infinity]))
         for count in [5, 6, 7] {
-            let bytes = try EnergyJSON.encode(["series": PackedSeries(Array(repeating: [1, 2], count: count))])
-            #expect(((try? EnergyJSON.decode(ObservationList.self, bytes)) != nil) == (count == 6))
+            let bytes = try JSONDocument.encode(["series": PackedSeries(Array(repeating: [1, 2], count: count))])
+            #expect(((try? JSONDocument.decode(ObservationList.self, from: bytes)) != nil) == (count == 6))
         }
     }
 }

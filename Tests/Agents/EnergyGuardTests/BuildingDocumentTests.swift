@@ -1,5 +1,6 @@
 import EnergyGuardRules
 import Foundation
+import JSON
 import Testing
 import Wire
 
@@ -9,7 +10,7 @@ import Wire
     private func read<Document: BuildingDocument>(_ type: Document.Type, _ json: String) throws(EnergyInputError)
         -> Document
     {
-        try Document(json: EnergyJSON.value(Array(json.utf8)), limits: ReadingLimits())
+        try Document(json: JSONValue(input: Array(json.utf8)), limits: ReadingLimits())
     }
 
     private func refusal(_ type: (some BuildingDocument).Type, _ json: String) -> String {

@@ -1,5 +1,6 @@
 import ApplicationKit
 import EnergyGuardRules
+import JSON
 import Testing
 import Wire
 
@@ -123,7 +124,7 @@ import Wire
         let stored = #"{"holidays":[{"name":"Winter","steps":[20811,1]},{"name":"","steps":[20819]}],"version":1}"#
         let calendar = try CalendarFile(Array("2026-12-24..2026-12-25 Winter\n2027-01-01".utf8), zone: nil).calendar
         #expect(try CalendarDocument(calendar).encoded() == Array(stored.utf8))
-        #expect(try EnergyJSON.decode(CalendarDocument.self, Array(stored.utf8)).calendar == calendar)
+        #expect(try JSONDocument.decode(CalendarDocument.self, from: Array(stored.utf8)).calendar == calendar)
         #expect(throws: DocumentError.self) {
             try CalendarDocument.decode(Array(#"{"holidays":[],"version":2}"#.utf8), at: EnergyKeys.calendar)
         }

@@ -1,5 +1,6 @@
 import EnergyGuardRules
 import Foundation
+import JSON
 import Testing
 import Wire
 
@@ -59,7 +60,7 @@ import Wire
         for sample in (samples + samples.filter { _ in Bool.random(using: &random) }).shuffled(using: &random) {
             waiting.insert(sample)
             guard Int.random(in: 0..<150, using: &random) == 0 else { continue }
-            stored.merge(try EnergyJSON.decode(RegisterSamples.self, EnergyJSON.encode(waiting)))
+            stored.merge(try JSONDocument.decode(RegisterSamples.self, from: JSONDocument.encode(waiting)))
             if Bool.random(using: &random) { waiting.subtract(waiting) }
         }
         stored.merge(waiting)

@@ -95,7 +95,7 @@ private func message(named name: String?, _ alert: AlertDocument = alert()) -> A
 
     @Test func slackGetsEscapedTextAndAHeaderWithinItsLimit() throws {
         let request = WebhookRequest.slack(message(named: "<!channel>" + String(repeating: "&", count: 90)))
-        let body = try EnergyJSON.value(request.body)
+        let body = try JSONValue(input: request.body)
         guard case .array(let blocks)? = body["blocks"], case .string(let header)? = blocks.first?["text"]?["text"]
         else {
             Issue.record("there is no header block")

@@ -1,4 +1,5 @@
 import EnergyGuardRules
+import JSON
 import StormoClient
 import Testing
 import Wire
@@ -114,7 +115,7 @@ struct DetectorWorld {
     }
 
     func stored(_ floor: Int) throws -> StoredFloor {
-        let document = try documents[floor].map { try EnergyJSON.decode(DetectorDocument.self, $0.bytes) }
+        let document = try documents[floor].map { try JSONDocument.decode(DetectorDocument.self, from: $0.bytes) }
         return StoredFloor(floor: floor, document: document?.migrated, version: documents[floor]?.version)
     }
 
@@ -142,7 +143,7 @@ struct DetectorWorld {
             guard condition == documents[floor].map({ .version($0.version) }) ?? .absent else { return nil }
             storedFloors.append(floor)
             let version = Ballot(time: HybridTime(UInt64(storedFloors.count)), node: NodeID(1))
-            documents[floor] = (try EnergyJSON.encode(document), version)
+            documents[floor] = (try JSONDocument.encode(document), version)
             return .stored(floor: floor, version: version)
         case .deliver(let floor, let delivery):
             deliver(delivery, floor: floor)

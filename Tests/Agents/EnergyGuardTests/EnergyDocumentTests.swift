@@ -1,5 +1,6 @@
 import EnergyGuardRules
 import Foundation
+import JSON
 import Testing
 import Wire
 
@@ -13,7 +14,7 @@ import Wire
     private let now: Int64 = 1_716_120_000_000
 
     private func parse(_ text: String) throws(EnergyInputError) -> [Reading] {
-        try ReadingDocument.parse(EnergyJSON.value(Array(text.utf8)), nowMs: now).readings
+        try ReadingDocument.parse(JSONValue(input: Array(text.utf8)), nowMs: now).readings
     }
 
     private func badFields(_ text: String) -> [String] {
@@ -49,7 +50,7 @@ import Wire
 
     @Test func oneBadReadingDoesNotKeepOutTheOthersWhenSkipped() throws {
         let bad = example.replacingOccurrences(of: "231.5", with: "-1")
-        let json = try EnergyJSON.value(Array("[\(example),\(bad),7,\(example)]".utf8))
+        let json = try JSONValue(input: Array("[\(example),\(bad),7,\(example)]".utf8))
         let batch = try ReadingDocument.parse(json, nowMs: now, invalid: .skip)
         #expect(batch.readings.count == 2 && batch.skipped == 2)
         #expect(batch.problems.map(\.field) == ["[1].sensore3_tensione", "[2].reading"])
@@ -90,7 +91,7 @@ import Wire
             standard: FloorThresholds(kw: 9.5, amp: 30, voltMin: 210, voltMax: 250, dkwh: 0.5),
             perFloor: [2: FloorThresholds(kw: 4), 10: FloorThresholds(voltMin: 200, dkwh: 1)])
         let bytes = try ThresholdsDocument(thresholds).encoded()
-        #expect(try ThresholdsDocument.parse(EnergyJSON.value(bytes)) == thresholds)
+        #expect(try ThresholdsDocument.parse(JSONValue(input: bytes)) == thresholds)
         #expect(
             String(decoding: bytes, as: UTF8.self)
                 == #"{"default":{"amp":30,"dkwh":0.5,"kw":9.5,"volt_max":250,"volt_min":210},"#
@@ -100,7 +101,7 @@ import Wire
     @Test func everyBadLimitIsNamed() {
         func bad(_ text: String) -> [String] {
             do throws(EnergyInputError) {
-                _ = try ThresholdsDocument.parse(EnergyJSON.value(Array(text.utf8)))
+                _ = try ThresholdsDocument.parse(JSONValue(input: Array(text.utf8)))
                 return []
             } catch {
                 guard case .invalid(let problems) = error else { return ["malformed"] }
@@ -147,12 +148,12 @@ import Wire
         document.readings = [AlertDocument.Reading(timestamp: EnergyTime.text(now), value: 0.1 + 0.2)]
         for document in [document, document.resolved(atMs: now + 1_000)] {
             let bytes = try document.encoded()
-            #expect(try EnergyJSON.decode(AlertDocument.self, bytes) == document)
-            #expect(try AlertDocument(stored: EnergyJSON.value(bytes)) == document)
+            #expect(try JSONDocument.decode(AlertDocument.self, from: bytes) == document)
+            #expect(try AlertDocument(stored: JSONValue(input: bytes)) == document)
         }
         for damage in [#""read":1"#, #""cause":"x""#, #""state":"over""#, #""readings":7"#] {
             let text = #"{"piano":2,"type":"kw_over","value":1,"timestamp":"2024-05-19T11:03:12Z",\#(damage)}"#
-            #expect(throws: EnergyInputError.self) { try AlertDocument(stored: EnergyJSON.value(Array(text.utf8))) }
+            #expect(throws: EnergyInputError.self) { try AlertDocument(stored: JSONValue(input: Array(text.utf8))) }
         }
         document.isUnpublished = false
         #expect(try object(document.encoded())["unpublished"] == nil)
@@ -162,7 +163,7 @@ import Wire
         let text =
             #"{"id":"mine","piano":3,"type":"pattern_outlier_kw","value":9,"score":4.5,"expected":{"low":1,"high":3},"#
             + #""timestamp":"2024-05-19T11:03:12Z","read":true,"_token":"secret"}"#
-        let alert = try AlertDocument.parse(EnergyJSON.value(Array(text.utf8)), nowMs: now)
+        let alert = try AlertDocument.parse(JSONValue(input: Array(text.utf8)), nowMs: now)
         #expect(alert.id == "3:1716116592:pattern_outlier_kw")
         #expect(alert.metric == "kw")
         #expect(alert.read == false)
@@ -171,7 +172,7 @@ import Wire
         #expect(!String(decoding: try alert.encoded(), as: UTF8.self).contains("secret"))
         do throws(EnergyInputError) {
             _ = try AlertDocument.parse(
-                EnergyJSON.value(Array(#"{"piano":-1,"type":"fire","value":"x","severity":"bad"}"#.utf8)), nowMs: now)
+                JSONValue(input: Array(#"{"piano":-1,"type":"fire","value":"x","severity":"bad"}"#.utf8)), nowMs: now)
             Issue.record("a bad alert was taken")
         } catch {
             guard case .invalid(let problems) = error else {

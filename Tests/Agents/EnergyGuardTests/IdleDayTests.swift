@@ -1,5 +1,6 @@
 import ApplicationKit
 import EnergyGuardRules
+import JSON
 import RealData
 import Testing
 import Wire
@@ -81,8 +82,8 @@ import Wire
             Observation($0, atMs: $0.timestampMs, step: nil, usualMs: nil, usedKwh: 0)
         }
         observations[1].isHoliday = true
-        let stored = try EnergyJSON.encode(ObservationList(observations))
-        #expect(try EnergyJSON.decode(ObservationList.self, stored).observations == observations)
+        let stored = try JSONDocument.encode(ObservationList(observations))
+        #expect(try JSONDocument.decode(ObservationList.self, from: stored).observations == observations)
     }
 
     @Test(.enabled(if: RealData.has("vic-electricity"), Comment(rawValue: RealData.hint)))

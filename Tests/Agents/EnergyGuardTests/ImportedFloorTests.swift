@@ -1,4 +1,5 @@
 import EnergyGuardRules
+import JSON
 import Testing
 
 @testable import EnergyGuard
@@ -44,7 +45,7 @@ import Testing
         try world.settleAndStoreAll()
         var document = try #require(world.stored(1).document)
         document.state.undoImport(revision: "a", isOnlyData: true)
-        let text = String(decoding: try EnergyJSON.encode(document), as: UTF8.self)
+        let text = String(decoding: try JSONDocument.encode(document), as: UTF8.self)
         world.restore(floor: 1, document: text, baseline: nil)
         world.publish(readings(minutes: 10..<20), receivedMs: nowMs, importRevision: "a")
         world.publish(readings(minutes: 0..<5, kw: 14), receivedMs: nowMs, importRevision: "b")
@@ -63,7 +64,8 @@ import Testing
         try world.settleAndStoreAll()
         var day = SampleDay(generation: nil)
         day.merge(try world.samples(floor: 1))
-        let sources = MeterSources(live: try EnergyJSON.decode(SampleDay.self, EnergyJSON.encode(day)).samples)
+        let sources = MeterSources(
+            live: try JSONDocument.decode(SampleDay.self, from: JSONDocument.encode(day)).samples)
         let kwh = [EnergyFlow.drawn, .exported].map { flow in
             sources.quarters(of: flow, in: 0..<Int64.max).map { ($0.kwh * 1e4).rounded() / 1e4 }
         }

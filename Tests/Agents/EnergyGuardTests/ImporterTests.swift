@@ -2,6 +2,7 @@ import ApplicationKit
 import ApplicationTestKit
 import EnergyGuardRules
 import Foundation
+import JSON
 import Logging
 import StormoClient
 import Synchronization
@@ -78,7 +79,7 @@ import Wire
         var powers: [Double?] = []
         for key in cluster.keys(prefix: EnergyKeys.floorPrefix(1)) {
             let stored = try #require(await cluster.get(Key(key), consistency: .quorum))
-            powers.append(try EnergyJSON.decode(ReadingDocument.self, stored.value).reading.kw)
+            powers.append(try JSONDocument.decode(ReadingDocument.self, from: stored.value).reading.kw)
         }
         return powers
     }

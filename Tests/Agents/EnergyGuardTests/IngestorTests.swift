@@ -1,5 +1,6 @@
 import ApplicationKit
 import EnergyGuardRules
+import JSON
 import StormoClient
 import Testing
 import Wire
@@ -141,7 +142,7 @@ import Wire
         #expect(kept.contains(9) && !kept.contains(7))
         let grewByALowNumber = kept.add([7, 4], most: 4)
         #expect(grewByALowNumber && kept.floors == [1, 3, 4, 5, 9])
-        #expect(try EnergyJSON.decode(KeptFloors.self, EnergyJSON.encode(kept)) == kept)
+        #expect(try JSONDocument.decode(KeptFloors.self, from: JSONDocument.encode(kept)) == kept)
     }
 }
 

@@ -11,7 +11,7 @@ extension EngineProbe {
         kws: [Double?] = [], receivedAt: Int64? = nil
     ) throws -> [Alert] {
         if let state = engine.state(floor: 1) {
-            engine.restore(try EnergyJSON.decode(FloorState.self, EnergyJSON.encode(state)), floor: 1)
+            engine.restore(try JSONDocument.decode(FloorState.self, from: JSONDocument.encode(state)), floor: 1)
         }
         let phases =
             volts.map { Reading.Phase(volt: $0) } + amps.map { Reading.Phase(amp: $0) }
@@ -83,7 +83,7 @@ extension EngineProbe {
         // The mean, 220 V, is within the limits.
         let alerts = try probe.send(minute: 1, volts: [235, 190, 235])
         #expect(alerts.story == ["volt_under began"])
-        let document = try AlertDocument(stored: EnergyJSON.value(AlertDocument(try #require(alerts.first)).encoded()))
+        let document = try AlertDocument(stored: JSONValue(input: AlertDocument(try #require(alerts.first)).encoded()))
         #expect(document.phases == [.l2] && document.value == 190 && document.threshold == 207)
         #expect(try probe.send(minute: 2, volts: [230, nil, 230]) == [])
         #expect(try probe.send(minute: 3, volt: 230) == [])
@@ -115,7 +115,7 @@ extension EngineProbe {
             "notified":"warning","notified_ms":1716116592000}
             """
         var (probe, state) = (probe, FloorState())
-        state[.kwOver] = try EnergyJSON.decode(AlertCondition.self, Array(stored.utf8))
+        state[.kwOver] = try JSONDocument.decode(AlertCondition.self, from: Array(stored.utf8))
         probe.engine.restore(state, floor: 1)
         probe.rules.thresholds.standard.minutes[.kw] = 30
         #expect(try probe.story(from: 1, kw: [nil, 9.9, 12, 5]) == ["4 kw_over resolved"])
@@ -139,7 +139,7 @@ extension EngineProbe {
     private static let five = #""amp":32,"dkwh":0.2,"kw":10,"volt_max":253,"volt_min":207"#
 
     private func parse(_ text: String) throws(EnergyInputError) -> Thresholds {
-        try ThresholdsDocument.parse(EnergyJSON.value(Array(text.utf8)))
+        try ThresholdsDocument.parse(JSONValue(input: Array(text.utf8)))
     }
 
     private func badFields(standard: String = "", floor: String = "", top: String = "") -> [String] {
@@ -163,11 +163,11 @@ extension EngineProbe {
             """
         let thresholds = try parse(served)
         #expect(String(decoding: try ThresholdsDocument(thresholds).encoded(), as: UTF8.self) == served)
-        #expect(String(decoding: try EnergyJSON.encode(ThresholdsDocument(thresholds)), as: UTF8.self) == stored)
+        #expect(String(decoding: try JSONDocument.encode(ThresholdsDocument(thresholds)), as: UTF8.self) == stored)
         #expect(try parse(stored) == thresholds)
         let third = thresholds.effective(floor: 3)
         #expect(third.minutes == [.kw: 10, .kwMin: 15] && third.phases == [.l2: [.amp: 16, .kw: 2]])
-        #expect(try EnergyJSON.encode(ThresholdsDocument(Thresholds())) == ThresholdsDocument(Thresholds()).encoded())
+        #expect(try JSONDocument.encode(ThresholdsDocument(Thresholds())) == ThresholdsDocument(Thresholds()).encoded())
     }
 
     @Test func badAdditionsAreNamed() {

@@ -12,13 +12,13 @@ import Testing
         #""piano":1,"sensore1_kwh":10.5,"sensore2_kw":2,"sensore3_corrente":9,"sensore3_tensione":231"#
 
     private func batch(_ members: String) throws -> ReadingDocument.Batch {
-        try ReadingDocument.parse(EnergyJSON.value(Array("{\(members),\(time)}".utf8)), nowMs: now, invalid: .skip)
+        try ReadingDocument.parse(JSONValue(input: Array("{\(members),\(time)}".utf8)), nowMs: now, invalid: .skip)
     }
 
     private func stored(_ members: String) throws -> String {
         let reading = try #require(try batch(members).readings.first)
         let bytes = ReadingDocument(reading).encoded()
-        #expect(try EnergyJSON.decode(ReadingDocument.self, bytes).reading == reading)
+        #expect(try JSONDocument.decode(ReadingDocument.self, from: bytes).reading == reading)
         return String(decoding: bytes, as: UTF8.self)
     }
 
@@ -58,7 +58,7 @@ import Testing
 
     @Test func grantsSeeTheFloorThatIsStored() throws {
         for members in [#""floor":4,"kw":1"#, #""piano":null,"floor":4,"kw":1"#, released + #","floor":4"#] {
-            let floor = ReadingInput.floor(of: try EnergyJSON.value(Array("{\(members)}".utf8)))
+            let floor = ReadingInput.floor(of: try JSONValue(input: Array("{\(members)}".utf8)))
             #expect(try batch(members).readings.map(\.piano) == [floor])
         }
     }

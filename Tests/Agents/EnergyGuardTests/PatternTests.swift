@@ -1,5 +1,6 @@
 import ApplicationKit
 import EnergyGuardRules
+import JSON
 import Testing
 import Wire
 
@@ -18,7 +19,7 @@ import Wire
         let readings = LiveFloor.office(days: 0..<days, everyMinutes: everyMinutes, zone: zone, change)
         for first in stride(from: 0, to: readings.count, by: batchMax) {
             if (first * everyMinutes).isMultiple(of: 1_440), let series = floor.learned?.series {
-                #expect(try EnergyJSON.decode(LearnedSeries.self, EnergyJSON.encode(series)) == series)
+                #expect(try JSONDocument.decode(LearnedSeries.self, from: JSONDocument.encode(series)) == series)
             }
             floor.evaluate(readings[first...].prefix(batchMax))
         }

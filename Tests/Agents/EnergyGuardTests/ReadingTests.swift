@@ -1,4 +1,5 @@
 import EnergyGuardRules
+import JSON
 import Testing
 
 @Suite struct ReadingTests {

@@ -1,4 +1,5 @@
 import EnergyGuardRules
+import JSON
 import Testing
 
 @testable import EnergyGuard
@@ -126,7 +127,7 @@ import Testing
                 let step = register.take(
                     kwh: wrong.contains(index) ? fault(kwh) : kwh, kw: 3, atMs: Int64(index) * everyMs)
                 if index >= wrong.upperBound { #expect(step?.kwh ?? 0 < 1.01 * stepKwh, "reading \(index)") }
-                register = try EnergyJSON.decode(EnergyRegister.self, EnergyJSON.encode(register))
+                register = try JSONDocument.decode(EnergyRegister.self, from: JSONDocument.encode(register))
             }
             #expect(abs(register.usedKwh - 200 * stepKwh) < 1e-6, "\(fault(1_000))")
         }
@@ -155,7 +156,7 @@ import Testing
         var probe = EngineProbe()
         for minute in Int64(0)..<70 { _ = probe.read(minute * 60, kw: kw, kwh: 100 + Double(min(minute, 10)) / 30) }
         let state = try #require(probe.engine.state(floor: 1))
-        #expect(try EnergyJSON.decode(FloorState.self, EnergyJSON.encode(state)) == state)
+        #expect(try JSONDocument.decode(FloorState.self, from: JSONDocument.encode(state)) == state)
         #expect(probe.read(70 * 60, kw: 2, kwh: 100 + 70.0 / 30).story == (isAlert ? ["dkwh_over began"] : []))
     }
 

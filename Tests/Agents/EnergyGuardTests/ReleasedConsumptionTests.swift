@@ -1,5 +1,6 @@
 import EnergyGuardRules
 import Foundation
+import JSON
 import Testing
 
 @testable import EnergyGuard
@@ -12,7 +13,7 @@ import Testing
         let hour, day: [String]
 
         func document<Document: Decodable>(_ key: String) throws -> Document? {
-            try keys[key].map { try EnergyJSON.decode(Document.self, Array($0.utf8)) }
+            try keys[key].map { try JSONDocument.decode(Document.self, from: Array($0.utf8)) }
         }
     }
 
@@ -68,8 +69,8 @@ import Testing
                     timestampMs: last.lastMs + $0 * 60_000)
             }, receivedMs: try #require(released.receivedMs) + 1)
         try world.settle()
-        let baseline = try EnergyJSON.decode(
-            LearnedBaseline.self, EnergyJSON.encode(try #require(world.baselines[number])))
+        let baseline = try JSONDocument.decode(
+            LearnedBaseline.self, from: JSONDocument.encode(try #require(world.baselines[number])))
         let after = try consumption(
             floor, by: .hour, baseline: baseline, document: try world.stored(number).document,
             samples: try world.results(floor: number).samples)

@@ -1,5 +1,6 @@
 import EnergyGuardRules
 import Foundation
+import JSON
 import Testing
 import Wire
 
@@ -17,7 +18,7 @@ import Wire
 
     private func badFields(_ text: String) -> [String] {
         do throws(EnergyInputError) {
-            _ = try SilenceDocument.parse(EnergyJSON.value(Array(text.utf8)), nowMs: now)
+            _ = try SilenceDocument.parse(JSONValue(input: Array(text.utf8)), nowMs: now)
             return []
         } catch {
             guard case .invalid(let problems) = error else { return ["malformed"] }
@@ -45,15 +46,15 @@ import Wire
 
     @Test func aSilenceIsReadWithTheContractsNames() throws {
         let text = #"{"piano":2,"type":"pattern_outlier_kw","until":"\#(until)","comment":"Maintenance"}"#
-        let whole = try SilenceDocument.parse(EnergyJSON.value(Array(text.utf8)), nowMs: now)
+        let whole = try SilenceDocument.parse(JSONValue(input: Array(text.utf8)), nowMs: now)
         #expect(
             whole
                 == Silence(piano: 2, type: "pattern_outlier_kw", untilMs: now + 3_600_000, comment: "Maintenance"))
         let english = text.replacing("piano", with: "floor")
-        #expect(try SilenceDocument.parse(EnergyJSON.value(Array(english.utf8)), nowMs: now) == whole)
+        #expect(try SilenceDocument.parse(JSONValue(input: Array(english.utf8)), nowMs: now) == whole)
         let least = #"{"piano":null,"until":"\#(until)","comment":"All"}"#
         #expect(
-            try SilenceDocument.parse(EnergyJSON.value(Array(least.utf8)), nowMs: now)
+            try SilenceDocument.parse(JSONValue(input: Array(least.utf8)), nowMs: now)
                 == Silence(untilMs: now + 3_600_000, comment: "All"))
     }
 
@@ -80,7 +81,7 @@ import Wire
         let document = SilenceDocument(
             id: "0000018f90c7b000000000000000002a",
             silence: Silence(piano: 2, type: "kw_over", untilMs: now + 3_600_000, comment: "Lift \"A\""))
-        #expect(try EnergyJSON.decode(SilenceDocument.self, document.encoded()) == document)
+        #expect(try JSONDocument.decode(SilenceDocument.self, from: document.encoded()) == document)
         #expect(
             String(decoding: try document.encoded(), as: UTF8.self)
                 == #"{"comment":"Lift \"A\"","id":"0000018f90c7b000000000000000002a","piano":2,"#
@@ -120,12 +121,12 @@ import Wire
         #expect(json["silenced"] as? Bool == true)
         #expect(json["read"] as? Bool == false)
         #expect(!String(decoding: try heard.encoded(), as: UTF8.self).contains("silenced"))
-        #expect(try EnergyJSON.decode(AlertDocument.self, silenced.encoded()) == silenced)
+        #expect(try JSONDocument.decode(AlertDocument.self, from: silenced.encoded()) == silenced)
     }
 
     @Test func nobodyOutsideCanSilenceAnAlertByReportingIt() throws {
         let text = #"{"piano":3,"type":"no_data","value":0,"timestamp":"2024-05-19T11:03:12Z","silenced":true}"#
-        #expect(try !AlertDocument.parse(EnergyJSON.value(Array(text.utf8)), nowMs: now).isSilenced)
+        #expect(try !AlertDocument.parse(JSONValue(input: Array(text.utf8)), nowMs: now).isSilenced)
     }
 
     /// An alert that is reported must not be taken for one that nobody has heard of.
@@ -142,8 +143,8 @@ import Wire
         #expect(decide(silenced: false, after: true, second: 100) == .again)
         #expect(decide(silenced: false, after: true, second: 90) == .accept)
         let mark = LastAlert(id: "1:100:kw_over", timestampMs: 100_000, isSilenced: true)
-        #expect(try EnergyJSON.decode(LastAlert.self, EnergyJSON.encode(mark)) == mark)
+        #expect(try JSONDocument.decode(LastAlert.self, from: JSONDocument.encode(mark)) == mark)
         let old = Array(#"{"id":"1:100:kw_over","timestamp_ms":100000}"#.utf8)
-        #expect(try !EnergyJSON.decode(LastAlert.self, old).isSilenced)
+        #expect(try !JSONDocument.decode(LastAlert.self, from: old).isSilenced)
     }
 }

@@ -1,5 +1,6 @@
 import EnergyGuardRules
 import Foundation
+import JSON
 import Testing
 
 @testable import EnergyGuard
@@ -17,7 +18,7 @@ import Testing
     @Test func `the series of release 0.1.0 keeps its weeks, and is written where that release does not look`() throws {
         let floor = try #require(try object(fixture("0.1.0/consumption.json"))["1"] as? [String: Any])
         let released = Array(try #require((floor["keys"] as? [String: String])?["baseline"]).utf8)
-        let written = try object(EnergyJSON.encode(EnergyJSON.decode(LearnedBaseline.self, released)))
+        let written = try object(JSONDocument.encode(JSONDocument.decode(LearnedBaseline.self, from: released)))
         func weeks(_ series: Any?) throws -> Data {
             let model = (series as? [String: Any])?["model"] as? [String: Any]
             let text = try #require((model?["profile"] as? [String: Any])?["usual"] as? String)
@@ -29,7 +30,7 @@ import Testing
 
     @Test func `a series of version 2 continues where it was stored`() throws {
         // An office that was stored at 10:00 on day 16, on which its load stays low.
-        let stored = try EnergyJSON.decode(LearnedBaseline.self, Array(fixture("energy-series-2.json")))
+        let stored = try JSONDocument.decode(LearnedBaseline.self, from: Array(fixture("energy-series-2.json")))
         var floor = LiveFloor(learned: stored)
         floor.evaluate(LiveFloor.office(days: 16..<17, everyMinutes: 30) { _, _ in 1.05 }[21..<30])
         #expect(
@@ -37,9 +38,9 @@ import Testing
     }
 
     @Test func `a later version is refused`() throws {
-        let text = String(decoding: try EnergyJSON.encode(LearnedSeries()), as: UTF8.self)
+        let text = String(decoding: try JSONDocument.encode(LearnedSeries()), as: UTF8.self)
         let later = text.replacingOccurrences(of: #""version":2"#, with: #""version":3"#)
-        #expect(throws: EnergyInputError.self) { try EnergyJSON.decode(LearnedSeries.self, Array(later.utf8)) }
-        #expect(try EnergyJSON.decode(LearnedSeries.self, Array(text.utf8)) == LearnedSeries())
+        #expect(throws: DecodingError.self) { try JSONDocument.decode(LearnedSeries.self, from: Array(later.utf8)) }
+        #expect(try JSONDocument.decode(LearnedSeries.self, from: Array(text.utf8)) == LearnedSeries())
     }
 }

@@ -30,8 +30,7 @@ extension FieldReader {
         }
         var fields = FieldReader(object)
         guard let value = read(&fields), fields.errors.isEmpty else {
-            let problem = fields.errors.map { "\($0.field): \($0.detail)" }.joined(separator: "; ")
-            throw DocumentError(key: "", problem: problem)
+            throw DocumentError(key: "", problem: fields.errors.summary)
         }
         return value
     }

@@ -1,6 +1,7 @@
 import EnergyGuardRules
 import Gateway
 import HTTPTypes
+import JSON
 import Logging
 import StormoClient
 
@@ -17,7 +18,7 @@ struct CalendarRoutes {
     }
 
     private func read(_ call: Call) async throws -> Response {
-        .json(try EnergyJSON.encode(CalendarReport(try await energy.calendar())))
+        .json(try JSONDocument.encode(CalendarReport(try await energy.calendar())))
     }
 
     private func replace(_ call: Call) async throws -> Response {
@@ -26,7 +27,7 @@ struct CalendarRoutes {
         let file = try await Task.detached { try CalendarFile(body, zone: zone) }.value
         try await energy.setCalendar(file.calendar)
         call.logger.notice("calendar changed", metadata: ["by": "\(call.identity.name)"])
-        return .json(try EnergyJSON.encode(CalendarReport(file.calendar, notes: file.notes)))
+        return .json(try JSONDocument.encode(CalendarReport(file.calendar, notes: file.notes)))
     }
 
     private func clear(_ call: Call) async throws -> Response {

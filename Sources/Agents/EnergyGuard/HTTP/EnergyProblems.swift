@@ -1,4 +1,3 @@
-import EnergyGuardRules
 package import Gateway
 import JSON
 
@@ -7,12 +6,7 @@ extension EnergyInputError: ProblemConvertible {
     package var problem: Problem {
         switch self {
         case .malformed(let detail): .invalidBody([FieldError(field: "body", detail: detail)])
-        case .invalid(let problems): .invalidBody(problems.map(FieldError.init))
+        case .invalid(let problems): .invalidBody(problems)
         }
     }
-}
-
-extension FieldError {
-    /// What is wrong with a field, as the rules found it.
-    init(_ problem: FieldProblem) { self.init(field: problem.field, detail: problem.reason) }
 }

@@ -35,7 +35,7 @@ final class ImportRoutes: Sendable {
     }
 
     @Sendable private func preview(_ call: Call) async throws -> Response {
-        try await withFile(of: call) { .json(try EnergyJSON.encode($0.summary)) }
+        try await withFile(of: call) { .json(try JSONDocument.encode($0.summary)) }
     }
 
     @Sendable private func create(_ call: Call) async throws -> Response { try await store(call, replacing: nil) }
@@ -50,7 +50,7 @@ final class ImportRoutes: Sendable {
     }
 
     @Sendable private func read(_ call: Call) async throws -> Response {
-        .json(try await EnergyJSON.encode(listing(call, .read)))
+        .json(try await JSONDocument.encode(listing(call, .read)))
     }
 
     @Sendable private func list(_ call: Call) async throws -> Response {
@@ -62,7 +62,7 @@ final class ImportRoutes: Sendable {
         let found = try await energy.listImports(after: after, limit: limit + 1) { floors in
             floor.map(floors.contains) != false && readable?.isSuperset(of: floors) != false
         }
-        let items = try found.prefix(limit).map { try EnergyJSON.encode($0) }
+        let items = try found.prefix(limit).map { try JSONDocument.encode($0) }
         let cursor = found.count > limit ? PageCursor.text(.imports, Array(found[limit - 1].id.utf8)) : nil
         return Response.object {
             $0.member("time_zone", energy.settings.rules.baseline.zone.name)
@@ -93,7 +93,7 @@ final class ImportRoutes: Sendable {
             listing?.repeated = result.isRepeated
             listing?.warnings = file.summary.warnings
             return .json(
-                try EnergyJSON.encode(listing), status: replaced == nil && !result.isRepeated ? .created : .ok)
+                try JSONDocument.encode(listing), status: replaced == nil && !result.isRepeated ? .created : .ok)
         }
     }
 

@@ -41,7 +41,7 @@ struct ReadingRoutes {
             guard batch.skipped > 0 else { return }
             $0.member("skipped", batch.skipped)
             $0.name("errors")
-            FieldError.write(batch.problems.map(FieldError.init), to: &$0)
+            FieldError.write(batch.problems, to: &$0)
         }
     }
 

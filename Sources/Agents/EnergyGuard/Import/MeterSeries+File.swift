@@ -1,3 +1,4 @@
+import ApplicationKit
 import CSV
 package import EnergyGuardRules
 package import Tables

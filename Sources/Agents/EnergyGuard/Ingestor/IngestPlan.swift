@@ -1,4 +1,5 @@
 import EnergyGuardRules
+import JSON
 import StormoClient
 import Wire
 
@@ -81,7 +82,7 @@ struct IngestPlan: Equatable {
 
     /// The reading in a record's value.
     static func reading(_ value: [UInt8], nowMs: Int64, limits: ReadingLimits) throws(EnergyInputError) -> Reading {
-        let input = ReadingInput(try EnergyJSON.value(value))
+        let input = ReadingInput(try JSONValue(input: value))
         let problems = input.problems(nowMs: nowMs, limits: limits)
         guard let reading = input.reading, problems.isEmpty else { throw .invalid(problems) }
         return reading

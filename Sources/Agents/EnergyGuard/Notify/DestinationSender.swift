@@ -34,7 +34,7 @@ final class DestinationSender: Sendable {
             return try await transports.webhooks.post(WebhookRequest(body: event), to: url)
         }
         let alert: AlertDocument
-        do throws(EnergyInputError) { alert = try AlertDocument(stored: EnergyJSON.value(event)) } catch {
+        do throws(EnergyInputError) { alert = try AlertDocument(stored: JSONValue(input: event)) } catch {
             throw DeliveryFailure("the record is not an alert: \(error)", retry: .never)
         }
         if case .alertmanager(let url) = destination.target {

@@ -1,3 +1,5 @@
+package import JSON
+
 /// What one floor's meter reports at one moment. A value that the meter does not report is nil.
 package struct Reading: Equatable, Sendable {
     /// The values of one phase, in the units of the reading's own.
@@ -77,22 +79,22 @@ package struct Reading: Equatable, Sendable {
     /// Every field that cannot be accepted, in the order of the document; empty when the reading is good.
     ///
     /// `nowMs` is the receiver's clock, ms since 1970.
-    package func problems(nowMs: Int64, limits: ReadingLimits) -> [FieldProblem] {
-        var problems: [FieldProblem] = []
+    package func problems(nowMs: Int64, limits: ReadingLimits) -> [FieldError] {
+        var problems: [FieldError] = []
         func check(_ value: Double?, _ range: ClosedRange<Double>, _ field: String, _ unit: String) {
-            guard let value, let problem = FieldProblem.ofNumber(value, in: range, field: field, unit: unit) else {
+            guard let value, let problem = FieldError.ofNumber(value, in: range, field: field, unit: unit) else {
                 return
             }
             problems.append(problem)
         }
         if !limits.floors.contains(piano) {
             let range = "\(limits.floors.lowerBound) to \(limits.floors.upperBound)"
-            problems.append(FieldProblem(field: "piano", reason: "expected a floor from \(range), found \(piano)"))
+            problems.append(FieldError(field: "piano", detail: "expected a floor from \(range), found \(piano)"))
         }
         if isEmpty {
             problems.append(
-                FieldProblem(
-                    field: "reading", reason: "has no value; expected kwh, exported_kwh, kw, amps, volts or phases"))
+                FieldError(
+                    field: "reading", detail: "has no value; expected kwh, exported_kwh, kw, amps, volts or phases"))
         }
         check(kwh, limits.register, "sensore1_kwh", "kWh")
         check(kw, limits.kw, "sensore2_kw", "kW")
@@ -101,8 +103,8 @@ package struct Reading: Equatable, Sendable {
         check(exportedKwh, limits.kwh, "exported_kwh", "kWh")
         if phases.count > Self.phasesMax {
             problems.append(
-                FieldProblem(
-                    field: "phases", reason: "expected at most \(Self.phasesMax) phases, found \(phases.count)"))
+                FieldError(
+                    field: "phases", detail: "expected at most \(Self.phasesMax) phases, found \(phases.count)"))
         }
         for (index, phase) in phases.prefix(Self.phasesMax).enumerated() {
             check(phase.kw, limits.kw, "phases[\(index)].kw", "kW")
@@ -111,12 +113,12 @@ package struct Reading: Equatable, Sendable {
         }
         if timestampMs < limits.earliestMs {
             problems.append(
-                FieldProblem(field: "timestamp", reason: "is before 2000: has the meter lost its clock?"))
+                FieldError(field: "timestamp", detail: "is before 2000: has the meter lost its clock?"))
         } else if timestampMs > limits.latestMs(nowMs: nowMs) {
             let ahead = (timestampMs - nowMs) / 1_000
             let most = limits.futureToleranceMs / 1_000
             problems.append(
-                FieldProblem(field: "timestamp", reason: "is \(ahead) s in the future, at most \(most) s are accepted"))
+                FieldError(field: "timestamp", detail: "is \(ahead) s in the future, at most \(most) s are accepted"))
         }
         return problems
     }

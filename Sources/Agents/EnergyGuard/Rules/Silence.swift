@@ -1,3 +1,4 @@
+package import JSON
 import Wire
 
 /// For some time nobody wants to hear of some alerts: of one floor, one type, both, or all of them.
@@ -37,25 +38,25 @@ package struct Silence: Equatable, Sendable {
 
     /// Every field that cannot be accepted at `nowMs` (ms since 1970); empty when all are good. Which types there are
     /// is not known here.
-    package func problems(nowMs: Int64, reading: ReadingLimits, limits: SilenceLimits) -> [FieldProblem] {
-        var problems: [FieldProblem] = []
+    package func problems(nowMs: Int64, reading: ReadingLimits, limits: SilenceLimits) -> [FieldError] {
+        var problems: [FieldError] = []
         if let piano, !reading.floors.contains(piano) {
             let range = "\(reading.floors.lowerBound) to \(reading.floors.upperBound)"
-            problems.append(FieldProblem(field: "piano", reason: "expected a floor from \(range), found \(piano)"))
+            problems.append(FieldError(field: "piano", detail: "expected a floor from \(range), found \(piano)"))
         }
         if untilMs <= nowMs {
-            problems.append(FieldProblem(field: "until", reason: "is not in the future"))
+            problems.append(FieldError(field: "until", detail: "is not in the future"))
         } else if untilMs - nowMs > limits.longestMs {
             let days = limits.longestMs / CivilTime.dayMs
-            problems.append(FieldProblem(field: "until", reason: "is too far away: at most \(days) days from now"))
+            problems.append(FieldError(field: "until", detail: "is too far away: at most \(days) days from now"))
         }
         if comment.utf8.allSatisfy({ $0 <= UInt8(ascii: " ") }) {
-            problems.append(FieldProblem(field: "comment", reason: "is empty: say why"))
+            problems.append(FieldError(field: "comment", detail: "is empty: say why"))
         } else if comment.utf8.count > limits.commentBytesMax {
             problems.append(
-                FieldProblem(
+                FieldError(
                     field: "comment",
-                    reason: "expected at most \(limits.commentBytesMax) bytes, found \(comment.utf8.count)"))
+                    detail: "expected at most \(limits.commentBytesMax) bytes, found \(comment.utf8.count)"))
         }
         return problems
     }

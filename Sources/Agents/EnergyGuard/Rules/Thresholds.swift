@@ -1,3 +1,5 @@
+package import JSON
+
 /// The limits of a floor, or those in which it differs from the building's default. Nil is no limit, or no difference.
 package struct FloorThresholds: Equatable, Sendable {
     /// The longest time that a limit can be told to wait, in minutes: a week.
@@ -100,18 +102,18 @@ package struct Thresholds: Equatable, Sendable {
     }
 
     /// Every field that cannot be accepted, the default's first, then floor by floor; empty when all are good.
-    package func problems(limits: ReadingLimits = ReadingLimits()) -> [FieldProblem] {
+    package func problems(limits: ReadingLimits = ReadingLimits()) -> [FieldError] {
         var problems = Self.problems(of: standard, merged: standard, path: "default", limits: limits)
         if perFloor.count > Self.maxOverrides {
             problems.append(
-                FieldProblem(
-                    field: "per_floor", reason: "at most \(Self.maxOverrides) floors, found \(perFloor.count)"))
+                FieldError(
+                    field: "per_floor", detail: "at most \(Self.maxOverrides) floors, found \(perFloor.count)"))
         }
         for (floor, own) in perFloor.sorted(by: { $0.key < $1.key }) {
             let path = "per_floor.\(floor)"
             if !limits.floors.contains(floor) {
                 let range = "\(limits.floors.lowerBound) to \(limits.floors.upperBound)"
-                problems.append(FieldProblem(field: path, reason: "expected a floor from \(range)"))
+                problems.append(FieldError(field: path, detail: "expected a floor from \(range)"))
             }
             problems += Self.problems(of: own, merged: own.applied(to: standard), path: path, limits: limits)
         }
@@ -121,7 +123,7 @@ package struct Thresholds: Equatable, Sendable {
     /// Problems of the fields that `given` has; `merged` is what would be in force.
     private static func problems(
         of given: FloorThresholds, merged: FloorThresholds, path: String, limits: ReadingLimits
-    ) -> [FieldProblem] {
+    ) -> [FieldError] {
         func field(_ limit: Limit, _ phase: PhaseName?) -> String {
             "\(path).\(phase.map { "phases.\($0.rawValue)." } ?? "")\(limit.rawValue)"
         }
@@ -144,13 +146,13 @@ package struct Thresholds: Equatable, Sendable {
                     least >= most
                 else { continue }
                 let reason = "\(lower.rawValue) \(least) is not below \(upper.rawValue) \(most)"
-                problems.append(FieldProblem(field: first, reason: reason + (phase.map { " on \($0.rawValue)" } ?? "")))
+                problems.append(FieldError(field: first, detail: reason + (phase.map { " on \($0.rawValue)" } ?? "")))
             }
         }
         return problems
             + Limit.allCases.compactMap { limit in
                 given.minutes[limit].flatMap {
-                    FieldProblem.ofNumber(
+                    FieldError.ofNumber(
                         $0, in: 0...FloorThresholds.minutesMax, field: "\(path).for_minutes.\(limit.rawValue)",
                         unit: "minutes")
                 }
@@ -158,13 +160,13 @@ package struct Thresholds: Equatable, Sendable {
     }
 
     private static func problem(of value: Double, as limit: Limit, field: String, limits: ReadingLimits)
-        -> FieldProblem?
+        -> FieldError?
     {
         let unit = limit.metric.unit
-        if let problem = FieldProblem.ofNumber(value, in: limit.range(within: limits), field: field, unit: unit) {
+        if let problem = FieldError.ofNumber(value, in: limit.range(within: limits), field: field, unit: unit) {
             return problem
         }
         guard limit.isUpper, value <= 0 else { return nil }
-        return FieldProblem(field: field, reason: "expected more than 0 \(unit), found \(value)")
+        return FieldError(field: field, detail: "expected more than 0 \(unit), found \(value)")
     }
 }

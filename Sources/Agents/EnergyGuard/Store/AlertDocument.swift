@@ -191,11 +191,11 @@ package struct AlertDocument: Equatable, Sendable, Codable {
                 return Reading(timestamp: timestamp, value: value)
             }
         }
-        guard fields.errors.isEmpty else { throw .invalid(fields.problems) }
+        guard fields.errors.isEmpty else { throw .invalid(fields.errors) }
     }
 
     /// The document's bytes.
-    package func encoded() throws -> [UInt8] { try EnergyJSON.encode(self) }
+    package func encoded() throws -> [UInt8] { try JSONDocument.encode(self) }
 
     /// Reads an alert that a program outside reports. Its id is made from floor, type and time; it is unread.
     package static func parse(_ json: JSONValue, nowMs: Int64, limits: ReadingLimits = ReadingLimits())
@@ -205,11 +205,11 @@ package struct AlertDocument: Equatable, Sendable, Codable {
         guard let document = input.document else { throw .invalid(input.problems) }
         var problems = input.problems
         if !limits.floors.contains(document.piano) {
-            problems.append(FieldProblem(field: "piano", reason: "is no floor: \(document.piano)"))
+            problems.append(FieldError(field: "piano", detail: "is no floor: \(document.piano)"))
         }
         let latest = limits.latestMs(nowMs: nowMs)
         if document.timestampMs < limits.earliestMs || document.timestampMs > latest {
-            problems.append(FieldProblem(field: "timestamp", reason: "is before 2000 or in the future"))
+            problems.append(FieldError(field: "timestamp", detail: "is before 2000 or in the future"))
         }
         guard problems.isEmpty else { throw .invalid(problems) }
         return document
@@ -232,12 +232,12 @@ package struct AlertDocument: Equatable, Sendable, Codable {
 /// An alert as it came, with all that is wrong about its members.
 private struct AlertInput {
     let document: AlertDocument?
-    let problems: [FieldProblem]
+    let problems: [FieldError]
 
     init(_ json: JSONValue) {
         guard var fields = FieldReader(json) else {
             document = nil
-            problems = [FieldProblem(field: "body", reason: "expected an object")]
+            problems = [FieldError(field: "body", detail: "expected an object")]
             return
         }
         let piano = fields.integer("piano")
@@ -263,7 +263,7 @@ private struct AlertInput {
             }
             fields.addErrors(of: band)
         }
-        problems = fields.problems
+        problems = fields.errors
         guard let piano, let type, let metric, let value, let severity, let timestampMs else {
             document = nil
             return

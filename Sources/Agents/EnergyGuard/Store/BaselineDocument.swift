@@ -1,4 +1,5 @@
 package import EnergyGuardRules
+import JSON
 
 /// A floor's baseline as the contract has it:
 /// `{"piano","timezone":"UTC","buckets":[{"weekday","slot","metrics":{"kw":{"mean","sd","count"},…}}]}`.
@@ -54,5 +55,5 @@ package struct BaselineDocument: Equatable, Sendable, Encodable {
     }
 
     /// The document's bytes.
-    package func encoded() throws -> [UInt8] { try EnergyJSON.encode(self) }
+    package func encoded() throws -> [UInt8] { try JSONDocument.encode(self) }
 }

@@ -24,14 +24,14 @@ extension BuildingDocument {
     /// Reads and validates a document of the API, or a stored one.
     init(json: JSONValue, limits: ReadingLimits) throws(EnergyInputError) {
         guard var fields = FieldReader(json) else {
-            throw .invalid([FieldProblem(field: "body", reason: "expected an object, found \(json.kind)")])
+            throw .invalid([FieldError(field: "body", detail: "expected an object, found \(json.kind)")])
         }
         if fields.has("version"), let version = fields.integer("version"), version != Self.formatVersion {
             let reason = "expected \(Self.formatVersion), found \(version): upgrade this process"
-            throw .invalid([FieldProblem(field: "version", reason: reason)])
+            throw .invalid([FieldError(field: "version", detail: reason)])
         }
         self.init(&fields, limits: limits)
-        guard fields.errors.isEmpty else { throw .invalid(fields.problems) }
+        guard fields.errors.isEmpty else { throw .invalid(fields.errors) }
     }
 
     func encoded(forStorage: Bool = false) -> [UInt8] {
@@ -70,9 +70,9 @@ extension FieldReader {
     }
 
     /// Adds the problems of a document as a whole, unless invalid members have been left out of it.
-    mutating func addIfValid(_ problems: @autoclosure () -> [FieldProblem]) {
+    mutating func addIfValid(_ problems: @autoclosure () -> [FieldError]) {
         guard errors.isEmpty else { return }
-        for problem in problems() { add(problem.field, problem.reason) }
+        for problem in problems() { add(problem.field, problem.detail) }
     }
 }
 
@@ -84,7 +84,7 @@ extension EnergyStore {
     {
         guard let stored = try await documents.value(at: Document.key) else { return (Document.unset, nil) }
         do throws(EnergyInputError) {
-            return (try Document(json: EnergyJSON.value(stored.value), limits: settings.rules.reading), stored.version)
+            return (try Document(json: JSONValue(input: stored.value), limits: settings.rules.reading), stored.version)
         } catch {
             throw UnreadableDocument(key: Document.key, cause: error)
         }

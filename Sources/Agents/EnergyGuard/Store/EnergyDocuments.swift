@@ -1,4 +1,5 @@
 import ApplicationKit
+import JSON
 
 // The formats of the documents that ``EnergyStore`` keeps. A conformance without members is JSON of version 1.
 
@@ -25,7 +26,7 @@ extension DetectorDocument: StoredDocument {
 
 extension AlertDocument: StoredDocument {
     /// Parses the JSON once, because lists have thousands of alerts.
-    package init(storedBytes: [UInt8]) throws { try self.init(stored: EnergyJSON.value(storedBytes)) }
+    package init(storedBytes: [UInt8]) throws { try self.init(stored: JSONValue(input: storedBytes)) }
 }
 
 extension ReadingDocument: StoredDocument {

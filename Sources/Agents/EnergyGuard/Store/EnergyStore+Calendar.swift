@@ -1,5 +1,6 @@
 import ApplicationKit
 import EnergyGuardRules
+import JSON
 import StormoClient
 import Wire
 
@@ -44,7 +45,7 @@ struct CalendarDocument: Equatable, Sendable, Codable {
 
     /// The value of the key. Throws if it would exceed ``bytesMax``.
     func encoded() throws -> [UInt8] {
-        let value = try EnergyJSON.encode(self)
+        let value = try JSONDocument.encode(self)
         guard value.count <= Self.bytesMax else {
             throw CalendarError(
                 "the holidays and their names need more than \(Self.bytesMax >> 10) KiB; export fewer years")

@@ -1,5 +1,6 @@
 package import ApplicationKit
 package import EnergyGuardRules
+import JSON
 package import Logging
 package import StormoClient
 import Synchronization
@@ -170,7 +171,7 @@ package struct EnergyStore: Sendable {
         try documents.requireFormat(of: stored.value, at: EnergyKeys.thresholds, upTo: ThresholdsDocument.version)
         do {
             return (
-                try ThresholdsDocument.parse(EnergyJSON.value(stored.value), limits: settings.rules.reading),
+                try ThresholdsDocument.parse(JSONValue(input: stored.value), limits: settings.rules.reading),
                 stored.version
             )
         } catch {
@@ -186,7 +187,7 @@ package struct EnergyStore: Sendable {
     package func setThresholds(
         _ thresholds: Thresholds, if condition: Condition = .none
     ) async throws(ClientError) -> WriteAnswer {
-        guard let value = try? EnergyJSON.encode(ThresholdsDocument(thresholds)) else {
+        guard let value = try? JSONDocument.encode(ThresholdsDocument(thresholds)) else {
             throw .refused(.invalid, "thresholds with a number that is not finite")
         }
         if ThresholdsDocument(thresholds).hasAddedLimits { try await cluster.require(.addedLimits) }

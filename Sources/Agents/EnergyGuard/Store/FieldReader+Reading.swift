@@ -1,4 +1,3 @@
-import EnergyGuardRules
 import JSON
 
 extension FieldReader {
@@ -7,9 +6,6 @@ extension FieldReader {
         guard case .object(let object) = value else { return nil }
         self.init(object)
     }
-
-    /// What is wrong, as the rules report it.
-    var problems: [FieldProblem] { errors.map { FieldProblem(field: $0.field, reason: $0.detail) } }
 
     /// A moment in RFC 3339, as ms since 1970.
     mutating func timestamp(_ name: String) -> Int64? {

@@ -13,7 +13,7 @@ struct LatestPage: Equatable, Sendable {
     /// Reads a document. `readings` has an array for each complete reading: floor, kWh, kW, ampere, volt and the time in ms since
     /// 1970. `detailed` has the documents of readings that such an array cannot hold; release 0.1.0 ignores that member.
     init(parsing bytes: [UInt8]) throws(EnergyInputError) {
-        let page = try EnergyJSON.value(bytes)
+        let page = try JSONValue(input: bytes)
         guard case .array(let rows)? = page["readings"] else {
             throw .malformed("expected an object with readings")
         }

@@ -58,7 +58,7 @@ package struct ReadingDocument: Equatable, Sendable, Decodable {
         /// How many are not valid.
         package var skipped = 0
         /// What is wrong with those. Fields are named with their place in the array: `[3].sensore2_kw`.
-        package var problems: [FieldProblem] = []
+        package var problems: [FieldError] = []
     }
 
     /// Reads one reading or an array of them and validates each.
@@ -71,7 +71,7 @@ package struct ReadingDocument: Equatable, Sendable, Decodable {
         let isArray = elements != nil
         let values = elements ?? [json]
         guard values.count <= most else {
-            throw .invalid([FieldProblem(field: "body", reason: "at most \(most) readings, found \(values.count)")])
+            throw .invalid([FieldError(field: "body", detail: "at most \(most) readings, found \(values.count)")])
         }
         var batch = Batch()
         batch.readings.reserveCapacity(values.count)
@@ -84,7 +84,7 @@ package struct ReadingDocument: Equatable, Sendable, Decodable {
             }
             let prefix = isArray ? "[\(index)]." : ""
             batch.skipped += 1
-            batch.problems += problems.map { FieldProblem(field: prefix + $0.field, reason: $0.reason) }
+            batch.problems += problems.map { FieldError(field: prefix + $0.field, detail: $0.detail) }
         }
         guard batch.problems.isEmpty || invalid == .skip else { throw .invalid(batch.problems) }
         return batch

@@ -29,7 +29,7 @@ struct ReadingInput {
     /// Nil when a member is missing or of the wrong type.
     private(set) var reading: Reading?
     /// The members that are missing or of the wrong type.
-    private(set) var problems = [FieldProblem(field: "reading", reason: "expected an object")]
+    private(set) var problems = [FieldError(field: "reading", detail: "expected an object")]
     private var fields: FieldReader?
 
     /// Reads an object. With `refusesUnknown` a misspelled name is an error, where it would otherwise be a missing value.
@@ -57,7 +57,7 @@ struct ReadingInput {
         let volt = fields.total(Field.volts.name(in: fields), orEach: \.volt, of: &phases)
         let exportedKwh = fields.optionalNumber("exported_kwh")
         let timestampMs = fields.timestamp("timestamp")
-        (self.fields, problems) = (fields, fields.problems)
+        (self.fields, problems) = (fields, fields.errors)
         guard problems.isEmpty, let piano, let timestampMs else { return }
         reading = Reading(
             piano: piano, kwh: kwh, exportedKwh: exportedKwh, kw: kw, amp: amp, volt: volt, phases: phases,
@@ -71,12 +71,12 @@ struct ReadingInput {
     }
 
     /// All problems, including values outside the limits, under the names that the client used.
-    func problems(nowMs: Int64, limits: ReadingLimits) -> [FieldProblem] {
+    func problems(nowMs: Int64, limits: ReadingLimits) -> [FieldError] {
         guard let reading, let fields else { return problems }
         return reading.problems(nowMs: nowMs, limits: limits).map { problem in
             guard let field = Field.allCases.first(where: { $0.italian == problem.field }), !fields.has(field.italian)
             else { return problem }
-            return FieldProblem(field: field.rawValue, reason: problem.reason)
+            return FieldError(field: field.rawValue, detail: problem.detail)
         }
     }
 }

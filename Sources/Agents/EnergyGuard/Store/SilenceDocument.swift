@@ -39,7 +39,7 @@ package struct SilenceDocument: Equatable, Sendable, Codable {
     }
 
     /// The document's bytes.
-    package func encoded() throws -> [UInt8] { try EnergyJSON.encode(self) }
+    package func encoded() throws -> [UInt8] { try JSONDocument.encode(self) }
 
     /// Reads and validates what somebody wants silenced from `nowMs` (ms since 1970) on. A member that means nothing is
     /// refused: a misspelt `piano` would silence every floor.
@@ -50,7 +50,7 @@ package struct SilenceDocument: Equatable, Sendable, Codable {
         var problems = input.problems
         for problem in input.silence?.problems(nowMs: nowMs, reading: rules.reading, limits: rules.silence) ?? [] {
             problems.append(
-                problem.field == "piano" ? FieldProblem(field: input.floorName, reason: problem.reason) : problem)
+                problem.field == "piano" ? FieldError(field: input.floorName, detail: problem.detail) : problem)
         }
         guard let silence = input.silence, problems.isEmpty else { throw .invalid(problems) }
         return silence
@@ -71,7 +71,7 @@ package struct SilenceDocument: Equatable, Sendable, Codable {
 private struct SilenceInput {
     /// Nil when a member is missing or of the wrong type.
     let silence: Silence?
-    let problems: [FieldProblem]
+    let problems: [FieldError]
     /// The name under which the floor was sent.
     let floorName: String
 
@@ -79,7 +79,7 @@ private struct SilenceInput {
         guard var fields = FieldReader(json) else {
             silence = nil
             floorName = "piano"
-            problems = [FieldProblem(field: "body", reason: "expected an object")]
+            problems = [FieldError(field: "body", detail: "expected an object")]
             return
         }
         let known = SilenceDocument.CodingKeys.allCases.map(\.rawValue) + ["floor"]
@@ -97,7 +97,7 @@ private struct SilenceInput {
         }
         let untilMs = fields.timestamp("until")
         let comment = fields.string("comment")
-        problems = fields.problems
+        problems = fields.errors
         let isWhole = (piano != nil || !fields.has(floorName)) && (type != nil || !fields.has("type"))
         if isWhole, let untilMs, let comment {
             silence = Silence(piano: piano, type: type, untilMs: untilMs, comment: comment)

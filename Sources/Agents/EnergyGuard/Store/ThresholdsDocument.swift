@@ -39,7 +39,7 @@ package struct ThresholdsDocument: Equatable, Sendable, Encodable {
 
     /// The form of the HTTP API. The numbers of limits that passed validation are finite, so this does not throw for them.
     package func encoded() throws -> [UInt8] {
-        try EnergyJSON.encode(BuildingJSON(thresholds.standard, thresholds.perFloor))
+        try JSONDocument.encode(BuildingJSON(thresholds.standard, thresholds.perFloor))
     }
 
     /// Reads and validates limits in either form. The default must have the required ones. An unknown name is refused, because a
@@ -48,7 +48,7 @@ package struct ThresholdsDocument: Equatable, Sendable, Encodable {
         -> Thresholds
     {
         guard var fields = FieldReader(json) else {
-            throw .invalid([FieldProblem(field: "body", reason: "expected an object with default and per_floor")])
+            throw .invalid([FieldError(field: "body", detail: "expected an object with default and per_floor")])
         }
         if fields.has("version") { _ = fields.whole("version", 1...version) }
         var found = fields.building(requiring: Limit.required)
@@ -60,7 +60,7 @@ package struct ThresholdsDocument: Equatable, Sendable, Encodable {
             }
             fields.addErrors(of: members)
         }
-        let problems = fields.problems + (found?.problems(limits: limits) ?? [])
+        let problems = fields.errors + (found?.problems(limits: limits) ?? [])
         guard let found, problems.isEmpty else { throw .invalid(problems) }
         return found
     }
@@ -73,7 +73,7 @@ package struct ThresholdsDocument: Equatable, Sendable, Encodable {
             throw ReadFailure(error)
         }
         // Windows editors begin a file with a byte order mark.
-        return try parse(EnergyJSON.value(Array(data.trimmingPrefix([0xEF, 0xBB, 0xBF]))))
+        return try parse(JSONValue(input: Array(data.trimmingPrefix([0xEF, 0xBB, 0xBF]))))
     }
 }
 

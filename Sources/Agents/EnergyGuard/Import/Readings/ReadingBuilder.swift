@@ -1,3 +1,4 @@
+import ApplicationKit
 import EnergyGuardRules
 
 /// Turns the rows of one floor, in the order of time, into readings with a register.

@@ -1,3 +1,5 @@
+package import JSON
+
 /// Which meter is downstream of which, so that no energy is counted twice. A meter is identified by its floor number.
 ///
 /// A meter without an entry hangs directly under the root. The empty tree is therefore the sum of all floors.
@@ -69,13 +71,13 @@ package struct MeterTree: Equatable, Sendable {
     package var root: Node { main.map(Node.meter) ?? .site }
 
     /// The reasons for which this is not a valid tree, with fields named as in its JSON.
-    package var problems: [FieldProblem] {
-        var problems: [FieldProblem] = []
+    package var problems: [FieldError] {
+        var problems: [FieldError] = []
         var parents: [Node: Node] = [:]
         let listed = Set(entries.map(\.node))
         var seen: Set<Node> = []
         for (index, entry) in entries.enumerated() {
-            func refuse(_ reason: String) { problems.append(FieldProblem(field: "nodes[\(index)]", reason: reason)) }
+            func refuse(_ reason: String) { problems.append(FieldError(field: "nodes[\(index)]", detail: reason)) }
             if !seen.insert(entry.node).inserted {
                 refuse("\(entry.node) is listed twice; it can have only one place in the tree")
             } else if let parent = entry.parent, entry.node == root {
@@ -108,7 +110,7 @@ package struct MeterTree: Equatable, Sendable {
                 continue
             }
             explained.formUnion(path)
-            problems.append(FieldProblem(field: "nodes[\(index)].parent", reason: reason))
+            problems.append(FieldError(field: "nodes[\(index)].parent", detail: reason))
         }
         return problems
     }

@@ -1,3 +1,4 @@
+package import JSON
 import Wire
 
 /// The prices of a supply contract, in one currency. Times are those of the building's clocks.
@@ -56,7 +57,7 @@ package struct Tariff: Equatable, Sendable {
     package init(currency: String, price: Double) { (self.currency, self.price) = (currency, price) }
 
     /// One problem for each band that overlaps an earlier one, with a time at which both apply.
-    package var problems: [FieldProblem] {
+    package var problems: [FieldError] {
         bands.enumerated().compactMap { index, band in
             for earlier in bands[..<index] {
                 // Two spans of a day overlap only if one contains the start of the other.
@@ -66,9 +67,9 @@ package struct Tariff: Equatable, Sendable {
                         .first(where: { band.covers(minute: $0) && earlier.covers(minute: $0) })
                 else { continue }
                 let season = band.months.count < 12 || earlier.months.count < 12 ? " in month \(month)" : ""
-                return FieldProblem(
+                return FieldError(
                     field: "bands[\(index)]",
-                    reason:
+                    detail:
                         "\"\(band.name)\" overlaps \"\(earlier.name)\": both apply on \(Self.weekdayNames[weekday]) "
                         + "at \(Self.clockText(minute: minute))\(season)")
             }

@@ -23,7 +23,7 @@ struct HistoryEntry: Equatable {
 
     /// Reads a stored value. One that is absent or not a reading yields an empty entry.
     init(_ bytes: [UInt8]?) {
-        guard let bytes, let top = try? EnergyJSON.value(bytes) else { return }
+        guard let bytes, let top = try? JSONValue(input: bytes) else { return }
         let displaced: [JSONValue] = if case .array(let values)? = top["displaced"] { values } else { [] }
         layers = ([top] + displaced).compactMap { value in
             let revision: String? = if case .string(let text)? = value["import"] { text } else { nil }
