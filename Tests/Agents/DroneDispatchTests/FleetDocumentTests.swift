@@ -2,6 +2,7 @@ import ApplicationKit
 import DroneDispatch
 import DroneDispatchRules
 import FoundationEssentials
+import JSON
 import StormoClient
 import Testing
 import Wire
@@ -39,6 +40,8 @@ struct FleetDocumentTests {
                 "eta":null,"id":"D","origin":{"lat":41.9012346,"lon":12.47},"picked_up_at":null,"priority":"normal",\
                 "revision":1,"status":"pending","timestamp":"2026-01-31T08:15:30.250Z","weight":1.5,"zone":"centro"}
                 """)
+        // Commands print it through Encodable.
+        #expect(try JSONDocument.encode(DeliveryDocument.shown(delivery)) == Array(json.utf8))
     }
 
     @Test func aDeliveryComesBackWithEverything() throws {

@@ -74,9 +74,14 @@ package struct EnergyModel: Sendable {
 
     /// Whether a drone can fly so far empty, land, and have `reservePercent` of its battery left.
     func reaches(_ metres: Double, _ drone: Drone, reservePercent: Double) -> Bool {
+        percent(drone, metres: metres, altitudeM: drone.altitudeM) + reservePercent <= drone.battery
+    }
+
+    /// The percent of a drone's battery that a flight takes, from an altitude until it has landed.
+    func percent(_ drone: Drone, metres: Double, payloadKg: Double = 0, altitudeM: Double = 0) -> Double {
         let profile = settings.profile(of: drone)
-        let leg = leg(profile, distanceM: metres, payloadKg: 0, altitudeM: drone.altitudeM)
-        return percent(profile, wattHours: leg.energyWh) + reservePercent <= drone.battery
+        let leg = leg(profile, distanceM: metres, payloadKg: payloadKg, altitudeM: altitudeM)
+        return percent(profile, wattHours: leg.energyWh)
     }
 
     /// The time of such a leg alone, milliseconds; the payload does not change it.

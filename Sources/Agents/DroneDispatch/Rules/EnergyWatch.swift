@@ -21,7 +21,7 @@ struct EnergyWatch: Sendable {
     func cruisePercent(of drone: Drone, to position: GeoPoint) -> Double {
         let profile = settings.profile(of: drone)
         let hours = drone.position.distance(to: position) / profile.cruiseSpeedMps / 3_600
-        return energy.percent(profile, wattHours: hours * energy.power(profile, .cruise, payloadKg: drone.payloadKg))
+        return energy.percent(profile, wattHours: hours * energy.power(profile, .cruise, payloadKg: drone.carriedKg))
     }
 
     /// - Parameter isLanded: whether the report says that the vehicle is on the ground.
@@ -46,7 +46,8 @@ struct EnergyWatch: Sendable {
         guard let empty = percent(of: drone, to: mission.origin),
             let loadedM = city.airspace.distance(from: mission.origin, to: mission.destination)
         else { return }
-        let needed = empty + percent(drone, loadedM, payloadKg: mission.weightKg) + homePercent(drone, mission)
+        let needed =
+            empty + energy.percent(drone, metres: loadedM, payloadKg: mission.weightKg) + homePercent(drone, mission)
         guard drone.battery < needed + marginPercent else { return drone.clear(.lowEnergy) }
         raise(&drone, needed: needed, nowMs)
         drone = drone.freed()
@@ -100,24 +101,16 @@ struct EnergyWatch: Sendable {
         // A vehicle that descends beside its stop will not climb to the cruise again.
         let isThere = drone.position.distance(to: place) <= Itinerary.arrivalM
         guard let metres = isThere ? 0 : city.airspace.distance(from: drone.position, to: place) else { return nil }
-        return percent(drone, metres, payloadKg: drone.payloadKg, altitudeM: drone.altitudeM)
+        return energy.percent(drone, metres: metres, payloadKg: drone.carriedKg, altitudeM: drone.altitudeM)
     }
 
     /// The percent for the flight from the drop-off to the nearest charge point.
     private func homePercent(_ drone: Drone, _ mission: Mission) -> Double {
-        percent(drone, city.nearestChargePoint(to: mission.destination)?.distanceM ?? 0, payloadKg: 0)
-    }
-
-    private func percent(_ drone: Drone, _ metres: Double, payloadKg: Double, altitudeM: Double = 0) -> Double {
-        let profile = settings.profile(of: drone)
-        let leg = energy.leg(profile, distanceM: metres, payloadKg: payloadKg, altitudeM: altitudeM)
-        return energy.percent(profile, wattHours: leg.energyWh)
+        energy.percent(drone, metres: city.nearestChargePoint(to: mission.destination)?.distanceM ?? 0)
     }
 }
 
 extension Drone {
     /// Whether a vehicle with a parcel has to charge at the point ``sentToID`` before it goes on.
     var chargesBeforeDropOff: Bool { mission?.stage == .toDestination && sentToID != nil && has(.lowEnergy) }
-
-    fileprivate var payloadKg: Double { mission.map { $0.stage == .toDestination ? $0.weightKg : 0 } ?? 0 }
 }

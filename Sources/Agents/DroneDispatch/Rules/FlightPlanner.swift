@@ -58,9 +58,9 @@ struct FlightPlanner: Sendable {
             guard let loadedM = city.airspace.distance(from: mission.origin, to: mission.destination) else {
                 return false
             }
-            needed += percent(drone, metres: loadedM, payloadKg: mission.weightKg)
+            needed += energy.percent(drone, metres: loadedM, payloadKg: mission.weightKg)
         }
-        needed += percent(drone, metres: city.nearestChargePoint(to: mission.destination)?.distanceM ?? 0)
+        needed += energy.percent(drone, metres: city.nearestChargePoint(to: mission.destination)?.distanceM ?? 0)
         // Charging does not help a drone that stands at its stop, or whose mission no battery will ever cover.
         if drone.altitudeM <= 0, drone.position.length(along: route) <= settings.arrivalToleranceM { return true }
         if needed > settings.chargedPercent { return !city.hasTemporaryAreas }
@@ -74,14 +74,8 @@ struct FlightPlanner: Sendable {
 
     /// The battery that a route takes from where the drone is, with what it has on board.
     private func percent(_ drone: Drone, along route: [GeoPoint]) -> Double {
-        percent(
+        energy.percent(
             drone, metres: drone.position.length(along: route), payloadKg: drone.carriedKg, altitudeM: drone.altitudeM)
-    }
-
-    private func percent(_ drone: Drone, metres: Double, payloadKg: Double = 0, altitudeM: Double = 0) -> Double {
-        let profile = settings.profile(of: drone)
-        let leg = energy.leg(profile, distanceM: metres, payloadKg: payloadKg, altitudeM: altitudeM)
-        return energy.percent(profile, wattHours: leg.energyWh)
     }
 }
 

@@ -78,42 +78,27 @@ package struct DeliveryDocument: Sendable, Hashable {
 
 // For commands, which print it in their own form.
 extension DeliveryDocument: Encodable {
-    private enum Field: String, CodingKey {
-        case id, status, origin, destination, weight, timestamp, zone, eta, reason, revision, token
-        case reference, priority, earliest, latest, late
-        case trackingPath = "tracking_path"
-        case droneID = "drone_id"
-        case refusedBy = "refused_by"
-        case assignedAt = "assigned_at"
-        case pickedUpAt = "picked_up_at"
-        case deliveredAt = "delivered_at"
+    private struct Parsed: Encodable {
+        let json: JSONValue
+
+        func encode(to encoder: any Encoder) throws {
+            var container = encoder.singleValueContainer()
+            switch json {
+            case .null: try container.encodeNil()
+            case .bool(let flag): try container.encode(flag)
+            case .number(let number): try container.encode(number.double)
+            case .string(let text): try container.encode(text)
+            case .array(let elements): try container.encode(elements.map(Parsed.init))
+            case .object(let object):
+                let members = object.members.map { ($0.name, Parsed(json: $0.value)) }
+                try container.encode(Dictionary(uniqueKeysWithValues: members))
+            }
+        }
     }
 
-    /// Writes the members of ``shown(_:)``.
+    /// Writes the members of ``bytes``.
     package func encode(to encoder: any Encoder) throws {
-        var container = encoder.container(keyedBy: Field.self)
-        try container.encode(delivery.id, forKey: .id)
-        try container.encode(delivery.status.rawValue, forKey: .status)
-        try container.encode(PositionDocument(delivery.origin), forKey: .origin)
-        try container.encode(PositionDocument(delivery.destination), forKey: .destination)
-        try container.encode(delivery.weightKg, forKey: .weight)
-        try container.encode(Moment(delivery.timestampMs), forKey: .timestamp)
-        try container.encode(delivery.zone, forKey: .zone)
-        try container.encode(delivery.droneID, forKey: .droneID)
-        try container.encode(delivery.assignedAtMs.map { Moment($0) }, forKey: .assignedAt)
-        try container.encode(delivery.pickedUpAtMs.map { Moment($0) }, forKey: .pickedUpAt)
-        try container.encode(delivery.deliveredAtMs.map { Moment($0) }, forKey: .deliveredAt)
-        try container.encode(delivery.etaMs.map { Moment($0) }, forKey: .eta)
-        try container.encodeIfPresent(delivery.reason, forKey: .reason)
-        if !delivery.refusedBy.isEmpty { try container.encode(delivery.refusedBy, forKey: .refusedBy) }
-        try container.encode(delivery.revision, forKey: .revision)
-        try container.encodeIfPresent(delivery.token, forKey: .token)
-        try container.encodeIfPresent(delivery.terms.reference, forKey: .reference)
-        try container.encode(delivery.terms.priority.rawValue, forKey: .priority)
-        try container.encodeIfPresent(delivery.terms.earliestMs.map { Moment($0) }, forKey: .earliest)
-        try container.encodeIfPresent(delivery.terms.latestMs.map { Moment($0) }, forKey: .latest)
-        if delivery.isLate { try container.encode(true, forKey: .late) }
-        try container.encodeIfPresent(delivery.trackingPath, forKey: .trackingPath)
+        try Parsed(json: JSONValue(parsing: bytes)).encode(to: encoder)
     }
 }
 

@@ -32,11 +32,11 @@ package struct DroneDocument: Sendable, Hashable {
             }
             $0.member("altitude", drone.altitudeM.rounded(decimals: 2))
             $0.member("at_charge", drone.isAtCharge)
-            if let since = drone.atChargeSinceMs { $0.member("at_charge_since", Self.text(since)) }
+            if let since = drone.atChargeSinceMs { $0.member("at_charge_since", Moment(since).text) }
             $0.member("battery", drone.battery.rounded(decimals: 4))
             if let since = drone.batteryUnknownSinceMs {
                 $0.member("battery_unknown", true)
-                $0.member("battery_unknown_since", Self.text(since))
+                $0.member("battery_unknown_since", Moment(since).text)
             }
             if let id = drone.chargePointID { $0.member("charge_point", id) }
             if let speed = drone.cruiseSpeedMps { $0.member("cruise_speed", speed) }
@@ -51,8 +51,8 @@ package struct DroneDocument: Sendable, Hashable {
             if let limit = drone.payloadLimitKg { $0.member("payload_kg", limit) }
             $0.member("position", drone.position)
             if drone.isQueued { $0.member("queued", true) }
-            if let reported = drone.reportedMs { $0.member("reported_at", Self.text(reported)) }
-            if let since = drone.behindSinceMs { $0.member("reports_behind_since", Self.text(since)) }
+            if let reported = drone.reportedMs { $0.member("reported_at", Moment(reported).text) }
+            if let since = drone.behindSinceMs { $0.member("reports_behind_since", Moment(since).text) }
             if !drone.route.isEmpty {
                 $0.name("route")
                 $0.array { for point in drone.route { $0.point(point) } }
@@ -63,13 +63,11 @@ package struct DroneDocument: Sendable, Hashable {
             if drone.fault == .suspended { $0.member("suspended", true) }
             if let token = drone.token { $0.member("token", token) }
             $0.member("type", drone.type.rawValue)
-            $0.member("updated_at", Self.text(drone.updatedAtMs))
+            $0.member("updated_at", Moment(drone.updatedAtMs).text)
             if drone.isVehicle { $0.member("vehicle", true) }
         }
         return writer.bytes
     }
-
-    fileprivate static func text(_ ms: Int64) -> String { Timestamp.rfc3339(milliseconds: UInt64(max(0, ms))) }
 }
 
 extension JSONWriter {
@@ -101,7 +99,7 @@ extension JSONWriter {
         object {
             if !mission.isAccepted { $0.member("accepted", false) }
             $0.member("destination", mission.destination)
-            if mission.givenAtMs > 0 { $0.member("given", DroneDocument.text(mission.givenAtMs)) }
+            if mission.givenAtMs > 0 { $0.member("given", Moment(mission.givenAtMs).text) }
             $0.member("origin", mission.origin)
             $0.member("stage", mission.stage.rawValue)
             $0.member("weight", mission.weightKg)
