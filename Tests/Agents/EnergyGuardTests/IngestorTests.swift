@@ -123,12 +123,12 @@ import Wire
         let reading = Reading(piano: 20_007, kwh: 1_000.25, kw: -1.8, amp: 7.5, volt: 229.9, timestampMs: now + 1)
         page[floor: 20_007] = reading
         page[floor: 20_011] = Reading(piano: 20_011, kwh: 0, kw: 1e-7, amp: 0, volt: 0, timestampMs: now)
-        let read = try LatestPage(parsing: page.encoded())
+        let read = try LatestPage(storedBytes: page.storedBytes())
         #expect(read == page && read[floor: 20_007] == reading && read[floor: 20_008] == nil)
         #expect(Set((20_000..<21_000).map { EnergyKeys.latestPage(floor: $0) }).count == 8)
         #expect(EnergyKeys.latestPage(floor: 20_999) != EnergyKeys.latestPage(floor: 21_000))
         for damaged in ["", "[]", #"{"readings":[[1,2]]}"#, #"{"readings":[[1,2,3,4,5,"now"]]}"#] {
-            #expect(throws: EnergyInputError.self) { try LatestPage(parsing: Array(damaged.utf8)) }
+            #expect(throws: EnergyInputError.self) { try LatestPage(storedBytes: Array(damaged.utf8)) }
         }
     }
 

@@ -67,8 +67,8 @@ import Testing
         var page = LatestPage()
         page[floor: 1] = Reading(piano: 1, kw: 2, timestampMs: now)
         page[floor: 2] = Reading(piano: 2, kwh: 1, exportedKwh: 5, kw: 2, amp: 3, volt: 4, timestampMs: now)
-        #expect(try LatestPage(parsing: page.encoded()) == page)
-        #expect(String(decoding: page.encoded(), as: UTF8.self).hasPrefix(#"{"readings":[[2,1,2,3,4,\#(now)]],"#))
+        #expect(try LatestPage(storedBytes: page.storedBytes()) == page)
+        #expect(String(decoding: page.storedBytes(), as: UTF8.self).hasPrefix(#"{"readings":[[2,1,2,3,4,\#(now)]],"#))
     }
 
     @Test func aMissingValueNeitherRaisesNorEndsAnAlert() throws {

@@ -39,11 +39,11 @@ package struct FleetPlan: Sendable, Hashable {
     }
 }
 
-/// What `drones_index` holds.
-private struct DronesIndex: Codable, StoredDocument {
+/// What `drones_index` and `deliveries_index` hold.
+struct IDIndex: Codable, StoredDocument {
     /// How many drones are being registered; absent once all are.
     var registering: Int?
-    /// The ids, at most ``FleetStore/indexedDronesMax``.
+    /// At most ``FleetStore/indexedDronesMax`` or ``FleetStore/indexedDeliveriesMax``.
     var ids: [String]
 }
 
@@ -62,7 +62,7 @@ extension FleetStore {
         guard plan.drones > 0 else { return 0 }
         let drones = plan.make(city: try await zones(), nowMs: nowMs())
         let made = try await register(drones, concurrency: concurrency)
-        let done = DronesIndex(registering: nil, ids: drones.prefix(Self.indexedDronesMax).map(\.id))
+        let done = IDIndex(registering: nil, ids: drones.prefix(Self.indexedDronesMax).map(\.id))
         try await put(FleetNames.dronesIndex, done)
         return made
     }
@@ -71,10 +71,10 @@ extension FleetStore {
     private func beginRegistration(of drones: Int) async throws(ClientError) -> Int {
         let key = FleetNames.dronesIndex
         return try await documents.change { attempt throws(ClientError) -> Int in
-            if let begun = try await attempt.read(DronesIndex.self, at: key)?.registering { return begun }
+            if let begun = try await attempt.read(IDIndex.self, at: key)?.registering { return begun }
             var fleet = KeyPages(cluster, prefix: FleetNames.dronePrefix)
             guard drones > 0, try await fleet.next(limit: 1)?.isEmpty ?? true else { return 0 }
-            try attempt.set(DronesIndex(registering: drones, ids: []), at: key)
+            try attempt.set(IDIndex(registering: drones, ids: []), at: key)
             return drones
         }.result
     }

@@ -44,13 +44,6 @@ package struct FleetSnapshot: Sendable, Hashable {
     /// The drones, or a part of them.
     package var drones: [Entry]
 
-    /// Makes a snapshot from its parts.
-    package init(atMs: Int64, deliveries: [DeliveryStatus: Int], drones: [Entry]) {
-        self.atMs = atMs
-        self.deliveries = deliveries
-        self.drones = drones
-    }
-
     /// The same moment in parts of a record's size.
     var parts: [FleetSnapshot] {
         guard drones.count > Self.entriesMax else { return [self] }

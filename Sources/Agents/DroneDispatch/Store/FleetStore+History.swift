@@ -14,23 +14,12 @@ package struct LateReports: Codable, Sendable, Hashable {
         package var position: PositionDocument
         /// Percent.
         package var battery: Double
-
-        package init(atMs: Int64, position: PositionDocument, battery: Double) {
-            self.atMs = atMs
-            self.position = position
-            self.battery = battery
-        }
     }
 
     /// The vehicle.
     package var droneID: String
     /// Its places, in any order.
     package var places: [Place]
-
-    package init(droneID: String, places: [Place]) {
-        self.droneID = droneID
-        self.places = places
-    }
 }
 
 /// A record of `fleet_history`.

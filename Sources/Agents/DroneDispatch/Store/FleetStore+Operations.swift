@@ -9,7 +9,7 @@ extension FleetStore {
 
     /// Writes the newest deliveries' ids into `deliveries_index`.
     package func writeDeliveriesIndex(_ ids: [String]) async throws(FleetStoreError) {
-        try await put(FleetNames.deliveriesIndex, ["ids": ids])
+        try await put(FleetNames.deliveriesIndex, IDIndex(ids: ids))
     }
 
     /// Sets all drones inactive, where they are and on the ground, and simulated ones fully charged. Those that the city has left stand at

@@ -206,12 +206,8 @@ package struct FleetStore<Cluster: ApplicationCluster>: Sendable {
     }
 
     /// Stores a document, whatever the key holds.
-    func put(_ key: Key, _ document: some Encodable) async throws(FleetStoreError) {
-        do {
-            try await cluster.put(key, StoredJSON.encode(document), ttlMs: nil, consistency: .quorum)
-        } catch {
-            throw .cluster(error)
-        }
+    func put(_ key: Key, _ document: some StoredDocument) async throws(FleetStoreError) {
+        do { try await documents.overwrite(key, with: document) } catch { throw .cluster(error) }
     }
 
     /// Stores `value`, encoded as `bytes`, if its key is absent or has the version that was read.

@@ -9,11 +9,6 @@ package struct AlertDocument: Equatable, Sendable, Codable {
         package var low: Double
         /// Highest value expected.
         package var high: Double
-
-        package init(low: Double, high: Double) {
-            self.low = low
-            self.high = high
-        }
     }
 
     /// Whether it lasts.

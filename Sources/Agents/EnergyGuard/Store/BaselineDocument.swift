@@ -14,12 +14,6 @@ package struct BaselineDocument: Equatable, Sendable, Encodable {
     /// What is usual there.
     package let baseline: Baseline
 
-    /// The document of a floor's baseline.
-    package init(piano: Int, baseline: Baseline) {
-        self.piano = piano
-        self.baseline = baseline
-    }
-
     private enum CodingKeys: String, CodingKey {
         case piano, timezone, buckets
     }

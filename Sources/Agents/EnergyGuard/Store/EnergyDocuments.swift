@@ -33,9 +33,3 @@ extension ReadingDocument: StoredDocument {
     /// The same bytes as in the topic of readings.
     package func storedBytes() -> [UInt8] { encoded() }
 }
-
-extension LatestPage: StoredDocument {
-    init(storedBytes: [UInt8]) throws { try self.init(parsing: storedBytes) }
-
-    func storedBytes() -> [UInt8] { encoded() }
-}

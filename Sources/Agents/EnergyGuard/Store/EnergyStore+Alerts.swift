@@ -207,10 +207,7 @@ extension EnergyStore {
 
     /// How many of the stored alerts somebody should still read; silenced ones do not count.
     package func unreadCount() async throws(ClientError) -> Int {
-        NotificationList.select(
-            try await newestAlerts(), kept: settings.notificationsMax, lasting: settings.lastingNotificationsMax,
-            limit: .max, NotificationFilter(unread: true)
-        ).count
+        try await newestAlerts().count(where: \.isUnread)
     }
 
     /// Marks alerts as read, and says how many were not yet. Unknown ids are ignored; an id given twice counts once.

@@ -1,10 +1,11 @@
+import ApplicationKit
 import EnergyGuardRules
 import JSON
 import Wire
 
 /// The newest readings of many floors in one document, so that a large building does not need a write for each reading. A floor whose
 /// history is kept has a key of its own.
-struct LatestPage: Equatable, Sendable {
+struct LatestPage: Equatable, StoredDocument {
     private var newest: [Int: Reading] = [:]
 
     /// A page without readings.
@@ -12,7 +13,7 @@ struct LatestPage: Equatable, Sendable {
 
     /// Reads a document. `readings` has an array for each complete reading: floor, kWh, kW, ampere, volt and the time in ms since
     /// 1970. `detailed` has the documents of readings that such an array cannot hold; release 0.1.0 ignores that member.
-    init(parsing bytes: [UInt8]) throws(EnergyInputError) {
+    init(storedBytes bytes: [UInt8]) throws(EnergyInputError) {
         let page = try JSONValue(input: bytes)
         guard case .array(let rows)? = page["readings"] else {
             throw .malformed("expected an object with readings")
@@ -38,7 +39,7 @@ struct LatestPage: Equatable, Sendable {
     }
 
     /// The document, in the order of floors.
-    func encoded() -> [UInt8] {
+    func storedBytes() -> [UInt8] {
         var writer = JSONWriter(capacity: 32 + newest.count * 64)
         let readings = newest.values.sorted { $0.piano < $1.piano }
         writer.object {

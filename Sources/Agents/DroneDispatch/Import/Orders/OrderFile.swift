@@ -9,11 +9,6 @@ package struct OrderFileError: Error, Sendable, Hashable, CustomStringConvertibl
     /// What is wrong and what to do.
     package var problem: String
 
-    package init(path: String, problem: String) {
-        self.path = path
-        self.problem = problem
-    }
-
     /// One line for people.
     package var description: String { "\(path): \(problem)" }
 
