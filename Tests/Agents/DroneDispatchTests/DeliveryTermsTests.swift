@@ -2,6 +2,7 @@ import ApplicationKit
 import ApplicationTestKit
 import DroneDispatch
 import DroneDispatchRules
+import JSON
 import StormoClient
 import Testing
 import Wire
@@ -74,7 +75,7 @@ import Wire
         #expect(entrance.problems(of: demand, terms: DeliveryTerms()) == [])
         #expect(entrance.problems(of: demand, terms: DeliveryTerms(latestMs: 7_200_000)) == [])
         let problems = entrance.problems(of: demand, terms: DeliveryTerms(latestMs: 1_800_000))
-        #expect(problems.first?.problem.contains("Fire is closed until 1970-01-01T01:00") == true)
+        #expect(problems.first?.detail.contains("Fire is closed until 1970-01-01T01:00") == true)
     }
 
     @Test func `a retry gets its delivery after the window has passed`() async throws {

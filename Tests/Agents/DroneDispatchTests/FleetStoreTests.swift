@@ -1,6 +1,7 @@
 import ApplicationTestKit
 import DroneDispatch
 import DroneDispatchRules
+import JSON
 import StormoClient
 import Testing
 import Wire
@@ -63,7 +64,7 @@ struct FleetStoreTests {
                 Issue.record("\(error)")
                 return
             }
-            #expect(fields.map(\.name) == ["origin", "destination", "weight", "Idempotency-Key"])
+            #expect(fields.map(\.field) == ["origin", "destination", "weight", "Idempotency-Key"])
         }
         #expect(cluster.keys(prefix: "delivery").isEmpty)
     }
@@ -295,7 +296,7 @@ struct FleetStoreTests {
                 Issue.record("\(error)")
                 return
             }
-            #expect(fields.map(\.name) == ["battery", "position", "status"])
+            #expect(fields.map(\.field) == ["battery", "position", "status"])
         }
     }
 

@@ -35,7 +35,7 @@ struct DeliveryRoutes {
             // The response names the other invalid fields too.
             let entrance = OrderEntrance(city: city, rules: fleet.rules, nowMs: fleet.nowMs())
             for problem in entrance.problems(origin: origin, destination: destination, weightKg: weight, terms) {
-                fields.add(problem.name, problem.problem)
+                fields.add(problem.field, problem.detail)
             }
             throw Problem.invalidBody(fields.errors)
         }

@@ -11,8 +11,7 @@ extension FleetStoreError: ProblemConvertible {
         case .notFound(let key):
             let parts = key.split(separator: ":", maxSplits: 1)
             return .notFound(String(parts.first ?? "key"), "there is no \(parts.joined(separator: " "))")
-        case .invalid(let fields):
-            return .invalidBody(fields.map { FieldError(field: $0.name, detail: $0.problem) })
+        case .invalid(let fields): return .invalidBody(fields)
         case .refused(let refusal): return .conflict("conflict", refusal.description)
         case .closure(.invalid(let field, let problem)):
             return .invalidBody([FieldError(field: field, detail: problem)])

@@ -1,5 +1,6 @@
 import ApplicationKit
 package import DroneDispatchRules
+import JSON
 import Logging
 import StormoClient
 import Wire
@@ -87,10 +88,10 @@ extension FleetStore {
     }
 
     private func checked(_ city: City, withClosuresOf present: City) throws(FleetStoreError) -> City {
-        if let problem = city.problem { throw .invalid([.init("city", problem)]) }
+        if let problem = city.problem { throw .invalid([FieldError(field: "city", detail: problem)]) }
         let now = nowMs()
         let next = city.with(areas: city.publishedAreas + present.closures(atMs: now), rules: rules.airspace, atMs: now)
-        if let problem = next.coverageProblem { throw .invalid([.init("city", problem)]) }
+        if let problem = next.coverageProblem { throw .invalid([FieldError(field: "city", detail: problem)]) }
         return next
     }
 
@@ -154,7 +155,7 @@ extension FleetStore {
             let bytes = StoredJSON.encode(document)
             guard bytes.count <= WireLimits.valueBytesMax else {
                 let problem = "its zones, charge points and closures take \(bytes.count >> 10) KiB, at most 1,024"
-                throw .invalid([.init("city", problem)])
+                throw .invalid([FieldError(field: "city", detail: problem)])
             }
             let condition: Condition = (present?.version ?? stored?.version).map { .version($0) } ?? .absent
             do throws(ClientError) {

@@ -1,5 +1,6 @@
 import ApplicationKit
 package import DroneDispatchRules
+import JSON
 import StormoClient
 import Wire
 
@@ -29,7 +30,10 @@ extension FleetStore {
         cursor: String? = nil, limit: Int = 100, statuses: Set<DeliveryStatus>? = nil, reference: String? = nil
     ) async throws(FleetStoreError) -> DeliveryPage {
         if let cursor, DeliveryID.timeMs(of: cursor) == nil {
-            throw .invalid([.init("cursor", "expected the next_cursor of a page, found \"\(cursor.prefix(64))\"")])
+            throw .invalid([
+                FieldError(
+                    field: "cursor", detail: "expected the next_cursor of a page, found \"\(cursor.prefix(64))\"")
+            ])
         }
         let wanted = max(1, min(limit, WireLimits.scanItemsMax))
         let pageSize = statuses == nil ? wanted : WireLimits.scanItemsMax

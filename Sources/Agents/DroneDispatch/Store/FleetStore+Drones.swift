@@ -1,5 +1,6 @@
 import ApplicationKit
 package import DroneDispatchRules
+import JSON
 import StormoClient
 import Wire
 
@@ -101,22 +102,23 @@ extension FleetStore {
     /// A drone taken out of `busy` loses its mission; the dispatcher repairs its delivery.
     /// - Throws: `notFound`, or `invalid` with every bad field.
     package func patchDrone(_ id: String, _ patch: DronePatch) async throws(FleetStoreError) -> Versioned<Drone> {
-        var problems: [FleetStoreError.InvalidField] = []
+        var problems: [FieldError] = []
         if let battery = patch.battery, !(0...100).contains(battery) {
-            problems.append(.init("battery", "expected 0 to 100, found \(battery)"))
+            problems.append(FieldError(field: "battery", detail: "expected 0 to 100, found \(battery)"))
         }
         if let position = patch.position, !position.isValid {
-            problems.append(.init("position", "expected lat in -90…90 and lon in -180…180"))
+            problems.append(FieldError(field: "position", detail: "expected lat in -90…90 and lon in -180…180"))
         }
         guard let start = try await drone(id) else { throw .notFound(FleetNames.drone(id).description) }
         let city = try await recentZones()
         return try await updateDrone(start) { drone throws(FleetStoreError) in
             var problems = problems
             if patch.status == .busy, drone.status != .busy {
-                problems.append(.init("status", "a drone gets busy by a delivery only"))
+                problems.append(FieldError(field: "status", detail: "a drone gets busy by a delivery only"))
             }
             if patch.status == .retiring, drone.mission?.stage == .toDestination {
-                problems.append(.init("status", "it has a parcel on board: let it deliver that first"))
+                problems.append(
+                    FieldError(field: "status", detail: "it has a parcel on board: let it deliver that first"))
             }
             guard problems.isEmpty else { throw .invalid(problems) }
             return patched(drone, patch, city)

@@ -1,5 +1,6 @@
 import ApplicationKit
 package import DroneDispatchRules
+import JSON
 import StormoClient
 import Wire
 import WireTransport
@@ -48,7 +49,7 @@ extension FleetStore {
         let problems = OrderEntrance(city: city, rules: rules, nowMs: nowMs()).problems(of: demand, terms: terms)
         if let count = idempotencyKey?.utf8.count, !IdempotencyClaim.keyBytes.contains(count) {
             let problem = "has \(count) bytes, expected 1 to \(IdempotencyClaim.keyBytes.upperBound)"
-            throw .invalid(problems + [.init("Idempotency-Key", problem)])
+            throw .invalid(problems + [FieldError(field: "Idempotency-Key", detail: problem)])
         }
         let order = OrderRecord(id: makeDeliveryID(), content: OrderContent(demand, terms))
         guard problems.isEmpty else {

@@ -1,5 +1,6 @@
 import ApplicationKit
 package import DroneDispatchRules
+import JSON
 import StormoClient
 import Wire
 
@@ -130,7 +131,8 @@ extension FleetStore {
             switch (event, stage) {
             case (.pickedUp, .toOrigin): stage = .toDestination
             case (.delivered, .toDestination): stage = .arrived
-            case (.delivered, .toOrigin): throw .invalid([.init("event", "report picked_up before delivered")])
+            case (.delivered, .toOrigin):
+                throw .invalid([FieldError(field: "event", detail: "report picked_up before delivered")])
             default: break
             }
             let next = watch.advancing(drone, to: stage, nowMs: nowMs())

@@ -1,5 +1,6 @@
 package import ApplicationKit
 package import DroneDispatchRules
+package import JSON
 package import Logging
 package import StormoClient
 package import Wire
@@ -34,7 +35,7 @@ package enum FleetStoreError: ChangeFailure, Sendable, Hashable, CustomStringCon
     /// There is no such document.
     case notFound(String)
     /// The input is wrong: each bad field with what is wrong with it.
-    case invalid([InvalidField])
+    case invalid([FieldError])
     /// The delivery's state does not allow it.
     case refused(DeliveryRefusal)
     /// An area cannot be closed or changed like this.
@@ -54,24 +55,11 @@ package enum FleetStoreError: ChangeFailure, Sendable, Hashable, CustomStringCon
     /// The cluster did not do it.
     case cluster(ClientError)
 
-    /// A field of the input and what is wrong with it.
-    package struct InvalidField: Sendable, Hashable {
-        /// The field's name, dotted inside objects.
-        package var name: String
-        /// What is expected and what was found.
-        package var problem: String
-
-        package init(_ name: String, _ problem: String) {
-            self.name = name
-            self.problem = problem
-        }
-    }
-
     /// One line for people.
     package var description: String {
         switch self {
         case .notFound(let key): "there is no \(key.split(separator: ":", maxSplits: 1).joined(separator: " "))"
-        case .invalid(let fields): fields.map { "\($0.name): \($0.problem)" }.joined(separator: "; ")
+        case .invalid(let fields): fields.summary
         case .refused(let refusal): refusal.description
         case .closure(let refusal): refusal.description
         case .idempotencyKeyReused(let key): "the idempotency key \(key) was used for another order"

@@ -1,4 +1,5 @@
 package import DroneDispatchRules
+package import JSON
 import Settings
 
 /// The checks of an order, whichever way it comes: over HTTP, by command or from a file.
@@ -21,16 +22,16 @@ package struct OrderEntrance: Sendable {
     }
 
     /// Every field that is wrong; empty for an order that is accepted.
-    package func problems(of demand: DeliveryDemand, terms: DeliveryTerms) -> [FleetStoreError.InvalidField] {
+    package func problems(of demand: DeliveryDemand, terms: DeliveryTerms) -> [FieldError] {
         let found = problems(origin: demand.origin, destination: demand.destination, weightKg: demand.weightKg, terms)
         guard found.isEmpty, let problem = problem(ofMeeting: terms, with: demand) else { return found }
-        return [.init("latest", problem)]
+        return [FieldError(field: "latest", detail: problem)]
     }
 
     /// The problems of single fields, for an order of which some could not be read.
     package func problems(
         origin: GeoPoint?, destination: GeoPoint?, weightKg: Double?, _ terms: DeliveryTerms
-    ) -> [FleetStoreError.InvalidField] {
+    ) -> [FieldError] {
         let all = [
             ("origin", origin.flatMap(problem(ofPlace:))), ("destination", destination.flatMap(problem(ofPlace:))),
             ("weight", weightKg.flatMap(problem(ofWeight:))),
@@ -38,7 +39,7 @@ package struct OrderEntrance: Sendable {
             ("earliest", terms.earliestMs.flatMap { problem(ofTime: $0, daysMax: Self.earliestDaysMax) }),
             ("latest", terms.latestMs.flatMap { problem(ofTime: $0, daysMax: Self.latestDaysMax) }),
         ]
-        return all.compactMap { name, problem in problem.map { .init(name, $0) } }
+        return all.compactMap { name, problem in problem.map { FieldError(field: name, detail: $0) } }
     }
 
     static func problem(ofReference reference: String) -> String? {

@@ -1,5 +1,6 @@
 import CSV
 package import DroneDispatchRules
+import JSON
 package import Tables
 
 /// Why a file of orders or weights could not be used.
@@ -109,7 +110,7 @@ package struct OrderFile: Sendable {
             guard let problem = entrance.problems(of: order.demand, terms: terms).first else {
                 return contents.orders.append(order)
             }
-            contents.complain(line: line, "\(problem.name) \(problem.problem)")
+            contents.complain(line: line, "\(problem.field) \(problem.detail)")
         }
         return try OrderFileError.naming(path) {
             switch layout {
@@ -155,7 +156,7 @@ package struct OrderFile: Sendable {
             try scan(into: &contents, progress: progress) { row, contents in
                 let order = try reader.order(in: row)
                 if let problem = entrance.problems(of: order.demand, terms: order.terms).first {
-                    throw FileProblem("\(problem.name) \(problem.problem)")
+                    throw FileProblem("\(problem.field) \(problem.detail)")
                 }
                 contents.orders.append(order)
             }
