@@ -32,13 +32,15 @@ package enum GuestBookApplication: Application {
             () async throws(ClientError) in
             try await client.ensureTopic(GuestStore.visits, TopicConfiguration())
         }
+        let sign = Operation(
+            "signGuestBook", Operation.Group(name: "Guests", note: "The guest book."), "Records a visit.",
+            body: .closed([.required("name", .text(1...nameMax))]),
+            answers: [.json(.object([.required("name", .text)]), status: .accepted)])
         var addition = GatewayExtension(pagesOf: Self.self)
         addition.streams = [stream]
         addition.routes = [
-            Route(.post, "/guests", .client, body: .json, touches: .closed) { call in
-                var fields = try FieldReader(call)
-                let name = fields.text("name", bytesMax: nameMax) ?? ""
-                try fields.check()
+            Route(.post, "/guests", .client, sign, touches: .closed) { call in
+                let name = try call.fields()["name"].text
                 try await GuestStore.publishVisit(of: name, to: client)
                 return .object(status: .accepted) { $0.member("name", name) }
             },

@@ -122,27 +122,28 @@ package enum HTTPReference {
 
 extension Schema {
     /// What it is, in a few words.
-    var summary: String {
-        let text =
-            switch form {
-            case .any: "any JSON"
-            case .boolean: "true or false"
-            case .whole(let range):
-                range.upperBound >= Self.wholeMax
-                    ? "integer, \(range.lowerBound) or more" : "\(range.lowerBound) to \(range.upperBound)"
-            case .number(let bounds): Self.summary(of: bounds)
-            case .text(let text) where text.format == "date-time": "time (RFC 3339)"
-            case .text(let text): text.count.map { "text of up to \($0.upperBound) characters" } ?? "text"
-            case .words(let words): words.map { "`\($0)`" }.joined(separator: ", ")
-            case .list(let element, _): "list of \(element.name ?? element.summary)"
-            case .object(let members, let others, _):
-                name
-                    ?? (members.isEmpty
-                        ? (others == nil ? "object" : "object with any fields")
-                        : "`{\(members.map { $0.isRequired ? $0.name : "\($0.name)?" }.joined(separator: ", "))}`")
-            case .either(let schemas): schemas.map(\.summary).joined(separator: " or ")
-            }
-        return isNullable ? "\(text) or null" : text
+    var summary: String { isNullable ? "\(bareSummary) or null" : bareSummary }
+
+    /// The summary without null.
+    var bareSummary: String {
+        switch form {
+        case .any: "any JSON"
+        case .boolean: "true or false"
+        case .whole(let range):
+            range.upperBound >= Self.wholeMax
+                ? "integer, \(range.lowerBound) or more" : "\(range.lowerBound) to \(range.upperBound)"
+        case .number(let bounds): Self.summary(of: bounds)
+        case .text(let text) where text.format == "date-time": "time (RFC 3339)"
+        case .text(let text): text.count.map { "text of up to \($0.upperBound) characters" } ?? "text"
+        case .words(let words): words.map { "`\($0)`" }.joined(separator: ", ")
+        case .list(let element, _): "list of \(element.name ?? element.summary)"
+        case .object(let members, let others, _):
+            name
+                ?? (members.isEmpty
+                    ? (others == nil ? "object" : "object with any fields")
+                    : "`{\(members.map { $0.isRequired ? $0.name : "\($0.name)?" }.joined(separator: ", "))}`")
+        case .either(let schemas): schemas.map(\.summary).joined(separator: " or ")
+        }
     }
 
     private static func summary(of bounds: Bounds) -> String {

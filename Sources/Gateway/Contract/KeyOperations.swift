@@ -1,4 +1,5 @@
 import HTTPTypes
+import JSON
 import StormoClient
 import Wire
 
@@ -23,13 +24,8 @@ extension Schema {
     /// The name of a key.
     fileprivate static let keyName = text(1...WireLimits.keyBytesMax)
 
-    /// Seconds within a range that is given in milliseconds.
-    fileprivate static func seconds(_ range: ClosedRange<UInt64>) -> Schema {
-        number(Double(range.lowerBound) / 1_000...Double(range.upperBound) / 1_000)
-    }
-
     fileprivate static let timeToLive = Member.optional(
-        "ttl", seconds(WireLimits.ttlMsRange), "Seconds until the key expires. Default: it never expires.")
+        "ttl", seconds(msRange: WireLimits.ttlMsRange), "Seconds until the key expires. Default: it never expires.")
 
     fileprivate static let written = object([
         .required("key", .text), .required("version", version.orNull), .optional("expires_at", .moment),
@@ -177,7 +173,16 @@ extension Operation {
 
 // Calls of KeyUpdateRoutes and KeyBatchRoutes.
 extension Operation {
-    private static let lifetime = Schema.seconds(WireLimits.ttlMsRange)
+    private static let lifetime = Schema.seconds(msRange: WireLimits.ttlMsRange)
+    /// The number's exact value counts, so beyond 2^53 it must be written in plain digits.
+    private static let amount = Schema.whole(.min ... .max).validated {
+        if case .number(let number) = $0.json, let whole = number.integer,
+            $0.json == .number(JSONNumber(checked: String(whole)))
+        {
+            return nil
+        }
+        return "expected a signed 64-bit integer"
+    }
     private static let batchSize = 1...KeyBatchRoutes.keysMax
     private static let expectedVersion = Schema.Member.optional(
         "if_version", .text(1...255), "Only if the key has this version.")
@@ -199,7 +204,7 @@ extension Operation {
             "Values are signed 64-bit integers, and a key that does not exist counts as 0. An existing key keeps its expiry to within about a second. A retry with the same `Idempotency-Key` is never applied twice: it gets the first response, or 504 if that is not known.",
         body: .closed([
             .required("key", .keyName),
-            .optional("by", .whole(Int.min...Int.max), "The amount. Default: 1."),
+            .optional("by", amount, "The amount. Default: 1."),
             .optional("ttl", lifetime, "Seconds until the key expires, if this request creates it."),
         ]).example(#"{"key":"visits","by":1}"#),
         answers: [
@@ -281,15 +286,17 @@ extension Operation {
         "name", .text(1...StormoClient.lockNameBytesMax), "The lock's name.", isRequired: true)
 
     private static func leaseTime(default text: String) -> [Schema.Member] {
-        [
-            .optional(
-                "ttl_sec", .seconds(WireLimits.leaseMsRange), "Seconds until the lock expires. Default: \(text)."),
-            .optional("ttl", .seconds(WireLimits.leaseMsRange), "An alias of `ttl_sec`."),
-        ]
+        let lease = Schema.seconds(msRange: WireLimits.leaseMsRange)
+        var seconds = Schema.Member.optional("ttl_sec", lease, "Seconds until the lock expires. Default: \(text).")
+        seconds.overriddenBy = "ttl"
+        return [seconds, .optional("ttl", lease, "An alias of `ttl_sec`.")]
     }
 
     private static let fencingToken = Schema.Member.required(
-        "token", .text(32...32, pattern: "^[0-9a-f]{32}$"), "The token from `POST /lock/acquire`.")
+        "token",
+        .text(32...32, pattern: "^[0-9a-f]{32}$").validated {
+            Ballot($0.text) == nil ? "expected the token of /lock/acquire" : nil
+        }, "The token from `POST /lock/acquire`.")
     private static let held = Answer.json(
         .object([
             .required("ok", .flag),

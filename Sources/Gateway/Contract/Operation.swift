@@ -27,6 +27,14 @@ package struct Operation: Sendable {
         let place: Place
         let schema: Schema
         var isRequired = false
+        private(set) var check: (@Sendable (Call) throws -> Void)?
+
+        /// The same with a function that throws for a bad value. Its refusal takes precedence over that of the body.
+        package func checked<Value>(by read: @escaping @Sendable (Call) throws -> Value) -> Parameter {
+            var parameter = self
+            parameter.check = { _ = try read($0) }
+            return parameter
+        }
 
         /// A part of the path, as in `/drones/{id}`; without a description it is a text of 1 to 255 characters.
         package static func path(_ name: String, _ schema: Schema, _ note: String? = nil) -> Parameter {
@@ -133,6 +141,14 @@ package struct Operation: Sendable {
         return operation
     }
 
+    /// The same for a call whose body the gateway does not validate before the handler runs. The handler either calls
+    /// ``Call/reviewBody()`` and adds errors that depend on stored data, or has a reader of its own.
+    package var checkedByHandler: Operation {
+        var operation = self
+        operation.isCheckedByHandler = true
+        return operation
+    }
+
     /// The same for a call whose body carries `count` stored values as a read returns them, which may be far longer than the values.
     func carryingValues(_ count: Int) -> Operation {
         var operation = self
@@ -156,6 +172,8 @@ package struct Operation: Sendable {
     private(set) var fileBytesMax: Int?
     /// See ``carryingValues(_:)``.
     private var valuesInBody = 0
+    /// See ``checkedByHandler``.
+    private(set) var isCheckedByHandler = false
     /// See ``takingNonFinite``.
     var takesNonFinite = false
     /// Whether it computes next to nothing: such calls are answered by the thread that read them, which must not be held up.

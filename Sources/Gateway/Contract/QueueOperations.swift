@@ -13,14 +13,17 @@ extension Schema {
         .text(1...bytesMax, pattern: "^[.]*[A-Za-z0-9_-][A-Za-z0-9._-]*$")
     }
 
-    fileprivate static func seconds(msRange: ClosedRange<UInt64>) -> Schema {
-        .number(Double(msRange.lowerBound) / 1_000...Double(msRange.upperBound) / 1_000)
+    private static let topicName = plainName(bytesMax: WireLimits.nameBytesMax).validated {
+        TopicInfo.isName($0.text) ? nil : QueueRoutes.expectedName(bytesMax: WireLimits.nameBytesMax, found: $0.text)
     }
 
+    private static let backoff = list(seconds(msRange: QueueLimits.delayMs), 0...QueueLimits.backoffStepsMax).expecting(
+        "at most \(QueueLimits.backoffStepsMax) numbers from 0 to \(QueueLimits.delayMs.upperBound / 1_000)")
+
     fileprivate static let queueSettings = closed([
-        .required("topic", plainName(bytesMax: WireLimits.nameBytesMax), "An existing topic."),
+        .required("topic", topicName, "An existing topic."),
         .optional(
-            "from", .either([.words(["earliest", "latest"]), .time]), "Where a new queue starts. Default: `earliest`."),
+            "from", .either([.words(TopicEnd.self), .time]), "Where a new queue starts. Default: `earliest`."),
         .optional(
             "ack_wait_sec", seconds(msRange: QueueLimits.ackWaitMs),
             "A message that is not settled within this time is delivered again. Default: 30."),
@@ -28,11 +31,11 @@ extension Schema {
             "max_attempts", .whole(QueueLimits.attempts),
             "Deliveries before a message becomes a dead letter. Default: 5."),
         .optional(
-            "backoff_sec", .list(seconds(msRange: QueueLimits.delayMs), 0...QueueLimits.backoffStepsMax),
+            "backoff_sec", backoff,
             "The delay after the first, second and each further nack; the last one repeats. Default: `[1, 10, 60]`."),
         .optional("ordered", .flag, "Hands out the records of one key one at a time, in order. Default: false."),
         .optional(
-            "dead_letter_topic", plainName(bytesMax: WireLimits.nameBytesMax),
+            "dead_letter_topic", topicName,
             "Created on first use; must differ from `topic`. Default: the queue's name followed by `.dead`."),
     ])
 
@@ -62,7 +65,8 @@ extension Schema {
 // The operations of QueueRoutes and QueueMessageRoutes.
 extension Operation {
     private static let queueName = Parameter.path(
-        "name", .plainName(bytesMax: QueueLimits.nameBytesMax), "Letters, digits, `.`, `_` and `-`; not dots alone.")
+        "name", .plainName(bytesMax: QueueLimits.nameBytesMax), "Letters, digits, `.`, `_` and `-`; not dots alone."
+    ).checked { try QueueRoutes.name($0) }
     private static let invalidQueue = Answer.problem(
         .unprocessableContent, "invalid_queue", "the queue name is invalid")
     private static let unknownQueue = Answer.problem(.notFound, "queue_not_found", "the queue does not exist")

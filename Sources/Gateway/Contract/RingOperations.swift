@@ -35,7 +35,9 @@ extension Schema {
             ])),
     ]).named("RingPlan")
 
-    fileprivate static let node = text(1...255).described("The node's `host:port`, name or id.")
+    fileprivate static let node = text(1...255).described("The node's `host:port`, name or id.").validated {
+        RingRoutes.node($0.text).isEmpty ? "expected host:port, found \"\($0.text.prefix(64))\"" : nil
+    }
 }
 
 // Calls of RingRoutes.

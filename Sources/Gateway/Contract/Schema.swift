@@ -1,12 +1,14 @@
-import JSON
+package import JSON
 
 /// What a JSON value or a parameter may be, in the words of JSON Schema (draft 2020-12).
 package struct Schema: Sendable {
     /// A member of an object.
     package struct Member: Sendable {
         let name: String
-        let schema: Schema
+        var schema: Schema
         let isRequired: Bool
+        /// A member whose presence makes this one meaningless, so that it is not validated.
+        var overriddenBy: String?
 
         /// A member that is always there.
         package static func required(_ name: String, _ schema: Schema, _ note: String? = nil) -> Member {
@@ -51,6 +53,11 @@ package struct Schema: Sendable {
     private(set) var note: String?
     /// An example as JSON.
     private(set) var example: String?
+    private(set) var rule: (@Sendable (BodyValue) -> String?)?
+    private(set) var relation: (@Sendable (BodyValue) -> [FieldError])?
+    private(set) var condition: (@Sendable (BodyValue) -> Bool)?
+    private(set) var expected: String?
+    private(set) var unlisted: [Member] = []
 
     private init(_ form: Form) { self.form = form }
 
@@ -75,7 +82,9 @@ package struct Schema: Sendable {
     static let file = Schema(.text(Text(format: "binary")))
     /// A moment as requests may give it: in RFC 3339, or in seconds since 1970.
     package static let time = either([
-        moment, number(0...253_402_300_799).described("Seconds since 1970."),
+        moment,
+        number(GivenMoment.secondsRange).described("Seconds since 1970.").expecting("seconds since 1970")
+            .validated { GivenMoment.refusal(of: $0.number) },
     ])
     /// Bytes in base 64.
     package static let base64 = Schema(
@@ -94,7 +103,12 @@ package struct Schema: Sendable {
         Schema(.number(Bounds(least: least, most: most, isOpen: true)))
     }
 
-    /// A text of so many characters.
+    /// A duration in seconds, with fractions, whose bounds are given in milliseconds.
+    package static func seconds(msRange: ClosedRange<UInt64>) -> Schema {
+        number(Double(msRange.lowerBound) / 1_000...Double(msRange.upperBound) / 1_000)
+    }
+
+    /// A text of so many bytes of UTF-8.
     package static func text(_ count: ClosedRange<Int>, pattern: String? = nil) -> Schema {
         Schema(.text(Text(count: count, pattern: pattern)))
     }
@@ -119,8 +133,9 @@ package struct Schema: Sendable {
 
     /// What a request may have: an object with these members only. Null is the same as not given.
     package static func closed(_ members: [Member]) -> Schema {
-        let members = members.map {
-            $0.isRequired ? $0 : Member(name: $0.name, schema: $0.schema.orNull, isRequired: false)
+        var members = members
+        for index in members.indices where !members[index].isRequired {
+            members[index].schema = members[index].schema.orNull
         }
         return Schema(.object(members, others: nil, isClosed: true))
     }
@@ -147,6 +162,26 @@ package struct Schema: Sendable {
         guard let note else { return self }
         return changed { $0.note = note }
     }
+
+    /// The same with a rule that returns the error of a value of the right kind, or nil. The rule runs before the bounds, and replaces a
+    /// text's pattern.
+    package func validated(by rule: @escaping @Sendable (BodyValue) -> String?) -> Schema { changed { $0.rule = rule } }
+
+    /// The same object with a rule between its members. The rule also runs when members are invalid, so a required one may be missing.
+    package func relating(_ rule: @escaping @Sendable (BodyValue) -> [FieldError]) -> Schema {
+        changed { $0.relation = rule }
+    }
+
+    /// The same as an alternative of ``either(_:)`` that applies only to some values. Errors are those of the first one that applies.
+    package func when(_ applies: @escaping @Sendable (BodyValue) -> Bool) -> Schema {
+        changed { $0.condition = applies }
+    }
+
+    /// The same with one error, "expected `words`", in place of those of its bounds, its pattern or its elements.
+    package func expecting(_ words: String) -> Schema { changed { $0.expected = words } }
+
+    /// The same object with further members, which the OpenAPI document does not list.
+    package func alsoAccepting(_ members: [Member]) -> Schema { changed { $0.unlisted = members } }
 
     private func changed(_ change: (inout Schema) -> Void) -> Schema {
         var schema = self
@@ -223,7 +258,7 @@ extension Schema {
             element.write(to: &writer, &components)
             if let count {
                 writer.member("minItems", count.lowerBound)
-                writer.member("maxItems", count.upperBound)
+                if count.upperBound < .max { writer.member("maxItems", count.upperBound) }
             }
         case .object(let members, let others, let isClosed):
             writeType("object", to: &writer)

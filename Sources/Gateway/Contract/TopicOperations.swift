@@ -1,4 +1,5 @@
 import HTTPTypes
+import JSON
 import StormoClient
 import Wire
 
@@ -16,10 +17,10 @@ extension Schema {
             "Replicas that must have a record before it is acknowledged; 0 for a majority."),
         .optional("retention_ms", .count, "Older records are deleted; 0 for no limit."),
         .optional("retention_bytes", .count, "The oldest records are deleted beyond this size; 0 for no limit."),
-        .optional("cleanup", .words(["delete", "compact"]), "`compact` keeps the last record of each key."),
+        .optional("cleanup", .words(TopicRoutes.CleanupWord.self), "`compact` keeps the last record of each key."),
     ]
 
-    fileprivate static let topicSettings = closed(settings)
+    static let topicSettings = closed(settings)
 
     fileprivate static let topic = object([
         .required("name", .text), .required("id", .text), .required("configuration", .object(settings)),
@@ -147,6 +148,7 @@ extension Operation {
 // Calls of GroupRoutes.
 extension Operation {
     private static let groupName = Parameter.path("group", .text(1...WireLimits.nameBytesMax))
+        .checked { try GroupRoutes.name($0) }
     private static let unknownGroup = Answer.problem(.notFound, "group_not_found", "the group does not exist")
 
     static func listGroups(_ limits: GatewayLimits) -> Operation {
@@ -187,18 +189,16 @@ extension Operation {
     static let seekGroup = Operation(
         "seekGroup", .topics, "Sets a consumer group's position, and creates the group if necessary.",
         parameters: [groupName],
-        body: .either(
-            [
-                Schema.Member.required("to", .words(["earliest", "latest"])), .required("offset", .count),
-                .required("time", .time),
-            ].map {
-                .closed([
-                    .required("topic", .text(1...WireLimits.nameBytesMax)),
-                    .optional("partition", partition, "Default: all partitions."),
-                    $0,
-                ])
-            }
-        ).example(#"{"topic":"orders","to":"earliest"}"#),
+        body: .closed([
+            .required("topic", .text(1...WireLimits.nameBytesMax)),
+            .optional("partition", partition, "Default: all partitions."),
+            .optional("to", .words(TopicEnd.self), "Send exactly one of `to`, `offset` and `time`."),
+            .optional("offset", .count), .optional("time", .time),
+        ]).relating {
+            ["to", "offset", "time"].count(where: $0.has) == 1
+                ? []
+                : [FieldError(field: "to", detail: "expected exactly one of to (earliest or latest), offset and time")]
+        }.example(#"{"topic":"orders","to":"earliest"}"#),
         answers: [
             .json(.object([.required("topic", .text), .required("positions", .list(.position))])),
             .problem(.notFound, "topic_not_found", "the topic does not exist"),

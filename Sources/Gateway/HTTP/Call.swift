@@ -42,6 +42,8 @@ package struct Call: Sendable {
     package internal(set) var body: [UInt8] = []
     /// The body as it was parsed, null for other routes.
     package internal(set) var json = JSONValue.null
+    /// The body, if it was validated before the handler was called.
+    var acceptedBody: BodyValue?
     /// Who asks.
     package var identity: Identity { admitted.identity }
     /// How the request is named, traced and logged.

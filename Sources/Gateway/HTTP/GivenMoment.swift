@@ -6,7 +6,7 @@ enum GivenMoment {
     /// What a moment looks like, for errors.
     static let expected = "RFC 3339 with an offset, or seconds since 1970"
     /// The seconds of the years 1970 to 9999.
-    private static let secondsRange = 0.0...253_402_300_799
+    static let secondsRange = 0.0...253_402_300_799
 
     /// Milliseconds since 1970; nil for what is no such moment.
     static func milliseconds(seconds: Double) -> UInt64? {

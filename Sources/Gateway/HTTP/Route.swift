@@ -44,7 +44,7 @@ package final class Route: Sendable {
     package let body: Body
     /// Whether the answer is a stream without end.
     package let isStream: Bool
-    /// What it does.
+    /// What it does, beginning with the validation of the body.
     let handler: @Sendable (Call) throws -> Reply
 
     /// Whether it changes something that only operators or administrators may; programs that use keys and locks change data.
@@ -83,6 +83,15 @@ package final class Route: Sendable {
         self.operation = operation
         self.body = operation?.fileBytesMax != nil ? .file : operation?.body == nil ? body : .json
         self.isStream = isStream || operation?.isStream == true
-        self.handler = handler
+        guard let operation, operation.body != nil, !operation.isCheckedByHandler else {
+            self.handler = handler
+            return
+        }
+        self.handler = { call in
+            for parameter in operation.parameters { try parameter.check?(call) }
+            var call = call
+            call.acceptedBody = try call.fields()
+            return try handler(call)
+        }
     }
 }

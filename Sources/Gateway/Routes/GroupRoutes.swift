@@ -57,28 +57,10 @@ struct GroupRoutes {
 
     // MARK: Changes
 
-    private enum Word: String, CaseIterable {
-        case earliest, latest
-
-        var query: OffsetQuery { self == .earliest ? .earliest : .latest }
-    }
-
     private func seek(_ call: Call) async throws -> Response {
-        let name = try Self.name(call)
-        var fields = try FieldReader(call)
-        fields.refuseOthers(than: ["topic", "partition", "to", "offset", "time"])
-        let topic = fields.text("topic", bytesMax: WireLimits.nameBytesMax)
-        let partition = fields.has("partition") ? fields.whole("partition", 0...WireLimits.partitionsMax - 1) : nil
-        let places = ["to", "offset", "time"].filter { fields.has($0) }
-        var query: OffsetQuery?
-        switch places {
-        case ["to"]: query = fields.word("to", Word.self)?.query
-        case ["offset"]: query = fields.whole("offset", 0...(1 << 53 - 1)).map { .offset(Offset($0)) }
-        case ["time"]: query = fields.time("time").map { .time($0) }
-        default: fields.add("to", "expected exactly one of to (earliest or latest), offset and time")
-        }
-        try fields.check()
-        guard let topic, let query else { preconditionFailure("fields without errors are all there") }
+        let (name, body) = (try Self.name(call), try call.fields())
+        let (topic, partition) = (body["topic"].text, body.given("partition")?.whole)
+        let query = body.given("offset").map { .offset(Offset($0.whole)) } ?? (body.given("to") ?? body["time"]).place
         let positions = try await services.client.seek(
             group: name, topic: topic, partition: partition.map { UInt32($0) }, to: query)
         return Response.object(capacity: 64 + positions.count * 40) {
@@ -100,7 +82,7 @@ struct GroupRoutes {
         }
     }
 
-    private static func name(_ call: Call) throws(Problem) -> String {
+    static func name(_ call: Call) throws(Problem) -> String {
         let name = call.parameter("group")
         guard name.utf8.count <= WireLimits.nameBytesMax else {
             throw .invalidParameter(

@@ -16,8 +16,10 @@ struct KeyBatchRoutes {
     var routes: [Route] {
         let readKeys = Resources.bodyNames(.read, .key) { Self.names(in: $0["keys"]) { $0 } }
         let writtenKeys = Resources.bodyNames(.write, .key) { Self.names(in: $0["writes"]) { $0["key"] } }
-        return Route.underKeyPrefixes(.post, "/batch/read", .client, .readKeys, readKeys, read)
-            + Route.underKeyPrefixes(.post, "/batch/write", .operator, .writeKeys, writtenKeys, write)
+        return Route.underKeyPrefixes(
+            .post, "/batch/read", .client, Operation.readKeys.checkedByHandler, readKeys, read)
+            + Route.underKeyPrefixes(
+                .post, "/batch/write", .operator, Operation.writeKeys.checkedByHandler, writtenKeys, write)
             + Route.underKeyPrefixes(
                 .delete, "", .operator, .deleteKeys, .queryPrefix(.write, .key, "prefix"), deletePrefix)
     }

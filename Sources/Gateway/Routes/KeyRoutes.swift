@@ -32,13 +32,13 @@ struct KeyRoutes {
                     .get, "\(prefix)/{key...}", .client, named(Operation.readKey.quick),
                     touches: .path(.read, .key, "key"), replying: read),
                 Route(
-                    .put, "\(prefix)/{key...}", .operator, named(Operation.writeKey.quick),
+                    .put, "\(prefix)/{key...}", .operator, named(Operation.writeKey.quick.checkedByHandler),
                     touches: .path(.write, .key, "key"), replying: write),
                 Route(
                     .delete, "\(prefix)/{key...}", .operator, named(Operation.deleteKey.quick),
                     touches: .path(.write, .key, "key"), delete),
                 Route(
-                    .post, "\(prefix)/cas", .operator, named(Operation.compareAndSetKey.quick),
+                    .post, "\(prefix)/cas", .operator, named(Operation.compareAndSetKey.quick.checkedByHandler),
                     touches: .body(.write, .key, "key"), compareAndSet),
             ]
         }
@@ -356,7 +356,7 @@ struct KeyRoutes {
 
 extension FieldReader {
     /// Under which of its two names a time to live is given, if it is. The source systems had one for keys, one for locks.
-    var timeToLiveName: String? { ["ttl", "ttl_sec"].first(where: has) }
+    private var timeToLiveName: String? { ["ttl", "ttl_sec"].first(where: has) }
 
     /// How long a key is to live, in ms: `ttl` or `ttl_sec` in seconds, else until `expires_at`, as a read gives it; nil for
     /// ever.

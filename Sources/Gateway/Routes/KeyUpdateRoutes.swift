@@ -14,11 +14,9 @@ struct KeyUpdateRoutes {
     }
 
     private func increment(_ call: Call) async throws -> Response {
-        var fields = try FieldReader(call)
-        let amount = fields.has("by") ? fields.int64("by") : 1
-        let ttlMs = fields.has("ttl") ? fields.seconds("ttl", msRange: WireLimits.ttlMsRange) : nil
-        let key = try writableKey(&fields)
-        guard let amount else { preconditionFailure("fields without errors are all there") }
+        let body = try call.fields()
+        let (key, amount) = (try writableKey(body), Int64(body.given("by")?.whole ?? 1))
+        let ttlMs = body.given("ttl")?.durationMs
         // An application that reads this key expects a document, and refuses one integer like any other.
         try services.computedKeys.check(Array(String(amount).utf8), for: key)
         let counter: CounterValue
@@ -35,10 +33,8 @@ struct KeyUpdateRoutes {
     }
 
     private func touch(_ call: Call) async throws -> Response {
-        var fields = try FieldReader(call)
-        // Only an explicit null removes the expiry.
-        let ttlMs = fields.object["ttl"] == .null ? nil : fields.seconds("ttl", msRange: WireLimits.ttlMsRange)
-        let key = try writableKey(&fields)
+        let body = try call.fields()
+        let (key, ttlMs) = (try writableKey(body), body.given("ttl")?.durationMs)
         guard let touched = try await services.client.touch(key, ttlMs: ttlMs) else {
             throw Problem.notFound("key", "there is no key \(key)")
         }
@@ -48,11 +44,8 @@ struct KeyUpdateRoutes {
         }
     }
 
-    /// Reads the member `key`, last of all: it throws for every bad field so far.
-    private func writableKey(_ fields: inout FieldReader) throws(Problem) -> Key {
-        let name = fields.text("key", bytesMax: WireLimits.keyBytesMax)
-        try fields.check()
-        let key = try KeyName.key(name ?? "", field: "key")
+    private func writableKey(_ body: BodyValue) throws(Problem) -> Key {
+        let key = try KeyName.key(body["key"].text, field: "key")
         try services.computedKeys.refuseWrite(to: key)
         return key
     }
@@ -75,16 +68,5 @@ extension JSONWriter {
     mutating func version(_ version: Ballot?, expiryMs: UInt64?) {
         member("version", version?.description)
         if let expiryMs { member("expires_at", Timestamp.rfc3339(milliseconds: expiryMs)) }
-    }
-}
-
-extension FieldReader {
-    /// A number whose exact value is a signed 64-bit integer. Beyond 2^53 it must be written in plain digits.
-    fileprivate mutating func int64(_ name: String) -> Int64? {
-        member(name, "a signed 64-bit integer") { value in
-            guard case .number(let number) = value, let whole = Int64(number.text) ?? Int64(exactly: number.double)
-            else { return nil }
-            return value == .number(JSONNumber(checked: String(whole))) ? whole : nil
-        }
     }
 }

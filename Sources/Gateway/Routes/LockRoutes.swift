@@ -29,13 +29,9 @@ struct LockRoutes {
     // MARK: Holding
 
     private func acquire(_ call: Call) async throws -> Response {
-        var fields = try FieldReader(call)
-        let name = fields.text("name", bytesMax: StormoClient.lockNameBytesMax)
-        let owner = fields.text("owner", bytesMax: WireLimits.nameBytesMax)
-        let ttlMs = Self.leaseMs(&fields) ?? LeaseTerms.defaultMs
-        let waitMs = (fields.has("wait_ms") ? fields.whole("wait_ms", 0...Self.waitMsMax) : nil) ?? 0
-        try fields.check()
-        guard let name, let owner else { preconditionFailure("fields without errors are all there") }
+        let body = try call.fields()
+        let (name, owner) = (body["name"].text, body["owner"].text)
+        let (ttlMs, waitMs) = (Self.leaseMs(body) ?? LeaseTerms.defaultMs, body.given("wait_ms")?.whole ?? 0)
         if services.audit != nil, name == AuditTrail.lock {
             throw Problem.forbidden("\(name) is the lock under which gateways write the audit topic")
         }
@@ -63,15 +59,10 @@ struct LockRoutes {
     }
 
     private func renew(_ call: Call) async throws -> Response {
-        var fields = try FieldReader(call)
-        let name = fields.text("name", bytesMax: StormoClient.lockNameBytesMax)
-        let text = fields.text("token")
-        let givenMs = Self.leaseMs(&fields)
-        try fields.check()
-        guard let name, let text else { preconditionFailure("fields without errors are all there") }
-        let token = try Self.token(text)
+        let body = try call.fields()
+        let (name, token) = (body["name"].text, Self.token(body))
         let term = try await terms.term(of: name, token: token)
-        let ttlMs = givenMs ?? term?.ttlMs ?? LeaseTerms.defaultMs
+        let ttlMs = Self.leaseMs(body) ?? term?.ttlMs ?? LeaseTerms.defaultMs
         let answer = try await client.renew(name, token: token, ttlMs: ttlMs)
         guard answer.applied else { throw Self.lost(answer, name) }
         do { try await terms.record(ttlMs, of: name, token: token, replacing: term) } catch {
@@ -81,26 +72,20 @@ struct LockRoutes {
     }
 
     private func release(_ call: Call) async throws -> Response {
-        var fields = try FieldReader(call)
-        let name = fields.text("name", bytesMax: StormoClient.lockNameBytesMax)
-        let text = fields.text("token")
-        try fields.check()
-        guard let name, let text else { preconditionFailure("fields without errors are all there") }
-        let token = try Self.token(text)
+        let body = try call.fields()
+        let (name, token) = (body["name"].text, Self.token(body))
         let answer = try await client.release(name, token: token)
         guard answer.applied else { throw Self.lost(answer, name) }
         return Self.granted(token)
     }
 
-    /// The length of the lease in ms; nil if the request gives none, or an invalid one.
-    private static func leaseMs(_ fields: inout FieldReader) -> UInt64? {
-        fields.timeToLiveName.flatMap { fields.seconds($0, msRange: WireLimits.leaseMsRange) }
+    /// The length of the lease in ms; nil if the request gives none.
+    private static func leaseMs(_ body: BodyValue) -> UInt64? {
+        (body.given("ttl") ?? body.given("ttl_sec"))?.durationMs
     }
 
-    private static func token(_ text: String) throws(Problem) -> Ballot {
-        guard let token = Ballot(text) else {
-            throw .invalidBody([FieldError(field: "token", detail: "expected the token of /lock/acquire")])
-        }
+    private static func token(_ body: BodyValue) -> Ballot {
+        guard let token = Ballot(body["token"].text) else { preconditionFailure("the schema accepts only tokens") }
         return token
     }
 

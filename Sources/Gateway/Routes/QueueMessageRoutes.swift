@@ -28,11 +28,9 @@ struct QueueMessageRoutes {
 
     private func receive(_ call: Call) async throws -> Response {
         let (queue, client) = (try QueueRoutes.name(call), services.client)
-        var fields = try FieldReader(call)
-        let count = (fields.has("max") ? fields.whole("max", 1...QueueLimits.batchMax) : nil) ?? 1
-        let waitMs = (fields.has("wait_ms") ? fields.whole("wait_ms", 0...Self.waitMsMax) : nil) ?? 0
-        let ackWaitMs = fields.optionalSeconds("ack_wait_sec", msRange: QueueLimits.ackWaitMs)
-        try fields.check()
+        let body = try call.fields()
+        let (count, waitMs) = (body.given("max")?.whole ?? 1, body.given("wait_ms")?.whole ?? 0)
+        let ackWaitMs = body.given("ack_wait_sec")?.durationMs
         guard waitMs > 0 else {
             return Self.response(try await client.receive(from: queue, max: count, ackWaitMs: ackWaitMs))
         }
@@ -67,62 +65,42 @@ struct QueueMessageRoutes {
     // MARK: Settling
 
     private func ack(_ call: Call) async throws -> Response {
-        let (queue, receipts) = try Self.receipts(call, FieldReader(call))
+        let (queue, receipts, _) = try Self.settlement(call)
         return Self.response(stale: try await services.client.ack(receipts, in: queue))
     }
 
     private func nack(_ call: Call) async throws -> Response {
-        var fields = try FieldReader(call)
-        let delayMs = fields.optionalSeconds("delay_sec", msRange: QueueLimits.delayMs)
-        let reason = fields.has("reason") ? Self.reason(&fields) : nil
-        let (queue, receipts) = try Self.receipts(call, fields)
+        let (queue, receipts, body) = try Self.settlement(call)
+        let (delayMs, reason) = (body.given("delay_sec")?.durationMs, body.given("reason")?.text)
         return Self.response(
             stale: try await services.client.nack(receipts, in: queue, delayMs: delayMs, reason: reason))
     }
 
     private func extend(_ call: Call) async throws -> Response {
-        var fields = try FieldReader(call)
-        let ackWaitMs = fields.optionalSeconds("ack_wait_sec", msRange: QueueLimits.ackWaitMs)
-        let (queue, receipts) = try Self.receipts(call, fields)
+        let (queue, receipts, body) = try Self.settlement(call)
+        let ackWaitMs = body.given("ack_wait_sec")?.durationMs
         return Self.response(stale: try await services.client.extend(receipts, in: queue, ackWaitMs: ackWaitMs))
     }
 
     private func release(_ call: Call) async throws -> Response {
-        let (queue, receipts) = try Self.receipts(call, FieldReader(call))
+        let (queue, receipts, _) = try Self.settlement(call)
         return Self.response(stale: try await services.client.release(receipts, in: queue))
     }
 
     private func reject(_ call: Call) async throws -> Response {
-        var fields = try FieldReader(call)
-        let reason = Self.reason(&fields) ?? ""
-        let (queue, receipts) = try Self.receipts(call, fields)
-        return Self.response(stale: try await services.client.reject(receipts, in: queue, reason: reason))
+        let (queue, receipts, body) = try Self.settlement(call)
+        return Self.response(stale: try await services.client.reject(receipts, in: queue, reason: body["reason"].text))
     }
 
-    private static func reason(_ fields: inout FieldReader) -> String? {
-        let reason = fields.string("reason")
-        if let count = reason?.utf8.count, count > reasonBytesMax {
-            fields.add("reason", "expected at most \(reasonBytesMax) bytes, found \(count)")
-        }
-        return reason
-    }
-
-    /// Reads the receipts last, and throws for all errors of the body.
-    private static func receipts(
-        _ call: Call, _ fields: consuming FieldReader
-    ) throws(Problem) -> (queue: String, receipts: [QueueReceipt]) {
-        let queue = try QueueRoutes.name(call)
-        let texts = fields.texts("receipts", most: QueueLimits.batchMax) ?? []
-        try fields.check()
-        var receipts: [QueueReceipt] = []
-        receipts.reserveCapacity(texts.count)
-        for text in texts {
-            guard let receipt = QueueReceipt(text) else {
-                throw QueueError.invalidReceipt(queue: queue, index: receipts.count).problem
+    private static func settlement(_ call: Call) throws -> (queue: String, receipts: [QueueReceipt], body: BodyValue) {
+        let (queue, body) = (try QueueRoutes.name(call), try call.fields())
+        let receipts = try body["receipts"].elements.enumerated().map { index, element in
+            guard let receipt = QueueReceipt(element.text) else {
+                throw QueueError.invalidReceipt(queue: queue, index: index).problem
             }
-            receipts.append(receipt)
+            return receipt
         }
-        return (queue, receipts)
+        return (queue, receipts, body)
     }
 
     private static func response(stale: [QueueReceipt]) -> Response {

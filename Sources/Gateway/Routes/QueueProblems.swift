@@ -34,14 +34,3 @@ extension QueueError.Argument {
         }
     }
 }
-
-extension FieldReader {
-    /// Reads a duration in seconds as milliseconds. Returns nil if the member is absent, or invalid, which is noted.
-    mutating func optionalSeconds(_ name: String, msRange: ClosedRange<UInt64>) -> UInt64? {
-        guard has(name), let seconds = number(name) else { return nil }
-        let (least, most) = (Double(msRange.lowerBound) / 1_000, msRange.upperBound / 1_000)
-        if (least...Double(most)).contains(seconds) { return UInt64((seconds * 1_000).rounded()) }
-        add(name, "expected \(least) to \(most) seconds, found \(seconds)")
-        return nil
-    }
-}

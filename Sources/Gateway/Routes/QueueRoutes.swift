@@ -40,10 +40,9 @@ struct QueueRoutes {
 
     private func put(_ call: Call) async throws -> Response {
         let name = try Self.name(call)
-        var fields = try FieldReader(call)
-        let configuration = Self.configuration(&fields)
-        let start = Self.start(&fields)
-        try fields.check()
+        let body = try call.fields()
+        let configuration = Self.configuration(body)
+        let start = body.given("from")?.place ?? .earliest
         // A queue reads its topic and writes its dead letters on behalf of its creator.
         let deadLetters = configuration.deadLetterTopic ?? QueueConfiguration.defaultDeadLetterTopic(of: name)
         try call.identity.require(.read, .topic, configuration.topic)
@@ -76,54 +75,18 @@ struct QueueRoutes {
             errors: [FieldError(field: "name", detail: detail)])
     }
 
-    private static func expectedName(bytesMax: Int, found: String) -> String {
+    static func expectedName(bytesMax: Int, found: String) -> String {
         "expected 1 to \(bytesMax) letters, digits, '_', '-' or '.' (not dots alone), found \"\(found.prefix(64))\""
     }
 
-    /// The result is meaningful only if `fields` has no errors afterwards.
-    private static func configuration(_ fields: inout FieldReader) -> QueueConfiguration {
-        var settings = QueueConfiguration(topic: topic("topic", &fields) ?? "")
-        if fields.has("dead_letter_topic") { settings.deadLetterTopic = topic("dead_letter_topic", &fields) }
-        if let ms = fields.optionalSeconds("ack_wait_sec", msRange: QueueLimits.ackWaitMs) { settings.ackWaitMs = ms }
-        if fields.has("max_attempts") { settings.attemptsMax = fields.whole("max_attempts", QueueLimits.attempts) ?? 0 }
-        if fields.has("backoff_sec") { settings.backoffMs = backoff(&fields) }
-        if fields.has("ordered") {
-            let flag: Bool? = fields.member("ordered", "true or false") {
-                if case .bool(let flag) = $0 { flag } else { nil }
-            }
-            settings.isOrdered = flag == true
-        }
+    private static func configuration(_ body: BodyValue) -> QueueConfiguration {
+        var settings = QueueConfiguration(topic: body["topic"].text)
+        if let topic = body.given("dead_letter_topic") { settings.deadLetterTopic = topic.text }
+        if let wait = body.given("ack_wait_sec") { settings.ackWaitMs = wait.durationMs }
+        if let attempts = body.given("max_attempts") { settings.attemptsMax = attempts.whole }
+        if let steps = body.given("backoff_sec") { settings.backoffMs = steps.elements.map(\.durationMs) }
+        if let ordered = body.given("ordered") { settings.isOrdered = ordered.flag }
         return settings
-    }
-
-    private static func topic(_ member: String, _ fields: inout FieldReader) -> String? {
-        guard let name = fields.string(member) else { return nil }
-        if !TopicInfo.isName(name) { fields.add(member, expectedName(bytesMax: WireLimits.nameBytesMax, found: name)) }
-        return name
-    }
-
-    private static func backoff(_ fields: inout FieldReader) -> [UInt64] {
-        let secondsMax = QueueLimits.delayMs.upperBound / 1_000
-        let steps = fields.elements("backoff_sec") ?? []
-        let delaysMs = steps.compactMap { step -> UInt64? in
-            guard case .number(let number) = step, (0...Double(secondsMax)).contains(number.double) else { return nil }
-            return UInt64((number.double * 1_000).rounded())
-        }
-        if delaysMs.count < steps.count || steps.count > QueueLimits.backoffStepsMax {
-            fields.add("backoff_sec", "expected at most \(QueueLimits.backoffStepsMax) numbers from 0 to \(secondsMax)")
-        }
-        return delaysMs
-    }
-
-    private static func start(_ fields: inout FieldReader) -> OffsetQuery {
-        switch fields.object["from"] {
-        case nil, .null, .string("earliest"): return .earliest
-        case .string("latest"): return .latest
-        case .string(let text) where text.first?.isNumber != true:
-            fields.add("from", "expected earliest, latest or a time, found \"\(text.prefix(64))\"")
-            return .earliest
-        default: return .time(fields.time("from") ?? 0)
-        }
     }
 }
 

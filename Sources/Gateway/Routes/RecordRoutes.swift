@@ -11,7 +11,8 @@ struct RecordRoutes {
     var routes: [Route] {
         [
             Route(
-                .post, "/topics/{topic}/records", .client, Operation.publishRecords.quick.carryingValues(1),
+                .post, "/topics/{topic}/records", .client,
+                Operation.publishRecords.quick.checkedByHandler.carryingValues(1),
                 touches: .path(.write, .topic, "topic"), publish),
             Route(
                 .get, "/topics/{topic}/records", .client, .readRecords(limits), touches: .path(.read, .topic, "topic"),

@@ -52,49 +52,33 @@ struct RingRoutes {
     // MARK: Changes
 
     private func addNode(_ call: Call) async throws -> Response {
-        var fields = try FieldReader(call)
-        let node = fields.node("node")
-        let dryRun = fields.dryRun()
-        try fields.check()
-        guard let node else { preconditionFailure("fields without errors are all there") }
-        return try await change(.add(node), dryRun: dryRun)
+        try await change(call) { .add(Self.node($0["node"].text)) }
     }
 
     private func removeNode(_ call: Call) async throws -> Response {
-        var fields = try FieldReader(call)
-        let node = fields.node("node")
-        let dryRun = fields.dryRun()
-        try fields.check()
-        guard let node else { preconditionFailure("fields without errors are all there") }
-        return try await change(.remove(node), dryRun: dryRun)
+        try await change(call) { .remove(Self.node($0["node"].text)) }
     }
 
     private func replaceNode(_ call: Call) async throws -> Response {
-        var fields = try FieldReader(call)
-        let node = fields.node("node")
-        let replacement = fields.node("with")
-        let dryRun = fields.dryRun()
-        try fields.check()
-        guard let node, let replacement else { preconditionFailure("fields without errors are all there") }
-        return try await change(.replace(node, with: replacement), dryRun: dryRun)
+        try await change(call) { .replace(Self.node($0["node"].text), with: Self.node($0["with"].text)) }
     }
 
     private func reconfigure(_ call: Call) async throws -> Response {
-        var fields = try FieldReader(call)
-        let factor = fields.whole("replication_factor", 1...WireLimits.ringMembersMax)
-        let dryRun = fields.dryRun()
-        try fields.check()
-        guard let factor else { preconditionFailure("fields without errors are all there") }
-        return try await change(.replicationFactor(factor), dryRun: dryRun)
+        try await change(call) { .replicationFactor($0["replication_factor"].whole) }
     }
 
-    private func abort(_ call: Call) async throws -> Response {
-        try FieldReader(call).check()
-        return try await change(.abort, dryRun: false)
+    private func abort(_ call: Call) async throws -> Response { try await change(call) { _ in .abort } }
+
+    /// A node by its address, name or id; a leading `http://` is skipped, as the previous coordinator's clients send it.
+    static func node(_ text: String) -> String {
+        let bare = text.hasPrefix("http://") ? String(text.dropFirst(7)) : text
+        return bare.hasSuffix("/") ? String(bare.dropLast()) : bare
     }
 
     /// 202 with the epoch in which the change runs; a dry run changes nothing and is answered with 200.
-    private func change(_ change: RingChange, dryRun: Bool) async throws -> Response {
+    private func change(_ call: Call, _ read: (BodyValue) -> RingChange) async throws -> Response {
+        let body = try call.fields()
+        let (change, dryRun) = (read(body), body.given("dry_run")?.flag ?? false)
         let plan = try await services.client.changeRing(change, dryRun: dryRun)
         return Response.object(status: dryRun ? .ok : .accepted, capacity: 1_024) {
             $0.member("epoch", plan.epoch.rawValue)
@@ -147,28 +131,6 @@ struct RingRoutes {
             throw .notFound("node", "the ring has no node \(name)")
         }
         return member
-    }
-}
-
-extension FieldReader {
-    /// A node by its address, name or id; a leading `http://` is skipped, as the previous coordinator's clients send it.
-    fileprivate mutating func node(_ name: String) -> String? {
-        guard let text = text(name) else { return nil }
-        let bare = text.hasPrefix("http://") ? String(text.dropFirst(7)) : text
-        let trimmed = bare.hasSuffix("/") ? String(bare.dropLast()) : bare
-        if trimmed.isEmpty { add(name, "expected host:port, found \"\(text)\"") }
-        return trimmed.isEmpty ? nil : trimmed
-    }
-
-    /// `dry_run`, false when it is not there.
-    fileprivate mutating func dryRun() -> Bool {
-        switch object["dry_run"] {
-        case nil, .null: return false
-        case .bool(let value): return value
-        case .some(let other):
-            add("dry_run", "expected true or false, found \(other.kind)")
-            return false
-        }
     }
 }
 

@@ -17,11 +17,8 @@ struct SessionRoutes {
     }
 
     private func signIn(_ call: Call) async throws -> Response {
-        var fields = try FieldReader(call)
-        let name = fields.text("username")
-        let password = fields.text("password", bytesMax: PasswordHash.passwordBytesMax)
-        try fields.check()
-        guard let name, let password else { preconditionFailure("fields without errors are all there") }
+        let body = try call.fields()
+        let (name, password) = (body["username"].text, body["password"].text)
         guard try await !services.accounts.isEmpty() else {
             throw Problem(
                 .unauthorized, "no_users", "Nobody can sign in here",

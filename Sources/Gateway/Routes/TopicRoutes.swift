@@ -12,7 +12,7 @@ struct TopicRoutes {
             Route(
                 .get, "/topics", .client, .listTopics(services.configuration.limits), touches: .filtered(.topic), list),
             Route(.get, "/topics/{topic}", .client, .readTopic, touches: .path(.read, .topic, "topic"), describe),
-            Route(.put, "/topics/{topic}", .admin, .putTopic, touches: .closed, put),
+            Route(.put, "/topics/{topic}", .admin, Operation.putTopic.checkedByHandler, touches: .closed, put),
             Route(.delete, "/topics/{topic}", .admin, .deleteTopic, touches: .closed, delete),
         ]
     }
@@ -43,7 +43,7 @@ struct TopicRoutes {
 
     // MARK: Changes
 
-    private enum CleanupWord: String, CaseIterable {
+    enum CleanupWord: String, CaseIterable {
         case delete, compact
 
         var wire: Cleanup { self == .delete ? .delete : .compact }
@@ -51,39 +51,30 @@ struct TopicRoutes {
 
     private func put(_ call: Call) async throws -> Response {
         let name = try Self.name(call)
-        var fields = try FieldReader(call)
+        var review = call.reviewBody()
         // What a read gives has it among what cannot be set.
-        if case .object(let configuration)? = fields.object["configuration"] {
-            fields = FieldReader(configuration, path: "configuration.")
-            fields.refuseOthers(than: Operation.putTopic.body?.closedNames ?? [])
+        if let configuration = call.json["configuration"], case .object = configuration {
+            review = BodyReview(configuration, against: .topicSettings, path: "configuration")
         }
-        let partitions = fields.has("partitions") ? fields.whole("partitions", 1...WireLimits.partitionsMax) : nil
-        let factor =
-            fields.has("replication_factor") ? fields.whole("replication_factor", 1...WireLimits.ringMembersMax) : nil
-        let minInSync =
-            fields.has("min_in_sync") ? fields.whole("min_in_sync", 0...WireLimits.ringMembersMax) : nil
-        if let factor, let minInSync { Self.check(minInSync, of: factor, &fields) }
-        let retentionMs = fields.has("retention_ms") ? fields.whole("retention_ms", 0...Self.wholeMax) : nil
-        let retentionBytes = fields.has("retention_bytes") ? fields.whole("retention_bytes", 0...Self.wholeMax) : nil
-        let cleanup = fields.has("cleanup") ? fields.word("cleanup", CleanupWord.self) : nil
-        try fields.check()
+        if let factor = review.valid.given("replication_factor"), let minInSync = review.valid.given("min_in_sync") {
+            Self.check(minInSync.whole, of: factor.whole, &review)
+        }
+        let body = try review.accept()
         let present = try await services.client.topic(name)
-        if let present, let partitions, partitions < Int(present.configuration.partitions) {
-            fields.add(
-                "partitions",
-                "the topic has \(present.configuration.partitions); they can become more, not \(partitions)")
-            try fields.check()
-        }
         // What the request does not say stays as it is, or is the default of a new topic.
         var wanted = present?.configuration ?? TopicConfiguration()
-        if let partitions { wanted.partitions = UInt32(partitions) }
-        if let factor { wanted.replicationFactor = UInt16(factor) }
-        if let minInSync { wanted.minInSync = UInt16(minInSync) }
-        if let retentionMs { wanted.retentionMs = UInt64(retentionMs) }
-        if let retentionBytes { wanted.retentionBytes = UInt64(retentionBytes) }
-        if let cleanup { wanted.cleanup = cleanup.wire }
-        Self.check(Int(wanted.minInSync), of: Int(wanted.replicationFactor), &fields)
-        try fields.check()
+        if let partitions = body.given("partitions") { wanted.partitions = UInt32(partitions.whole) }
+        if let factor = body.given("replication_factor") { wanted.replicationFactor = UInt16(factor.whole) }
+        if let minInSync = body.given("min_in_sync") { wanted.minInSync = UInt16(minInSync.whole) }
+        if let ms = body.given("retention_ms") { wanted.retentionMs = UInt64(ms.whole) }
+        if let bytes = body.given("retention_bytes") { wanted.retentionBytes = UInt64(bytes.whole) }
+        if let cleanup = body.given("cleanup") { wanted.cleanup = cleanup.word(CleanupWord.self).wire }
+        if let count = present?.configuration.partitions, wanted.partitions < count {
+            review.add("partitions", "the topic has \(count); they can become more, not \(wanted.partitions)")
+        } else {
+            Self.check(Int(wanted.minInSync), of: Int(wanted.replicationFactor), &review)
+        }
+        try review.accept()
         if !Self.suitsAuditTopic(wanted, replacing: present?.configuration) {
             try services.context.refuseWrite(toTopic: name)
         }
@@ -107,13 +98,10 @@ struct TopicRoutes {
     }
 
     /// A partition cannot have more replicas in sync than it has.
-    private static func check(_ minInSync: Int, of factor: Int, _ fields: inout FieldReader) {
+    private static func check(_ minInSync: Int, of factor: Int, _ review: inout BodyReview) {
         guard minInSync > factor else { return }
-        fields.add("min_in_sync", "expected at most replication_factor, \(factor), found \(minInSync)")
+        review.add("min_in_sync", "expected at most replication_factor, \(factor), found \(minInSync)")
     }
-
-    /// The largest whole number that every reader of JSON keeps.
-    private static let wholeMax = 1 << 53 - 1
 
     private func delete(_ call: Call) async throws -> Response {
         let name = try Self.name(call)

@@ -34,7 +34,9 @@ import Wire
         #expect(
             try read(TariffDocument.self, String(decoding: tariff.encoded(forStorage: true), as: UTF8.self)) == tariff)
         #expect(try read(TariffDocument.self, #"{"version":1}"#).tariff == nil)
-        #expect(refusal(TariffDocument.self, #"{"version":2}"#) == "version: expected 1, found 2: upgrade this process")
+        #expect(
+            refusal(TariffDocument.self, #"{"version":2}"#)
+                == "version: expected 1, found a later one: upgrade this process")
     }
 
     @Test(arguments: [
@@ -79,7 +81,8 @@ import Wire
     @Test func `a tariff names all its invalid members`() {
         #expect(
             refusal(TariffDocument.self, #"{"currency":"€","demand_price":-1}"#)
-                == #"currency: expected three capital letters, as in EUR, found "€"; price: is missing; expected a number; "#
-                + "demand_price: expected a price from 0 to 1000000000, found -1.0")
+                == #"currency: expected three capital letters, as in EUR, found "€"; "#
+                + "price: is missing; expected a number from -1000000000 to 1000000000; "
+                + "demand_price: expected a number from 0 to 1000000000, found -1")
     }
 }

@@ -116,7 +116,7 @@ import Wire
                 == ["default.kw", "default.amp", "default.volt_max", "default.dkwh"])
         #expect(
             bad(#"{\#(standard),"per_floor":{"1":{"kw":-1},"x":{},"02":{},"3":{"kilowatt":1},"4":7}}"#)
-                == ["per_floor.02", "per_floor.3.kilowatt", "per_floor.4", "per_floor.x", "per_floor.1.kw"])
+                == ["per_floor.1.kw", "per_floor.3.kilowatt", "per_floor.4", "per_floor.x", "per_floor.02"])
         #expect(bad(#"{\#(standard),"per_floor":[]}"#) == ["per_floor"])
         #expect(bad("[1]") == ["body"])
         #expect(bad("{") == ["malformed"])
@@ -179,7 +179,7 @@ import Wire
                 Issue.record("\(error)")
                 return
             }
-            #expect(problems.map(\.field) == ["type", "value", "severity", "timestamp"])
+            #expect(problems.map(\.field) == ["piano", "type", "value", "timestamp", "severity"])
         }
     }
 

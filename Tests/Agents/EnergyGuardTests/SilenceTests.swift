@@ -16,9 +16,14 @@ import Wire
             piano: piano, type: type, value: 11, threshold: 10, severity: .info, timestampMs: now + second * 1_000)
     }
 
+    private func parse(_ text: String) throws(EnergyInputError) -> Silence {
+        let schema = SilenceDocument.request(EnergySettings()) { [now] in now }
+        return Silence(try schema.read(JSONValue(input: Array(text.utf8))))
+    }
+
     private func badFields(_ text: String) -> [String] {
         do throws(EnergyInputError) {
-            _ = try SilenceDocument.parse(JSONValue(input: Array(text.utf8)), nowMs: now)
+            _ = try parse(text)
             return []
         } catch {
             guard case .invalid(let problems) = error else { return ["malformed"] }
@@ -46,15 +51,15 @@ import Wire
 
     @Test func aSilenceIsReadWithTheContractsNames() throws {
         let text = #"{"piano":2,"type":"pattern_outlier_kw","until":"\#(until)","comment":"Maintenance"}"#
-        let whole = try SilenceDocument.parse(JSONValue(input: Array(text.utf8)), nowMs: now)
+        let whole = try parse(text)
         #expect(
             whole
                 == Silence(piano: 2, type: "pattern_outlier_kw", untilMs: now + 3_600_000, comment: "Maintenance"))
         let english = text.replacing("piano", with: "floor")
-        #expect(try SilenceDocument.parse(JSONValue(input: Array(english.utf8)), nowMs: now) == whole)
+        #expect(try parse(english) == whole)
         let least = #"{"piano":null,"until":"\#(until)","comment":"All"}"#
         #expect(
-            try SilenceDocument.parse(JSONValue(input: Array(least.utf8)), nowMs: now)
+            try parse(least)
                 == Silence(untilMs: now + 3_600_000, comment: "All"))
     }
 

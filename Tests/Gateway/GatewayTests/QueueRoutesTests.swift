@@ -100,14 +100,14 @@ import Wire
             (
                 "PUT /queues/a",
                 #"{"topic":"a b","ack_wait_sec":0,"max_attempts":0,"backoff_sec":[-1],"ordered":1,"from":"now"}"#,
-                ["topic", "ack_wait_sec", "max_attempts", "backoff_sec", "ordered", "from"]
+                ["topic", "from", "ack_wait_sec", "max_attempts", "backoff_sec", "ordered"]
             ),
             (
                 "POST /queues/q/receive", #"{"max":1001,"wait_ms":60001,"ack_wait_sec":1e300}"#,
                 ["max", "wait_ms", "ack_wait_sec"]
             ),
             ("POST /queues/q/ack", "{\"receipts\":[\(tooMany)]}", ["receipts"]),
-            ("POST /queues/q/nack", #"{"receipts":[7],"delay_sec":-1}"#, ["delay_sec", "receipts[0]"]),
+            ("POST /queues/q/nack", #"{"receipts":[7],"delay_sec":-1}"#, ["receipts[0]", "delay_sec"]),
             ("POST /queues/q/reject", #"{"receipts":[]}"#, ["reason"]),
         ]
         try await RealGateway.with { gateway in

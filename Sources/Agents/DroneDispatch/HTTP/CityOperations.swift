@@ -1,6 +1,7 @@
 import DroneDispatchRules
 import Gateway
 import HTTPTypes
+import JSON
 
 // Operations of CityRoutes.
 extension Operation {
@@ -50,19 +51,44 @@ extension Operation {
     static let readClosure = Operation(
         "readClosure", .fleet, "Reads a closure.", answers: [.json(.noFlyArea), noClosure])
 
+    /// GeoJSON may add an altitude, which is not read and may be anything.
+    private static let corner = Schema.list(.either([.number, .any])).validated {
+        if case .array(let parts) = $0.json, (2...3).contains(parts.count), case .number = parts[0],
+            case .number = parts[1]
+        {
+            return nil
+        }
+        return "expected [longitude, latitude]"
+    }
+
+    @Sendable private static func shapeErrors(_ body: BodyValue) -> [FieldError] {
+        let missing = ["center", "radius"].filter { !body.has($0) }
+        guard body.has("polygon") == (missing.count == 2) else {
+            return [FieldError(field: "polygon", detail: "expected either polygon, or center and radius")]
+        }
+        return body.has("polygon") ? [] : missing.map { FieldError(field: $0, detail: "is missing; a circle needs it") }
+    }
+
+    @Sendable private static func endErrors(_ body: BodyValue) -> [FieldError] {
+        body.has("end") != body.has("duration_ms")
+            ? [] : [FieldError(field: "end", detail: "expected either end or duration_ms")]
+    }
+
     static let closeArea = Operation(
         "closeArea", .fleet, "Closes a circle or a polygon for a time.",
         details: "Flights are rerouted, and orders that the area blocks wait. It must leave a charge point open.",
         body: .closed(
             [
                 .required("name", .text(1...ClosureLimits.nameBytesMax)), .optional("center", .position),
-                .optional("radius", .number(above: 0, upTo: ClosureLimits.radiusMaxM), "Metres around `center`."),
                 .optional(
-                    "polygon", .list(.list(.number), 3...ClosureLimits.cornersMax),
-                    "Instead of a circle: `[longitude, latitude]` corners."),
+                    "radius", .number, "Metres around `center`: above 0, up to \(Int(ClosureLimits.radiusMaxM))."),
+                .optional(
+                    "polygon", .list(corner),
+                    "Instead of a circle: 3 to \(ClosureLimits.cornersMax) `[longitude, latitude]` corners."),
                 .optional("start", .time, "Default: now."),
             ] + closureEnd
-        ).example(#"{"name":"Fire","center":{"lat":41.89,"lon":12.49},"radius":300,"duration_ms":3600000}"#),
+        ).relating { shapeErrors($0) + endErrors($0) }.example(
+            #"{"name":"Fire","center":{"lat":41.89,"lon":12.49},"radius":300,"duration_ms":3600000}"#),
         answers: [
             .json(.noFlyArea, "the area is closed", status: .created, headers: ["Location"]), damaged,
             .problem(
@@ -71,7 +97,7 @@ extension Operation {
 
     static let changeClosure = Operation(
         "changeClosure", .fleet, "Changes the end of a closure.",
-        body: .closed(closureEnd).example(#"{"duration_ms":1800000}"#),
+        body: .closed(closureEnd).relating(endErrors).example(#"{"duration_ms":1800000}"#),
         answers: [.json(.noFlyArea), noClosure, damaged])
 
     static let reopenArea = Operation(

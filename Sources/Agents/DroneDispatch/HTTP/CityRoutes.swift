@@ -59,63 +59,30 @@ struct CityRoutes {
     }
 
     private func close(_ call: Call) async throws -> Response {
-        var fields = try FieldReader(call)
-        let (name, shape, end) = (fields.text("name"), fields.shape(), fields.closureEnd())
-        let startMs = fields.has("start") ? fields.time("start").map { Int64(clamping: $0) } : nil
-        try fields.check()
-        guard let name, let shape, let end else { preconditionFailure("fields without errors are all there") }
-        let closure = try await fleet.close(shape, name: name, startMs: startMs, end: end)
+        let body = try call.fields()
+        let corners = body.given("polygon")?.elements.map(\.elements).map {
+            GeoPoint(latitude: $0[1].number, longitude: $0[0].number)
+        }
+        let shape: AreaShape =
+            corners.map { .polygon(GeoPolygon($0), holes: []) }
+            ?? .circle(center: body["center"].position, radiusM: body["radius"].number)
+        let closure = try await fleet.close(
+            shape, name: body["name"].text, startMs: body.given("start")?.timeMs, end: Self.end(body))
         return .json(
             StoredJSON.encode(closure), status: .created, headers: [.location: "/fleet/closures/\(closure.id)"])
     }
 
     private func changeEnd(_ call: Call) async throws -> Response {
-        var fields = try FieldReader(call)
-        let end = fields.closureEnd()
-        try fields.check()
-        guard let end else { preconditionFailure("fields without errors are all there") }
+        let end = Self.end(try call.fields())
         return .json(StoredJSON.encode(try await fleet.changeEnd(ofClosure: call.parameter("id"), to: end)))
+    }
+
+    private static func end(_ body: BodyValue) -> ClosureEnd {
+        body.given("end").map { .at($0.timeMs) } ?? .after(Int64(body["duration_ms"].whole))
     }
 
     private func reopen(_ call: Call) async throws -> Response {
         try await fleet.reopen(call.parameter("id"))
         return Response(status: .noContent)
-    }
-}
-
-extension FieldReader {
-    /// A circle from `center` and `radius`, or a `polygon`.
-    fileprivate mutating func shape() -> AreaShape? {
-        guard has("polygon") != (has("center") || has("radius")) else {
-            add("polygon", "expected either polygon, or center and radius")
-            return nil
-        }
-        guard has("polygon") else {
-            let (center, radius) = (position("center"), number("radius"))
-            guard let center, let radius else { return nil }
-            return .circle(center: center, radiusM: radius)
-        }
-        guard let pairs = elements("polygon") else { return nil }
-        var corners: [GeoPoint] = []
-        for (index, pair) in pairs.enumerated() {
-            // GeoJSON may add an altitude.
-            guard case .array(let numbers) = pair, (2...3).contains(numbers.count),
-                case .number(let longitude) = numbers[0], case .number(let latitude) = numbers[1]
-            else {
-                add("polygon[\(index)]", "expected [longitude, latitude]")
-                return nil
-            }
-            corners.append(GeoPoint(latitude: latitude.double, longitude: longitude.double))
-        }
-        return .polygon(GeoPolygon(corners), holes: [])
-    }
-
-    fileprivate mutating func closureEnd() -> ClosureEnd? {
-        guard has("end") != has("duration_ms") else {
-            add("end", "expected either end or duration_ms")
-            return nil
-        }
-        if has("end") { return time("end").map { .at(Int64(clamping: $0)) } }
-        return whole("duration_ms", 1...Int(ClosureLimits.aheadMaxMs)).map { .after(Int64($0)) }
     }
 }

@@ -13,7 +13,9 @@ struct DeliveryRoutes {
 
     var routes: [Route] {
         [
-            Route(.post, "/deliveries", .client, Operation.placeOrder(fleet.rules).quick, touches: .closed, order),
+            Route(
+                .post, "/deliveries", .client, Operation.placeOrder(fleet.rules).quick.checkedByHandler,
+                touches: .closed, order),
             Route(
                 .get, "/deliveries", .client, .listDeliveries(gateway.configuration.limits), touches: .everything,
                 deliveries),
@@ -25,23 +27,25 @@ struct DeliveryRoutes {
     }
 
     private func order(_ call: Call) async throws -> Response {
-        var fields = try FieldReader(call)
-        let origin = fields.position("origin")
-        let destination = fields.position("destination")
-        let weight = fields.number("weight")
-        let terms = fields.terms()
+        var review = call.reviewBody()
+        let valid = review.valid
+        let terms = DeliveryTerms(
+            reference: valid.given("reference")?.text,
+            priority: valid.given("priority")?.word(DeliveryPriority.self) ?? .normal,
+            earliestMs: valid.given("earliest")?.timeMs, latestMs: valid.given("latest")?.timeMs)
         let city = try await fleet.zones()
-        guard let origin, let destination, let weight, fields.errors.isEmpty else {
+        if !review.errors.isEmpty {
             // The response names the other invalid fields too.
-            let entrance = OrderEntrance(city: city, rules: fleet.rules, nowMs: fleet.nowMs())
-            for problem in entrance.problems(origin: origin, destination: destination, weightKg: weight, terms) {
-                fields.add(problem.field, problem.detail)
-            }
-            throw Problem.invalidBody(fields.errors)
+            let problems = OrderEntrance(city: city, rules: fleet.rules, nowMs: fleet.nowMs()).problems(
+                origin: valid.given("origin")?.position, destination: valid.given("destination")?.position,
+                weightKg: valid.given("weight")?.number, terms)
+            for problem in problems { review.add(problem.field, problem.detail) }
         }
+        let body = try review.accept()
+        let demand = DeliveryDemand(
+            origin: body["origin"].position, destination: body["destination"].position, weightKg: body["weight"].number)
         let (delivery, isNew) = try await fleet.createDelivery(
-            DeliveryDemand(origin: origin, destination: destination, weightKg: weight), terms: terms,
-            idempotencyKey: call.header(.idempotencyKey), in: city)
+            demand, terms: terms, idempotencyKey: call.header(.idempotencyKey), in: city)
         var headers: HTTPFields = [.location: "/deliveries/\(PercentCoding.encoded(delivery.value.id))"]
         if !isNew { headers[.idempotencyReplayed] = "true" }
         return .json(Self.document(delivery.value), status: isNew ? .created : .ok, headers: headers)
@@ -93,19 +97,6 @@ struct DeliveryRoutes {
 
     private static func document(_ delivery: Delivery) -> [UInt8] {
         StoredJSON.encode(DeliveryDocument.shown(delivery))
-    }
-}
-
-extension FieldReader {
-    fileprivate mutating func terms() -> DeliveryTerms {
-        // A number gets the list of words too, since other systems count priorities.
-        let words = "one of " + DeliveryPriority.allCases.map(\.rawValue).joined(separator: ", ")
-        let isWord = has("priority") && member("priority", words) { if case .string = $0 { true } else { nil } } == true
-        return DeliveryTerms(
-            reference: has("reference") ? string("reference") : nil,
-            priority: isWord ? word("priority", DeliveryPriority.self) ?? .normal : .normal,
-            earliestMs: has("earliest") ? time("earliest").map { Int64($0) } : nil,
-            latestMs: has("latest") ? time("latest").map { Int64($0) } : nil)
     }
 }
 

@@ -9,9 +9,6 @@ extension Operation {
     private static let vehicleName = Parameter.path(
         "id", .text(1...64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$"), "Letters, digits, `-`, `_` and `.`.")
 
-    private static let batteryLevel = Schema.Member.optional(
-        "battery", .either([.percent, .number(-1 ... -1)]), "Percent. -1, null or no member means unknown.")
-
     static func listDrones(_ limits: GatewayLimits) -> Operation {
         Operation(
             "listDrones", .drones, "Lists drones by id.",
@@ -52,7 +49,7 @@ extension Operation {
             "joinFleet", .drones, "Registers a vehicle, or updates its registration.",
             parameters: [vehicleName, .ifNoneMatch],
             body: .closed([
-                .required("type", .words(DroneClass.self)), .required("position", .position), batteryLevel,
+                .required("type", .words(DroneClass.self)), .required("position", .position), Schema.batteryLevel,
                 .optional(
                     "payload_kg", .number(above: 0, upTo: rules.heaviestPayloadKg), "Maximum payload, kilograms."),
                 .optional("speed", .number(above: 0, upTo: 100), "Cruise speed, metres per second."),
@@ -75,23 +72,8 @@ extension Operation {
     static let report = Operation(
         "report", .drones, "Records a vehicle's position and battery level.",
         details: "After a lost connection, send the buffered reports as one array.",
-        body: {
-            let report = Schema.closed([
-                .required("position", .position, "At most 20 km outside the city's bounds."), batteryLevel,
-                .optional("heading", .number(-359...360), "Degrees clockwise from north."),
-                .optional("speed", .number(0...200), "Metres per second."),
-                .optional("altitude", .number(-999...10_000), "Metres above ground; negative values count as 0."),
-                .optional(
-                    "at_charge", .flag, "Default: true within 50 m of the charge point to which the vehicle was sent."),
-                .optional("timestamp", .time, "The time of the measurement. Default: now."),
-                .optional(
-                    "link_lost", .flag,
-                    "The sender has lost its link to the vehicle. This raises the alert `silent`; the other values are ignored."
-                ),
-            ]).named("Report")
-            return .either([report, .list(report, 1...VehicleRoutes.reportsMax)]).example(
-                #"{"position":{"lat":41.9,"lon":12.5},"battery":91.5,"heading":270}"#)
-        }(), idempotencyKey: .isRepeatable,
+        body: .either([.report, .list(.report, 1...VehicleRoutes.reportsMax)]).example(
+            #"{"position":{"lat":41.9,"lon":12.5},"battery":91.5,"heading":270}"#), idempotencyKey: .isRepeatable,
         answers: [
             .json(.mission.orNull, "the vehicle's current mission, or null", status: .accepted), noDrone,
             noVehicle,
@@ -111,6 +93,7 @@ extension Operation {
     static let advanceMission = Operation(
         "advanceMission", .drones, "Records a vehicle's progress on its mission.",
         details: "Repeating an event changes nothing.",
+        parameters: [.path("id", .text(1...255)).checked(by: VehicleRoutes.id)],
         body: .closed([
             .required("delivery_id", .text(1...255)), .required("event", .words(MissionEvent.self)),
             .optional("reason", .text(1...255), "Why the vehicle refuses the mission."),
@@ -143,6 +126,23 @@ extension DroneCommand {
 }
 
 extension Schema {
+    fileprivate static let batteryLevel = Member.optional(
+        "battery", either([percent, number(-1 ... -1)]).expecting("0 to 100, or -1"),
+        "Percent. -1, null or no member means unknown.")
+
+    static let report = closed([
+        .required("position", position, "At most 20 km outside the city's bounds."), batteryLevel,
+        .optional("heading", number(above: -360, upTo: 360), "Degrees clockwise from north."),
+        .optional("speed", number(above: -1, upTo: 200), "Metres per second; negative values count as 0."),
+        .optional("altitude", number(above: -1_000, upTo: 10_000), "Metres above ground; negative values count as 0."),
+        .optional("at_charge", flag, "Default: true within 50 m of the charge point to which the vehicle was sent."),
+        .optional("timestamp", time, "The time of the measurement. Default: now."),
+        .optional(
+            "link_lost", flag,
+            "The sender has lost its link to the vehicle. This raises the alert `silent`; the other values are ignored."
+        ),
+    ]).named("Report")
+
     static let drone = object([
         .required("id", text), .required("type", words(DroneClass.self)), .required("status", words(DroneStatus.self)),
         .required("battery", percent, "An estimate if `battery_unknown` is set; 0 if the level was never known."),

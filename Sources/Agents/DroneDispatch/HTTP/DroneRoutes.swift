@@ -16,7 +16,7 @@ struct DroneRoutes {
             Route(
                 .get, "/drones", .client, .listDrones(gateway.configuration.limits), touches: .filtered(.drone), drones),
             Route(.get, "/drones/{id}", .client, .readDrone, touches: .path(.read, .drone, "id"), drone),
-            Route(.patch, "/drones/{id}", .operator, .changeDrone, touches: .closed, patch),
+            Route(.patch, "/drones/{id}", .operator, Operation.changeDrone.checkedByHandler, touches: .closed, patch),
         ] + DroneCommand.allCases.flatMap(routes)
     }
 
@@ -84,18 +84,16 @@ struct DroneRoutes {
     private func patch(_ call: Call) async throws -> Response {
         let id = call.parameter("id")
         _ = try KeyName.key(FleetNames.dronePrefix + id, field: "id")
-        var fields = try FieldReader(call)
-        var patch = DronePatch()
-        if fields.has("status") { patch.status = fields.word("status", DroneStatus.self) }
-        if fields.has("battery") { patch.battery = fields.percent("battery") }
-        if fields.has("position"), let point = fields.position("position") {
-            if try await !fleet.zones().bounds.contains(point) {
-                fields.add("position", "lies outside the city's bounds, see /zones")
-            }
-            patch.position = point
+        var review = call.reviewBody()
+        if let position = review.valid.given("position")?.position, try await !fleet.zones().bounds.contains(position) {
+            review.add("position", "lies outside the city's bounds, see /zones")
         }
-        if fields.has("grounded") { patch.isGrounded = fields.flag("grounded") }
-        try fields.check()
+        let body = try review.accept()
+        var patch = DronePatch()
+        patch.status = body.given("status")?.word(DroneStatus.self)
+        patch.battery = body.given("battery")?.number
+        patch.position = body.given("position")?.position
+        patch.isGrounded = body.given("grounded")?.flag
         return .json(StoredJSON.encode(DroneDocument(try await fleet.patchDrone(id, patch).value)))
     }
 }

@@ -29,3 +29,8 @@ extension Schema {
         .required("battery", percent),
     ]
 }
+
+extension BodyValue {
+    /// The value of `Schema.position`.
+    var position: GeoPoint { GeoPoint(latitude: self["lat"].number, longitude: self["lon"].number) }
+}

@@ -23,11 +23,13 @@ struct VehicleRoutes {
 
     var routes: [Route] {
         [
-            Route(.put, "/drones/{id}", .operator, .joinFleet(fleet.rules), touches: .path(.write, .drone, "id"), join),
+            Route(
+                .put, "/drones/{id}", .operator, Operation.joinFleet(fleet.rules).checkedByHandler,
+                touches: .path(.write, .drone, "id"), join),
             Route(.delete, "/drones/{id}", .operator, .leaveFleet, touches: .closed, leave),
             Route(
-                .post, "/drones/{id}/telemetry", .client, Operation.report.quick, touches: .path(.write, .drone, "id"),
-                report),
+                .post, "/drones/{id}/telemetry", .client, Operation.report.quick.checkedByHandler,
+                touches: .path(.write, .drone, "id"), report),
             Route(.get, "/drones/{id}/mission", .client, .readMission, touches: .path(.read, .drone, "id"), mission),
             Route(
                 .get, "/drones/{id}/missions", .client, .followMissions, touches: .path(.read, .drone, "id"), missions),
@@ -37,7 +39,7 @@ struct VehicleRoutes {
         ]
     }
 
-    private func id(_ call: Call) throws -> String {
+    static func id(_ call: Call) throws -> String {
         let id = call.parameter("id")
         _ = try KeyName.key(FleetNames.dronePrefix + id, field: "id")
         return id
@@ -57,7 +59,7 @@ struct VehicleRoutes {
     }
 
     private func join(_ call: Call) async throws -> Response {
-        let id = try id(call)
+        let id = try Self.id(call)
         guard Self.isName(id) else {
             throw Problem.invalidBody([FieldError(field: "id", detail: "expected \(Self.expectedName)")])
         }
@@ -65,22 +67,18 @@ struct VehicleRoutes {
         if case .absent = try WriteCondition(call), let present = try await fleet.drone(id) {
             throw Problem.preconditionFailed(version: present.version.description)
         }
-        var fields = try FieldReader(call)
-        let type = fields.word("type", DroneClass.self)
-        let position = fields.position("position")
-        let battery = fields.batteryLevel()
-        let heaviest = fleet.rules.heaviestPayloadKg
-        let payload = fields.has("payload_kg") ? fields.number("payload_kg", above: 0, upTo: heaviest) : nil
-        let speed = fields.has("speed") ? fields.number("speed", above: 0, upTo: 100) : nil
-        if let position, try await !fleet.zones().bounds.contains(position) {
-            fields.add("position", "lies outside the city's bounds, see /zones")
+        var review = call.reviewBody()
+        if let position = review.valid.given("position")?.position, try await !fleet.zones().bounds.contains(position) {
+            review.add("position", "lies outside the city's bounds, see /zones")
         }
-        try fields.check()
-        guard let type, let position else { preconditionFailure("fields without errors are all there") }
-        var drone = Drone(id: id, type: type, status: .idle, battery: battery ?? 0, position: position)
+        let body = try review.accept()
+        let battery = body.batteryLevel
+        var drone = Drone(
+            id: id, type: body["type"].word(DroneClass.self), status: .idle, battery: battery ?? 0,
+            position: body["position"].position)
         if battery == nil { drone.batteryUnknownSinceMs = fleet.nowMs() }
-        drone.payloadLimitKg = payload
-        drone.cruiseSpeedMps = speed
+        drone.payloadLimitKg = body.given("payload_kg")?.number
+        drone.cruiseSpeedMps = body.given("speed")?.number
         let (vehicle, isNew) = try await fleet.putVehicle(drone)
         return .json(
             StoredJSON.encode(DroneDocument(vehicle.value)), status: isNew ? .created : .ok,
@@ -88,12 +86,12 @@ struct VehicleRoutes {
     }
 
     private func leave(_ call: Call) async throws -> Response {
-        try await fleet.removeVehicle(try id(call))
+        try await fleet.removeVehicle(try Self.id(call))
         return Response(status: .noContent)
     }
 
     private func report(_ call: Call) async throws -> Response {
-        let id = try id(call)
+        let id = try Self.id(call)
         let bounds = try await fleet.recentZones().bounds.widened(byM: Self.outsideMaxM)
         let elements: [JSONValue]
         if case .array(let array) = call.json { elements = array } else { elements = [call.json] }
@@ -104,20 +102,12 @@ struct VehicleRoutes {
         var reports: [VehicleReport] = []
         var errors: [FieldError] = []
         for (index, element) in elements.enumerated() {
-            let path = elements.count > 1 ? "[\(index)]" : ""
-            guard case .object(let object) = element else {
-                errors.append(
-                    FieldError(field: path.isEmpty ? "body" : path, detail: "expected an object, found \(element.kind)")
-                )
-                continue
+            var review = BodyReview(element, against: .report, path: elements.count > 1 ? "[\(index)]" : nil)
+            if let position = review.valid.given("position")?.position, !bounds.contains(position) {
+                review.add("position", "lies more than 20 km outside the city's bounds, see /zones")
             }
-            var fields = FieldReader(object, path: path.isEmpty ? "" : "\(path).")
-            let report = fields.vehicleReport()
-            if let report, !bounds.contains(report.position) {
-                fields.add("position", "lies more than 20 km outside the city's bounds, see /zones")
-            }
-            errors += fields.errors
-            if let report { reports.append(report) }
+            errors += review.errors
+            if errors.isEmpty { reports.append(review.valid.vehicleReport) }
         }
         guard errors.isEmpty else { throw Problem.invalidBody(errors) }
         let drone = try await fleet.report(id, reports)
@@ -125,14 +115,10 @@ struct VehicleRoutes {
     }
 
     private func advance(_ call: Call) async throws -> Response {
-        let id = try id(call)
-        var fields = try FieldReader(call)
-        let deliveryID = fields.text("delivery_id")
-        let event = fields.word("event", MissionEvent.self)
-        let reason = fields.has("reason") ? fields.text("reason") : nil
-        try fields.check()
-        guard let deliveryID, let event else { preconditionFailure("fields without errors are all there") }
-        let drone = try await fleet.advance(id, deliveryID: deliveryID, event, reason: reason)
+        let (id, body) = (try Self.id(call), try call.fields())
+        let drone = try await fleet.advance(
+            id, deliveryID: body["delivery_id"].text, body["event"].word(MissionEvent.self),
+            reason: body.given("reason")?.text)
         return .json(try await document(drone.value) ?? Array("null".utf8))
     }
 
@@ -144,7 +130,7 @@ struct VehicleRoutes {
     // MARK: Waiting for missions
 
     private func mission(_ call: Call) async throws -> Response {
-        let id = try id(call)
+        let id = try Self.id(call)
         let waitMs = try call.query.integer("wait_ms", in: 0...Self.waitMsMax) ?? 0
         guard let drone = try await fleet.drone(id) else { throw Self.noDrone(id) }
         var mission = try await document(drone.value)
@@ -184,7 +170,7 @@ struct VehicleRoutes {
     }
 
     private func missions(_ call: Call) async throws -> Response {
-        let id = try id(call)
+        let id = try Self.id(call)
         guard try await fleet.drone(id) != nil else { throw Self.noDrone(id) }
         let city = try await fleet.recentZones()
         let fleet = fleet
@@ -213,52 +199,19 @@ struct VehicleRoutes {
     }
 }
 
-extension FieldReader {
-    /// One report of a vehicle about itself.
-    fileprivate mutating func vehicleReport() -> VehicleReport? {
-        refuseOthers(than: [
-            "position", "battery", "heading", "speed", "altitude", "at_charge", "timestamp", "link_lost",
-        ])
-        let (position, battery) = (position("position"), batteryLevel())
-        guard let position else { return nil }
-        var report = VehicleReport(position: position, battery: battery)
-        if has("heading") {
-            report.heading = number("heading", above: -360, upTo: 360).map {
-                ($0 + 360).truncatingRemainder(dividingBy: 360)
-            }
-        }
-        if has("speed") { report.speed = number("speed", above: -1, upTo: 200).map { max(0, $0) } }
-        if has("altitude") { report.altitudeM = number("altitude", above: -1_000, upTo: 10_000).map { max(0, $0) } }
-        if has("at_charge") {
-            report.isAtCharge = flag("at_charge")
-        }
-        if has("timestamp") { report.atMs = time("timestamp").map { Int64(clamping: $0) } }
-        if has("link_lost") { report.isLinkLost = flag("link_lost") ?? false }
+extension BodyValue {
+    /// The value of `Schema.report`.
+    fileprivate var vehicleReport: VehicleReport {
+        var report = VehicleReport(position: self["position"].position, battery: batteryLevel)
+        report.heading = given("heading").map { ($0.number + 360).truncatingRemainder(dividingBy: 360) }
+        report.speed = given("speed").map { max(0, $0.number) }
+        report.altitudeM = given("altitude").map { max(0, $0.number) }
+        report.isAtCharge = given("at_charge")?.flag
+        report.atMs = given("timestamp")?.timeMs
+        report.isLinkLost = given("link_lost")?.flag ?? false
         return report
     }
 
     /// Nil for a level that is absent, null, or -1 as MAVLink has it.
-    fileprivate mutating func batteryLevel() -> Double? {
-        if case .number(let level)? = object["battery"], level.double == -1 { return nil }
-        return has("battery") ? percent("battery") : nil
-    }
-
-    /// 0 to 100.
-    mutating func percent(_ name: String) -> Double? {
-        guard let percent = number(name) else { return nil }
-        guard (0...100).contains(percent) else {
-            add(name, "expected 0 to 100, found \(percent)")
-            return nil
-        }
-        return percent
-    }
-
-    fileprivate mutating func number(_ name: String, above least: Double, upTo most: Double) -> Double? {
-        guard let number = number(name) else { return nil }
-        guard number > least, number <= most else {
-            add(name, "expected a number above \(least), at most \(most), found \(number)")
-            return nil
-        }
-        return number
-    }
+    fileprivate var batteryLevel: Double? { given("battery").flatMap { $0.number == -1 ? nil : $0.number } }
 }

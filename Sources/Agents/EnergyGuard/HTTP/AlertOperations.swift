@@ -3,37 +3,7 @@ import Gateway
 import HTTPTypes
 
 extension Schema {
-    fileprivate static func thresholds(_ rules: EnergySettings) -> Schema {
-        func value(_ limit: Limit) -> Schema {
-            let range = limit.range(within: rules.reading)
-            return limit.isUpper ? number(above: 0, upTo: range.upperBound) : number(range)
-        }
-        let minutes = closed(Limit.allCases.map { .optional($0.rawValue, number(0...FloorThresholds.minutesMax)) })
-            .named("LimitDurations")
-        let phase = closed(Limit.ofPhases.map { .optional($0.rawValue, value($0)) }).named("PhaseLimits")
-        func floor(requiring required: [Limit]) -> Schema {
-            let limits: [Member] = Limit.allCases.map { limit in
-                let bound = limit.isUpper ? "Maximum" : "Minimum"
-                let note = "\(bound), in \(limit.metric.unit)\(limit == .dkwh ? " between two readings" : "")."
-                return (required.contains(limit) ? Member.required : Member.optional)(
-                    limit.rawValue, value(limit), note)
-            }
-            return closed(
-                limits + [
-                    .optional(
-                        "for_minutes", minutes,
-                        "How long a value must stay beyond a limit to raise an alert. Default: 0."),
-                    .optional(
-                        "phases", closed(PhaseName.allCases.map { .optional($0.rawValue, phase) }),
-                        "Limits of single phases. Without one, the floor's current and voltage limits apply to the phase."
-                    ),
-                ])
-        }
-        return closed([
-            .required("default", floor(requiring: Limit.required), "The thresholds of every floor."),
-            .optional("per_floor", map(floor(requiring: [])), "Overrides, by floor number."),
-        ]).named("Thresholds")
-    }
+    fileprivate static func thresholds(_ rules: EnergySettings) -> Schema { ThresholdsDocument.schema(rules.reading) }
 
     fileprivate static let alert = object([
         .required("id", text), .required("piano", count, "The floor."), .required("type", words(AlertType.self)),
@@ -48,13 +18,8 @@ extension Schema {
             "phases", list(words(PhaseName.self)), "The phases beyond their limit. `value` is the worst of them."),
     ]).named("Alert")
 
-    fileprivate static func silence(_ rules: EnergySettings) -> [Member] {
-        [
-            .optional("piano", floor(rules), "The floor. Default: all floors."),
-            .optional("type", words(AlertType.self), "The alert type. Default: all types."),
-            .required("until", moment),
-            .required("comment", text(1...rules.silence.commentBytesMax), "The reason for the silence."),
-        ]
+    fileprivate static func silence(_ rules: EnergySettings) -> Schema {
+        object([.required("id", text)] + SilenceDocument.members(rules)).named("Silence")
     }
 }
 
@@ -94,11 +59,7 @@ extension Operation {
     static let broadcast = Operation(
         "broadcast", .alerts, "Accepts an alert from another system.",
         details: "The body is an alert plus `_token`, the broadcast token from the gateway's configuration.",
-        body: .object([
-            .required("_token", .text), .required("piano", .count), .required("type", .words(AlertType.self)),
-            .required("value", .number), .required("timestamp", .moment),
-            .optional("severity", .words(AlertSeverity.self)),
-        ]),
+        body: .object([.required("_token", .text)] + AlertDocument.reportMembers),
         answers: [
             .json(
                 .object([
@@ -141,23 +102,16 @@ extension Operation {
     static func listSilences(_ rules: EnergySettings) -> Operation {
         Operation(
             "listSilences", .alerts, "Lists silences.",
-            answers: [.json(.counted(.object([.required("id", .text)] + Schema.silence(rules)).named("Silence")))])
+            answers: [.json(.counted(.silence(rules)))])
     }
 
     static func addSilence(_ rules: EnergySettings) -> Operation {
         Operation(
             "addSilence", .alerts, "Silences matching alerts until a given time. They are stored but not notified.",
-            body: .closed(
-                [.optional("floor", .floor(rules), "Another name of `piano`. Send only one of them.")]
-                    + Schema.silence(rules)
-            ).example(
+            body: SilenceDocument.request(rules, nowMs: EnergyTime.nowMs).example(
                 #"{"floor":3,"until":"2026-12-31T18:00:00Z","comment":"the meter is being replaced"}"#),
             idempotencyKey: .keepsAnswer,
-            answers: [
-                .json(
-                    .object([.required("id", .text)] + Schema.silence(rules)).named("Silence"), status: .created,
-                    headers: ["Location"])
-            ])
+            answers: [.json(.silence(rules), status: .created, headers: ["Location"])])
     }
 
     static let removeSilence = Operation(

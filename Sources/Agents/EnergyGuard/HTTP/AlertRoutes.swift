@@ -19,7 +19,7 @@ struct AlertRoutes {
             Route(.get, "/anomalies/stream", .client, .followAlerts, touches: .filtered(.floor)) {
                 try await stream.response(to: $0)
             },
-            Route(.post, "/internal/broadcast", .open, .broadcast, broadcast),
+            Route(.post, "/internal/broadcast", .open, Operation.broadcast.checkedByHandler, broadcast),
         ]
     }
 

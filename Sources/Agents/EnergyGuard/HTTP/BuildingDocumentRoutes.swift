@@ -35,7 +35,7 @@ struct BuildingDocumentRoutes<Document: BuildingDocument> {
     }
 
     private func replace(_ call: Call) async throws -> Response {
-        let document = try Document(json: call.json, limits: energy.settings.rules.reading)
+        let document = try Document(call.fields())
         let wanted = try WriteCondition(call)
         let condition = wanted == .version(Self.unsetVersion) ? .absent : wanted
         let answer = try await condition.apply(to: Document.key, gateway) { condition throws(ClientError) in

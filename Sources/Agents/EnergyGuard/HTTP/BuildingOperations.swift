@@ -10,52 +10,13 @@ extension Operation.Group {
 }
 
 extension Schema {
-    private static let label = text(1...FloorDocument.nameBytesMax)
-
-    private static func parent(_ rules: EnergySettings) -> Member {
-        .optional("parent", either([floor(rules), label]), "A meter's number or a group's name. Default: the root.")
-    }
-
-    fileprivate static func meterTree(_ rules: EnergySettings) -> Schema {
-        let meter = closed([
-            .required("floor", floor(rules)), parent(rules),
-            .optional("reversed", flag, "True if the meter counts generated energy as drawn."),
-        ])
-        let group = closed([.required("group", label, "The name of a sum without a meter."), parent(rules)])
-        return closed([
-            .optional("name", label, "The name of the site or building."),
-            .optional("main", floor(rules), "The meter at the grid connection. Without it, the root is a sum."),
-            .optional(
-                "nodes", list(either([meter, group]), 0...MeterTree.entriesMax),
-                "A meter that is not listed is directly under the root."),
-        ]).named("MeterTree")
-    }
-
-    fileprivate static var tariff: Schema {
-        let (price, charge) = (number(TariffDocument.prices), number(TariffDocument.charges))
-        let clock = text(matching: "^(([01]?[0-9]|2[0-3]):(00|15|30|45)|24:00)$")
-        let band = closed([
-            .required("name", label), .required("price", price, "Per kWh."),
-            .optional("from", clock, "Default: 00:00."),
-            .optional("to", clock, "Default: 24:00. A band that does not end after its start continues past midnight."),
-            .optional("days", list(words(Tariff.weekdayNames), 1...7), "Default: all."),
-            .optional("months", list(whole(1...12), 1...12), "Default: all."),
-        ])
-        let tariff = closed([
-            .required("currency", text(matching: "^[A-Z]{3}$")),
-            .required("price", price, "Per kWh outside all bands."),
-            .optional("bands", list(band, 0...Tariff.bandsMax), "Times with another price. They must not overlap."),
-            .optional("export_price", price, "The credit per kWh exported."),
-            .optional("standing_per_day", charge), .optional("standing_per_month", charge),
-            .optional("demand_price", charge, "Per kW of each month's highest quarter of an hour."),
-        ]).named("Tariff")
-        return either([tariff, closed([])])
-    }
+    static let label = text(1...FloorDocument.nameBytesMax)
 
     fileprivate static func node(_ rules: EnergySettings) -> [Member] {
         [
             .optional("floor", floor(rules), "Present for a meter."), .optional("group", text, "Present for a group."),
-            parent(rules), .required("name", text.orNull), .required("depth", count, "Levels under the first node."),
+            MeterTreeDocument.parent(rules.reading), .required("name", text.orNull),
+            .required("depth", count, "Levels under the first node."),
         ]
     }
 
@@ -154,22 +115,23 @@ extension Operation {
     }
 
     static func readMeterTree(_ rules: EnergySettings) -> Operation {
-        read("readMeterTree", "Returns the meter tree.", .meterTree(rules))
+        read("readMeterTree", "Returns the meter tree.", MeterTreeDocument.schema(rules.reading))
     }
 
     static func setMeterTree(_ rules: EnergySettings) -> Operation {
         replace(
-            "setMeterTree", "Replaces the meter tree. A tree with a cycle is refused.", .meterTree(rules),
+            "setMeterTree", "Replaces the meter tree. A tree with a cycle is refused.",
+            MeterTreeDocument.schema(rules.reading),
             example: #"{"name":"Head office","main":100,"nodes":[{"floor":31,"parent":3}]}"#)
     }
 
     static var readTariff: Operation {
-        read("readTariff", "Returns the tariff, or an empty object if there is none.", .tariff)
+        read("readTariff", "Returns the tariff, or an empty object if there is none.", TariffDocument.schema)
     }
 
     static var setTariff: Operation {
         replace(
-            "setTariff", "Replaces the tariff, also for the past. An empty object removes it.", .tariff,
+            "setTariff", "Replaces the tariff, also for the past. An empty object removes it.", TariffDocument.schema,
             example:
                 #"{"currency":"EUR","price":0.22,"bands":[{"name":"Night","price":0.17,"from":"23:00","to":"07:00"}],"demand_price":6.5}"#
         )

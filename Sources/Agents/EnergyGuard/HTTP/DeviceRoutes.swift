@@ -52,10 +52,8 @@ struct DeviceRoutes {
     fileprivate static let valueNames = ["kwh", "exported_kwh", "kw", "amps", "volts"]
 
     private func assign(_ call: Call) async throws -> Response {
-        let id = try id(call)
-        var fields = try FieldReader(call)
-        let floor = call.json["floor"] == .null ? nil : fields.whole("floor", rules.reading.floors)
-        try fields.check()
+        let id = try Self.id(call)
+        let floor = try call.fields().given("floor")?.whole
         try await withProblems { try await devices.assign(id, to: floor) }
         return Response.object {
             $0.member("id", id)
@@ -64,13 +62,13 @@ struct DeviceRoutes {
     }
 
     private func remove(_ call: Call) async throws -> Response {
-        let id = try id(call)
+        let id = try Self.id(call)
         try await withProblems { try await devices.assign(id, to: nil) }
         try await devices.save([:], deleting: [id])
         return Response(status: .noContent)
     }
 
-    private func id(_ call: Call) throws -> String {
+    fileprivate static func id(_ call: Call) throws -> String {
         let id = call.parameter("id")
         guard MeterMessage.isID(id) else {
             throw Problem.notFound("device", "expected an id as GET /devices lists it, such as tasmota:kitchen")
@@ -95,6 +93,7 @@ struct DeviceRoutes {
 
 extension Operation {
     private static let deviceID = Parameter.path("id", .text, "The device's id, such as `tasmota:kitchen`.")
+        .checked(by: DeviceRoutes.id)
     private static let noDevice = Answer.problem(.notFound, "device_not_found", "no device can have this id")
     private static let unreadableAssignments = Answer.problem(
         .conflict, "unreadable_assignments", "the stored assignments are damaged or of a later version")

@@ -91,7 +91,9 @@ extension Schema {
 }
 
 extension Operation.Parameter {
-    static func floor(_ rules: EnergySettings) -> Self { .path("n", .floor(rules), "The floor.") }
+    static func floor(_ rules: EnergySettings) -> Self {
+        .path("n", .floor(rules), "The floor.").checked { try $0.floor(rules) }
+    }
 
     static let span: [Self] = [
         .query("from", .time, "The start of the time range."), .query("to", .time, "The end of the time range."),

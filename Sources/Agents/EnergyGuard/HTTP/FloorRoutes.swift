@@ -78,16 +78,10 @@ struct FloorRoutes {
     /// Names, hides or shows a floor.
     private func change(_ call: Call) async throws -> Response {
         let floor = try call.floor(energy.settings.rules)
-        var fields = try FieldReader(call)
-        let name = fields.has("name") ? fields.text("name") : nil
-        if let name, name.utf8.count > FloorDocument.nameBytesMax {
-            fields.add("name", "expected at most \(FloorDocument.nameBytesMax) bytes, found \(name.utf8.count)")
-        }
-        let hidden =
-            fields.has("hidden")
-            ? fields.member("hidden", "true or false") { if case .bool(let value) = $0 { value } else { nil } } : nil
-        try fields.check()
-        let clearsName = call.json["name"] == .null
+        let body = try call.fields()
+        let (name, clearsName, hidden) = (
+            body.given("name")?.text, body.json["name"] == .null, body.given("hidden")?.flag
+        )
         guard
             let document = try await energy.changeFloor(
                 floor,

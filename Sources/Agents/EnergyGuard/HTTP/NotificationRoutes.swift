@@ -53,10 +53,7 @@ struct NotificationRoutes {
     }
 
     private func markRead(_ call: Call) async throws -> Response {
-        var fields = try FieldReader(call)
-        let ids = fields.texts("ids", most: gateway.configuration.limits.pageMax)
-        try fields.check()
-        let updated = try await energy.markRead(ids: ids ?? [])
+        let updated = try await energy.markRead(ids: call.fields()["ids"].elements.map(\.text))
         return Response.object { $0.member("updated", updated) }
     }
 

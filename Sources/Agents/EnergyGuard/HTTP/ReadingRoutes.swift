@@ -15,7 +15,7 @@ struct ReadingRoutes {
         return [
             Route(
                 .post, "/readings", .client,
-                Operation.takeReadings(rules, most: energy.settings.inputMax).quick.takingNonFinite,
+                Operation.takeReadings(rules, most: energy.settings.inputMax).quick.takingNonFinite.checkedByHandler,
                 touches: .bodyNames(.write, .floor, Self.floorNames), take),
             Route(
                 .get, "/floors/{n}/readings", .client, .readReadings(rules, pages), touches: .path(.read, .floor, "n"),

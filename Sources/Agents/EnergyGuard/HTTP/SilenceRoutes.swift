@@ -1,3 +1,4 @@
+import EnergyGuardRules
 import Gateway
 import HTTPTypes
 import StormoClient
@@ -20,9 +21,7 @@ struct SilenceRoutes {
     }
 
     private func add(_ call: Call) async throws -> Response {
-        let rules = energy.settings.rules
-        let silence = try SilenceDocument.parse(call.json, nowMs: EnergyTime.nowMs(), rules: rules)
-        let document = try await energy.addSilence(silence)
+        let document = try await energy.addSilence(Silence(call.fields()))
         return .json(try document.encoded(), status: .created, headers: [.location: "/silences/\(document.id)"])
     }
 

@@ -21,12 +21,10 @@ struct ThresholdRoutes {
                 .get, "/admin/thresholds", .client, .readThresholds(energy.settings.rules),
                 touches: .all(.read, .floor), thresholds),
             Route(
-                .put, "/admin/thresholds", .admin, .setThresholds(energy.settings.rules), touches: .closed,
-                setThresholds),
+                .put, "/admin/thresholds", .admin, .setThresholds(energy.settings.rules),
+                touches: .closed, setThresholds),
         ]
     }
-
-    private var limits: ReadingLimits { energy.settings.rules.reading }
 
     private func thresholds(_ call: Call) async throws -> Response {
         let (thresholds, version) = try await energy.thresholds()
@@ -39,7 +37,7 @@ struct ThresholdRoutes {
     }
 
     private func setThresholds(_ call: Call) async throws -> Response {
-        let thresholds = try ThresholdsDocument.parse(call.json, limits: limits)
+        let thresholds = Thresholds(try call.fields())
         var condition = try WriteCondition(call)
         // Whoever read the defaults and changes them expects that nobody has set any.
         if condition == .version(Self.unsetVersion) { condition = .absent }

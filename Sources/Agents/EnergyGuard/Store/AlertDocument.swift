@@ -1,4 +1,5 @@
 package import EnergyGuardRules
+import Gateway
 package import JSON
 
 /// An alert as JSON, as it is stored, streamed and listed.
@@ -19,14 +20,11 @@ package struct AlertDocument: Equatable, Sendable, Codable {
         case resolved
     }
 
-    /// Every type that the contract knows.
-    package static let types = AlertType.allCases.map(\.rawValue)
-
     /// `{piano}:{epoch}:{type}`.
     package var id: String
     /// The floor.
     package var piano: Int
-    /// What happened: one of ``types``.
+    /// What happened: the raw value of an `AlertType`.
     package var type: String
     /// The measured quantity: `kw`, `amp`, `volt`, `dkwh`.
     package var metric: String
@@ -156,37 +154,24 @@ package struct AlertDocument: Equatable, Sendable, Codable {
 
     /// Reads a stored document. Lists have thousands of them, so what is parsed already is not decoded a second time.
     init(stored json: JSONValue) throws(EnergyInputError) {
-        let input = AlertInput(json)
-        guard let document = input.document, input.problems.isEmpty, var fields = FieldReader(json) else {
-            throw .invalid(input.problems)
-        }
-        self = document
-        func flag(_ name: String) -> Bool {
-            fields.has(name)
-                && fields.member(name, "true or false") { if case .bool(let flag) = $0 { flag } else { nil } } ?? false
-        }
-        if fields.has("id"), let text = fields.string("id") { id = text }
-        read = flag("read")
-        acknowledgedBy = fields.has("acknowledged_by") ? fields.string("acknowledged_by") : nil
-        state = fields.has("state") ? fields.word("state", State.self) : nil
-        anomaly = fields.has("anomaly") ? fields.word("anomaly", AnomalyKind.self) : nil
-        if fields.has("phases") {
-            phases = fields.texts("phases", most: PhaseName.allCases.count)?.compactMap(PhaseName.init)
-        }
-        resolvedMs = fields.has("resolved_at") ? fields.timestamp("resolved_at") : nil
-        revision = fields.has("revision") ? fields.integer("revision") ?? 0 : 0
-        cause = fields.has("cause") ? fields.word("cause", Alert.Cause.self) ?? .began : .began
-        isSilenced = flag("silenced")
-        isUnpublished = flag("unpublished")
-        if fields.has("readings") {
-            readings = fields.elements("readings")?.compactMap { element in
-                guard var reading = FieldReader(element), let timestamp = reading.string("timestamp"),
-                    let value = reading.number("value")
-                else { return nil }
-                return Reading(timestamp: timestamp, value: value)
+        let body = try Self.stored.read(json)
+        self.init(report: body)
+        if let stored = body.given("id") { id = stored.text }
+        read = body.given("read")?.flag ?? false
+        acknowledgedBy = body.given("acknowledged_by")?.text
+        state = body.given("state")?.word(State.self)
+        anomaly = body.given("anomaly")?.word(AnomalyKind.self)
+        phases = body.given("phases")?.elements.compactMap { PhaseName(rawValue: $0.text) }
+        resolvedMs = body.given("resolved_at")?.timeMs
+        revision = body.given("revision")?.whole ?? 0
+        cause = body.given("cause")?.word(Alert.Cause.self) ?? .began
+        isSilenced = body.given("silenced")?.flag ?? false
+        isUnpublished = body.given("unpublished")?.flag ?? false
+        readings = body.given("readings")?.elements.compactMap { element in
+            (try? Self.reading.read(element.json)).map {
+                Reading(timestamp: $0["timestamp"].text, value: $0["value"].number)
             }
         }
-        guard fields.errors.isEmpty else { throw .invalid(fields.errors) }
     }
 
     /// The document's bytes.
@@ -196,83 +181,51 @@ package struct AlertDocument: Equatable, Sendable, Codable {
     package static func parse(_ json: JSONValue, nowMs: Int64, limits: ReadingLimits = ReadingLimits())
         throws(EnergyInputError) -> AlertDocument
     {
-        let input = AlertInput(json)
-        guard let document = input.document else { throw .invalid(input.problems) }
-        var problems = input.problems
-        if !limits.floors.contains(document.piano) {
-            problems.append(FieldError(field: "piano", detail: "is no floor: \(document.piano)"))
+        var review = BodyReview(json, against: report)
+        if let piano = review.valid.given("piano")?.whole, !limits.floors.contains(piano) {
+            review.add("piano", "is no floor: \(piano)")
         }
-        let latest = limits.latestMs(nowMs: nowMs)
-        if document.timestampMs < limits.earliestMs || document.timestampMs > latest {
-            problems.append(FieldError(field: "timestamp", detail: "is before 2000 or in the future"))
+        if let ms = review.valid.given("timestamp")?.timeMs,
+            ms < limits.earliestMs || ms > limits.latestMs(nowMs: nowMs)
+        {
+            review.add("timestamp", "is before 2000 or in the future")
         }
-        guard problems.isEmpty else { throw .invalid(problems) }
-        return document
+        return AlertDocument(report: try review.input())
     }
 
-    fileprivate init(
-        piano: Int, type: String, metric: String, value: Double, severity: AlertSeverity, timestampMs: Int64
-    ) {
+    private init(report body: BodyValue) {
+        piano = body["piano"].whole
+        type = body["type"].text
+        metric = body.given("metric")?.text ?? body["type"].word(AlertType.self).metricName
+        value = body["value"].number
+        threshold = body.given("threshold")?.number
+        score = body.given("score")?.number
+        expected = body.given("expected").map { Expected(low: $0["low"].number, high: $0["high"].number) }
+        severity = body.given("severity")?.word(AlertSeverity.self) ?? .warning
+        timestampMs = body["timestamp"].timeMs
         id = Alert.id(piano: piano, type: type, timestampMs: timestampMs)
-        self.piano = piano
-        self.type = type
-        self.metric = metric
-        self.value = value
-        self.severity = severity
-        self.timestampMs = timestampMs
         read = false
     }
 }
 
-/// An alert as it came, with all that is wrong about its members.
-private struct AlertInput {
-    let document: AlertDocument?
-    let problems: [FieldError]
-
-    init(_ json: JSONValue) {
-        guard var fields = FieldReader(json) else {
-            document = nil
-            problems = [FieldError(field: "body", detail: "expected an object")]
-            return
-        }
-        let piano = fields.integer("piano")
-        let type = fields.string("type")
-        if let type, !AlertDocument.types.contains(type) {
-            fields.add("type", "expected one of \(AlertDocument.types.joined(separator: ", "))")
-        }
-        let metric = fields.has("metric") ? fields.string("metric") : Self.metric(of: type ?? "")
-        let value = fields.number("value")
-        let severityText = fields.has("severity") ? fields.string("severity") : AlertSeverity.warning.rawValue
-        let severity = severityText.flatMap(AlertSeverity.init(rawValue:))
-        if severityText != nil, severity == nil {
-            let known = AlertSeverity.allCases.map(\.rawValue).joined(separator: ", ")
-            fields.add("severity", "expected one of \(known)")
-        }
-        let timestampMs = fields.timestamp("timestamp")
-        let threshold = fields.has("threshold") ? fields.number("threshold") : nil
-        let score = fields.has("score") ? fields.number("score") : nil
-        var expected: AlertDocument.Expected?
-        if fields.has("expected"), var band = fields.fields("expected") {
-            if let low = band.number("low"), let high = band.number("high") {
-                expected = AlertDocument.Expected(low: low, high: high)
-            }
-            fields.addErrors(of: band)
-        }
-        problems = fields.errors
-        guard let piano, let type, let metric, let value, let severity, let timestampMs else {
-            document = nil
-            return
-        }
-        var document = AlertDocument(
-            piano: piano, type: type, metric: metric, value: value, severity: severity, timestampMs: timestampMs)
-        document.threshold = threshold
-        document.score = score
-        document.expected = expected
-        self.document = document
-    }
-
-    /// The quantity that a type is about, for reports that do not name it.
-    private static func metric(of type: String) -> String {
-        AlertType(rawValue: type)?.metricName ?? type
-    }
+extension AlertDocument {
+    /// The documented members of an alert that another program reports.
+    static let reportMembers: [Schema.Member] = [
+        .required("piano", .count), .required("type", .words(AlertType.self)), .required("value", .number),
+        .required("timestamp", .moment), .optional("severity", .words(AlertSeverity.self)),
+    ]
+    private static let details: [Schema.Member] = [
+        .optional("metric", .text), .optional("threshold", .number), .optional("score", .number),
+        .optional("expected", .object([.required("low", .number), .required("high", .number)])),
+    ]
+    private static let marks: [Schema.Member] = [
+        .optional("id", .text), .optional("read", .flag), .optional("acknowledged_by", .text),
+        .optional("state", .words(State.self)), .optional("anomaly", .words(AnomalyKind.self)),
+        .optional("phases", .list(.text, 0...PhaseName.allCases.count)), .optional("resolved_at", .moment),
+        .optional("revision", .count), .optional("cause", .words(Alert.Cause.self)), .optional("silenced", .flag),
+        .optional("unpublished", .flag), .optional("readings", .list(.any)),
+    ]
+    private static let report = Schema.object(reportMembers + details)
+    private static let stored = Schema.object(reportMembers + details + marks)
+    private static let reading = Schema.object([.required("timestamp", .text), .required("value", .number)])
 }

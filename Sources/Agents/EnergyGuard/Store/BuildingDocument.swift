@@ -1,5 +1,6 @@
 import ApplicationKit
 import EnergyGuardRules
+import Gateway
 import JSON
 import StormoClient
 import Wire
@@ -12,8 +13,11 @@ protocol BuildingDocument: Sendable {
     /// The document in force while none is stored.
     static var unset: Self { get }
 
-    /// Reads the members, and adds every problem to `fields`. The result counts only if there is none.
-    init(_ fields: inout FieldReader, limits: ReadingLimits)
+    /// The document of the API, which may have a `version`.
+    static func schema(_ limits: ReadingLimits) -> Schema
+
+    /// Reads what the schema has accepted. Throws the problems of the document as a whole.
+    init(_ body: BodyValue) throws(EnergyInputError)
 
     func writeMembers(to writer: inout JSONWriter)
 }
@@ -21,17 +25,18 @@ protocol BuildingDocument: Sendable {
 extension BuildingDocument {
     static var formatVersion: Int { 1 }
 
-    /// Reads and validates a document of the API, or a stored one.
+    static var versionMember: Schema.Member {
+        .optional(
+            "version",
+            .whole(1...formatVersion).validated {
+                $0.number > Double(formatVersion)
+                    ? "expected \(formatVersion), found a later one: upgrade this process" : nil
+            })
+    }
+
+    /// Reads and validates a stored document.
     init(json: JSONValue, limits: ReadingLimits) throws(EnergyInputError) {
-        guard var fields = FieldReader(json) else {
-            throw .invalid([FieldError(field: "body", detail: "expected an object, found \(json.kind)")])
-        }
-        if fields.has("version"), let version = fields.integer("version"), version != Self.formatVersion {
-            let reason = "expected \(Self.formatVersion), found \(version): upgrade this process"
-            throw .invalid([FieldError(field: "version", detail: reason)])
-        }
-        self.init(&fields, limits: limits)
-        guard fields.errors.isEmpty else { throw .invalid(fields.errors) }
+        try self.init(Self.schema(limits).read(json))
     }
 
     func encoded(forStorage: Bool = false) -> [UInt8] {
@@ -48,32 +53,6 @@ extension BuildingDocument {
 struct UnreadableDocument: Error {
     let key: Key
     let cause: EnergyInputError
-}
-
-extension FieldReader {
-    /// Reads an optional array of at most `most` objects, and takes over the errors that `read` adds for each.
-    mutating func objects<Element>(_ name: String, most: Int, _ read: (inout FieldReader) -> Element?) -> [Element] {
-        guard has(name), let values = elements(name) else { return [] }
-        guard values.count <= most else {
-            add(name, "expected at most \(most), found \(values.count)")
-            return []
-        }
-        return values.enumerated().compactMap { index, value in
-            guard case .object(let object) = value else {
-                add("\(name)[\(index)]", "expected an object, found \(value.kind)")
-                return nil
-            }
-            var members = FieldReader(object, path: "\(name)[\(index)].")
-            defer { addErrors(of: members) }
-            return read(&members)
-        }
-    }
-
-    /// Adds the problems of a document as a whole, unless invalid members have been left out of it.
-    mutating func addIfValid(_ problems: @autoclosure () -> [FieldError]) {
-        guard errors.isEmpty else { return }
-        for problem in problems() { add(problem.field, problem.detail) }
-    }
 }
 
 extension EnergyStore {

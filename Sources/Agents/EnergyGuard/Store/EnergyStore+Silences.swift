@@ -21,7 +21,7 @@ extension EnergyStore {
         return (document?.silences ?? []).filter { $0.silence.untilMs > nowMs }
     }
 
-    /// Puts a silence, validated before (``SilenceDocument/parse(_:nowMs:rules:)``), in force for every alert that is
+    /// Puts a silence, validated before (``SilenceDocument/request(_:nowMs:)``), in force for every alert that is
     /// raised after this has returned. Throws ``ClientError/overloaded(_:)`` while as many are in force as may be.
     package func addSilence(_ silence: Silence) async throws(ClientError) -> SilenceDocument {
         var generator = SystemRandomNumberGenerator()

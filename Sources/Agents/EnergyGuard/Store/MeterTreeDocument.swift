@@ -1,4 +1,5 @@
 import EnergyGuardRules
+import Gateway
 import JSON
 import Wire
 
@@ -25,32 +26,39 @@ struct MeterTreeDocument: BuildingDocument, Equatable {
 }
 
 extension MeterTreeDocument {
-    init(_ fields: inout FieldReader, limits: ReadingLimits) {
-        fields.refuseOthers(than: ["name", "main", "nodes", "version"])
-        let tree = MeterTree(
-            name: fields.has("name") ? fields.text("name", bytesMax: FloorDocument.nameBytesMax) : nil,
-            main: fields.has("main") ? fields.whole("main", limits.floors) : nil,
-            entries: fields.objects("nodes", most: MeterTree.entriesMax) { Self.entry(&$0, limits: limits) })
-        fields.addIfValid(tree.problems)
-        self.init(tree: tree)
+    static func schema(_ limits: ReadingLimits) -> Schema {
+        let meter = Schema.closed([
+            .required("floor", .whole(limits.floors)), parent(limits),
+            .optional("reversed", .flag, "True if the meter counts generated energy as drawn."),
+        ]).when { !$0.has("group") }
+        let group = Schema.closed([.required("group", .label, "The name of a sum without a meter."), parent(limits)])
+        return .closed([
+            .optional("name", .label, "The name of the site or building."),
+            .optional(
+                "main", .whole(limits.floors), "The meter at the grid connection. Without it, the root is a sum."),
+            .optional(
+                "nodes", .list(.either([meter, group]), 0...MeterTree.entriesMax),
+                "A meter that is not listed is directly under the root."),
+        ]).alsoAccepting([versionMember]).named("MeterTree")
     }
 
-    private static func entry(_ fields: inout FieldReader, limits: ReadingLimits) -> MeterTree.Entry? {
-        func node(_ name: String, isGroup: Bool) -> MeterTree.Node? {
-            isGroup
-                ? fields.text(name, bytesMax: FloorDocument.nameBytesMax).map { .group($0) }
-                : fields.whole(name, limits.floors).map { .meter($0) }
+    static func parent(_ limits: ReadingLimits) -> Schema.Member {
+        .optional(
+            "parent", .either([.whole(limits.floors), .label]), "A meter's number or a group's name. Default: the root."
+        )
+    }
+
+    init(_ body: BodyValue) throws(EnergyInputError) {
+        func node(_ value: BodyValue) -> MeterTree.Node {
+            if case .string(let name) = value.json { .group(name) } else { .meter(value.whole) }
         }
-        let isGroup = fields.has("group")
-        fields.refuseOthers(than: isGroup ? ["group", "parent"] : ["floor", "parent", "reversed"])
-        let isUnderGroup = if case .string = fields.object["parent"] { true } else { false }
-        let parent = fields.has("parent") ? node("parent", isGroup: isUnderGroup) : nil
-        let isReversed: Bool? =
-            fields.has("reversed")
-            ? fields.member("reversed", "true or false") { if case .bool(let flag) = $0 { flag } else { nil } } : nil
-        return node(isGroup ? "group" : "floor", isGroup: isGroup).map {
-            MeterTree.Entry($0, parent: parent, isReversed: isReversed ?? false)
+        let entries = body.given("nodes")?.elements.map {
+            MeterTree.Entry(
+                node($0.given("group") ?? $0["floor"]), parent: $0.given("parent").map(node),
+                isReversed: $0.given("reversed")?.flag ?? false)
         }
+        tree = MeterTree(name: body.given("name")?.text, main: body.given("main")?.whole, entries: entries ?? [])
+        guard tree.problems.isEmpty else { throw .invalid(tree.problems) }
     }
 }
 

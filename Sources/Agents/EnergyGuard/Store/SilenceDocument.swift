@@ -1,5 +1,6 @@
 package import EnergyGuardRules
-package import JSON
+import Gateway
+import JSON
 import Wire
 
 /// A silence as JSON, as it is stored and listed: `{"id","piano"?,"type"?,"until","comment"}`.
@@ -16,7 +17,7 @@ package struct SilenceDocument: Equatable, Sendable, Codable {
         self.silence = silence
     }
 
-    enum CodingKeys: String, CodingKey, CaseIterable {
+    enum CodingKeys: String, CodingKey {
         case id, piano, type, until, comment
     }
 
@@ -32,29 +33,12 @@ package struct SilenceDocument: Equatable, Sendable, Codable {
 
     /// Reads a stored document; a bad member is thrown as ``EnergyInputError/invalid(_:)``.
     package init(from decoder: any Decoder) throws {
-        let input = try SilenceInput(JSONValue(from: decoder))
-        guard let silence = input.silence else { throw EnergyInputError.invalid(input.problems) }
-        self.silence = silence
-        id = try decoder.container(keyedBy: CodingKeys.self).decode(String.self, forKey: .id)
+        let body = try Self.stored.read(JSONValue(from: decoder))
+        (id, silence) = (body["id"].text, Silence(body))
     }
 
     /// The document's bytes.
     package func encoded() throws -> [UInt8] { try JSONDocument.encode(self) }
-
-    /// Reads and validates what somebody wants silenced from `nowMs` (ms since 1970) on. A member that means nothing is
-    /// refused: a misspelt `piano` would silence every floor.
-    package static func parse(
-        _ json: JSONValue, nowMs: Int64, rules: EnergySettings = EnergySettings()
-    ) throws(EnergyInputError) -> Silence {
-        let input = SilenceInput(json)
-        var problems = input.problems
-        for problem in input.silence?.problems(nowMs: nowMs, reading: rules.reading, limits: rules.silence) ?? [] {
-            problems.append(
-                problem.field == "piano" ? FieldError(field: input.floorName, detail: problem.detail) : problem)
-        }
-        guard let silence = input.silence, problems.isEmpty else { throw .invalid(problems) }
-        return silence
-    }
 
     /// The name of a silence that is made at `nowMs`.
     static func makeID(nowMs: Int64, using generator: inout some RandomNumberGenerator) -> String {
@@ -67,47 +51,40 @@ package struct SilenceDocument: Equatable, Sendable, Codable {
     }
 }
 
-/// A silence as it came, with all that is wrong about its members.
-private struct SilenceInput {
-    /// Nil when a member is missing or of the wrong type.
-    let silence: Silence?
-    let problems: [FieldError]
-    /// The name under which the floor was sent.
-    let floorName: String
+extension SilenceDocument {
+    private static let stored = Schema.closed([.required("id", .text)] + members(EnergySettings()))
 
-    init(_ json: JSONValue) {
-        guard var fields = FieldReader(json) else {
-            silence = nil
-            floorName = "piano"
-            problems = [FieldError(field: "body", detail: "expected an object")]
-            return
-        }
-        let known = SilenceDocument.CodingKeys.allCases.map(\.rawValue) + ["floor"]
-        for name in fields.names where !known.contains(name) {
-            fields.add(name, "is no member of a silence: expected floor, piano, type, until or comment")
-        }
-        if fields.has("floor"), fields.has("piano") {
-            fields.add("floor", "is another name of piano; expected only one of them")
-        }
-        floorName = fields.has("floor") && !fields.has("piano") ? "floor" : "piano"
-        let piano = fields.has(floorName) ? fields.integer(floorName) : nil
-        let type = fields.has("type") ? fields.string("type") : nil
-        if let type, !AlertDocument.types.contains(type) {
-            fields.add("type", "expected one of \(AlertDocument.types.joined(separator: ", "))")
-        }
-        let untilMs = fields.timestamp("until")
-        let comment = fields.string("comment")
-        problems = fields.errors
-        let isWhole = (piano != nil || !fields.has(floorName)) && (type != nil || !fields.has("type"))
-        if isWhole, let untilMs, let comment {
-            silence = Silence(piano: piano, type: type, untilMs: untilMs, comment: comment)
-        } else {
-            silence = nil
-        }
+    /// The members of a silence without its id.
+    static func members(_ rules: EnergySettings) -> [Schema.Member] {
+        [
+            .optional("piano", .floor(rules), "The floor. Default: all floors."),
+            .optional("type", .words(AlertType.self), "The alert type. Default: all types."),
+            .required("until", .moment),
+            .required("comment", .text(1...rules.silence.commentBytesMax), "The reason for the silence."),
+        ]
+    }
+
+    /// A request for a silence. An unknown member is refused, because a misspelt `piano` would silence every floor.
+    static func request(_ rules: EnergySettings, nowMs: @escaping @Sendable () -> Int64) -> Schema {
+        .closed([.optional("floor", .floor(rules), "Another name of `piano`. Send only one of them.")] + members(rules))
+            .alsoAccepting([.optional("id", .any)]).relating { body in
+                let twice = FieldError(field: "floor", detail: "is another name of piano; expected only one of them")
+                let errors = body.has("floor") && body.has("piano") ? [twice] : []
+                guard body.given("until") != nil, body.given("comment") != nil else { return errors }
+                return errors
+                    + Silence(body).problems(nowMs: nowMs(), reading: rules.reading, limits: rules.silence)
+            }
     }
 }
 
 extension Silence {
+    /// Reads a request or a stored silence.
+    init(_ body: BodyValue) {
+        self.init(
+            piano: (body.given("piano") ?? body.given("floor"))?.whole, type: body.given("type")?.text,
+            untilMs: body["until"].timeMs, comment: body["comment"].text)
+    }
+
     /// Whether a stored or reported alert that is raised at `nowMs` (ms since 1970) is silenced.
     package func covers(_ alert: AlertDocument, at nowMs: Int64) -> Bool {
         covers(piano: alert.piano, type: alert.type, at: nowMs)

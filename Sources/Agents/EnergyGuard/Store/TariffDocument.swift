@@ -1,4 +1,5 @@
 import EnergyGuardRules
+import Gateway
 import JSON
 import Wire
 
@@ -39,78 +40,62 @@ struct TariffDocument: BuildingDocument, Equatable {
 }
 
 extension TariffDocument {
-    init(_ fields: inout FieldReader, limits: ReadingLimits) {
-        guard fields.names.contains(where: { $0 != "version" }) else {
+    static func schema(_: ReadingLimits) -> Schema { schema }
+
+    static let schema: Schema = {
+        let (price, charge) = (Schema.number(prices), Schema.number(charges))
+        // Energy is known by quarters of an hour, so a band cannot begin inside one.
+        let clock = Schema.text(matching: "^(([01]?[0-9]|2[0-3]):(00|15|30|45)|24:00)$")
+            .expecting("a quarter of an hour from 00:00 to 24:00, as in 07:30")
+        let days = Schema.list(.words(Tariff.weekdayNames), 1...Int.max)
+            .expecting(#"one or more weekdays from "mon" to "sun""#)
+        let months = Schema.list(.whole(1...12), 1...Int.max).expecting("one or more months from 1 to 12")
+        let band = Schema.closed([
+            .required("name", .label), .required("price", price, "Per kWh."),
+            .optional("from", clock, "Default: 00:00."),
+            .optional("to", clock, "Default: 24:00. A band that does not end after its start continues past midnight."),
+            .optional("days", days, "Default: all."), .optional("months", months, "Default: all."),
+        ])
+        let tariff = Schema.closed([
+            .required("currency", .text(matching: "^[A-Z]{3}$").expecting("three capital letters, as in EUR")),
+            .required("price", price, "Per kWh outside all bands."),
+            .optional("bands", .list(band, 0...Tariff.bandsMax), "Times with another price. They must not overlap."),
+            .optional("export_price", price, "The credit per kWh exported."),
+            .optional("standing_per_day", charge), .optional("standing_per_month", charge),
+            .optional("demand_price", charge, "Per kW of each month's highest quarter of an hour."),
+        ]).named("Tariff").when { body in
+            guard case .object(let object) = body.json else { return false }
+            return object.members.contains { $0.name != "version" }
+        }
+        return .either([tariff, .closed([])].map { $0.alsoAccepting([versionMember]) })
+    }()
+
+    init(_ body: BodyValue) throws(EnergyInputError) {
+        guard let currency = body.given("currency") else {
             self = .unset
             return
         }
-        fields.refuseOthers(than: [
-            "currency", "price", "bands", "export_price", "standing_per_day", "standing_per_month", "demand_price",
-            "version",
-        ])
-        let currency = fields.string("currency")
-        if let currency, currency.utf8.count != 3 || !currency.allSatisfy({ $0.isASCII && $0.isUppercase }) {
-            fields.add("currency", "expected three capital letters, as in EUR, found \"\(currency.prefix(16))\"")
-        }
-        var tariff = Tariff(currency: currency ?? "", price: fields.price("price", in: Self.prices))
-        tariff.bands = fields.objects("bands", most: Tariff.bandsMax) { $0.band() }
-        tariff.exportPrice = fields.optionalPrice("export_price", in: Self.prices)
-        tariff.standingPerDay = fields.optionalPrice("standing_per_day", in: Self.charges)
-        tariff.standingPerMonth = fields.optionalPrice("standing_per_month", in: Self.charges)
-        tariff.demandPrice = fields.optionalPrice("demand_price", in: Self.charges)
-        fields.addIfValid(tariff.problems)
+        var tariff = Tariff(currency: currency.text, price: body["price"].number)
+        tariff.bands = body.given("bands")?.elements.map(Self.band) ?? []
+        tariff.exportPrice = body.given("export_price")?.number ?? 0
+        tariff.standingPerDay = body.given("standing_per_day")?.number ?? 0
+        tariff.standingPerMonth = body.given("standing_per_month")?.number ?? 0
+        tariff.demandPrice = body.given("demand_price")?.number ?? 0
+        guard tariff.problems.isEmpty else { throw .invalid(tariff.problems) }
         self.init(tariff: tariff)
     }
-}
 
-extension FieldReader {
-    fileprivate mutating func price(_ name: String, in range: ClosedRange<Double>) -> Double {
-        guard let price = number(name) else { return 0 }
-        if !range.contains(price) {
-            add(name, "expected a price from \(Int(range.lowerBound)) to \(Int(range.upperBound)), found \(price)")
+    private static func band(_ body: BodyValue) -> Tariff.Band {
+        func minute(_ name: String) -> Int? {
+            body.given(name)?.text.split(separator: ":").compactMap { Int($0) }.reduce(0) { $0 * 60 + $1 }
         }
-        return price
-    }
-
-    fileprivate mutating func optionalPrice(_ name: String, in range: ClosedRange<Double>) -> Double {
-        has(name) ? price(name, in: range) : 0
-    }
-
-    fileprivate mutating func band() -> Tariff.Band {
-        refuseOthers(than: ["name", "price", "from", "to", "days", "months"])
-        var band = Tariff.Band(
-            name: text("name", bytesMax: FloorDocument.nameBytesMax) ?? "",
-            price: price("price", in: TariffDocument.prices))
-        band.fromMinute = minuteOfDay("from").map { $0 % 1_440 } ?? band.fromMinute
-        band.toMinute = minuteOfDay("to") ?? band.toMinute
-        band.weekdays =
-            selection("days", expected: "weekdays from \"mon\" to \"sun\"") {
-                if case .string(let name) = $0 { Tariff.weekdayNames.firstIndex(of: name) } else { nil }
-            } ?? band.weekdays
-        band.months =
-            selection("months", expected: "months from 1 to 12") { value in
-                guard case .number(let number) = value else { return nil }
-                return (1...12).first { Double($0) == number.double }
-            } ?? band.months
+        var band = Tariff.Band(name: body["name"].text, price: body["price"].number)
+        if let minute = minute("from") { band.fromMinute = minute % 1_440 }
+        if let minute = minute("to") { band.toMinute = minute }
+        if let days = body.given("days")?.elements.map(\.text) {
+            band.weekdays = Tariff.weekdayNames.indices.filter { days.contains(Tariff.weekdayNames[$0]) }
+        }
+        if let months = body.given("months") { band.months = Set(months.elements.map(\.whole)).sorted() }
         return band
-    }
-
-    /// Reads an optional time such as `07:30`. Energy is known by quarters of an hour, so a band cannot begin inside one.
-    private mutating func minuteOfDay(_ name: String) -> Int? {
-        guard has(name), let text = string(name) else { return nil }
-        let padded = text.utf8.count == 4 ? "0" + text : text
-        let minute = stride(from: 0, through: 1_440, by: 15).first { Tariff.clockText(minute: $0) == padded }
-        if minute == nil {
-            add(name, "expected a quarter of an hour from 00:00 to 24:00, as in 07:30, found \"\(text.prefix(16))\"")
-        }
-        return minute
-    }
-
-    /// Reads an optional array that selects at least one of some numbered things.
-    private mutating func selection(_ name: String, expected: String, _ read: (JSONValue) -> Int?) -> [Int]? {
-        guard has(name), let values = elements(name) else { return nil }
-        let numbers = values.compactMap(read)
-        if numbers.isEmpty || numbers.count < values.count { add(name, "expected one or more \(expected)") }
-        return Set(numbers).sorted()
     }
 }

@@ -1,5 +1,6 @@
 package import EnergyGuardRules
 import FoundationEssentials
+import Gateway
 package import JSON
 
 /// The building's limits as JSON: `{"default":{"kw","amp","volt_min","volt_max","dkwh",…},"per_floor":{"1":{…}}}`.
@@ -47,22 +48,7 @@ package struct ThresholdsDocument: Equatable, Sendable, Encodable {
     package static func parse(_ json: JSONValue, limits: ReadingLimits = ReadingLimits()) throws(EnergyInputError)
         -> Thresholds
     {
-        guard var fields = FieldReader(json) else {
-            throw .invalid([FieldError(field: "body", detail: "expected an object with default and per_floor")])
-        }
-        if fields.has("version") { _ = fields.whole("version", 1...version) }
-        var found = fields.building(requiring: Limit.required)
-        if fields.has("added"), var members = fields.fields("added") {
-            if let added = members.building(requiring: []), let released = found {
-                found = Thresholds(
-                    standard: added.standard.applied(to: released.standard),
-                    perFloor: released.perFloor.merging(added.perFloor) { $1.applied(to: $0) })
-            }
-            fields.addErrors(of: members)
-        }
-        let problems = fields.errors + (found?.problems(limits: limits) ?? [])
-        guard let found, problems.isEmpty else { throw .invalid(problems) }
-        return found
+        Thresholds(try schema(limits).read(json))
     }
 
     /// Reads and validates limits in a file, in the form of `GET /admin/thresholds`.
@@ -131,61 +117,76 @@ private struct FloorJSON: Encodable {
     }
 }
 
-// A member that is null counts as absent.
-extension FieldReader {
-    /// Reads `default` and `per_floor`; nil if the default lacks a required limit.
-    fileprivate mutating func building(requiring required: [Limit]) -> Thresholds? {
-        let standard = nested("default") { $0.floor(requiring: required) }
-        var perFloor: [Int: FloorThresholds] = [:]
-        if has("per_floor") {
-            nested("per_floor") { floors in
-                for name in floors.names {
-                    // "01" would be a second name for floor 1.
-                    guard let floor = Int(name), String(floor) == name else {
-                        floors.add(name, "expected a floor number")
-                        continue
-                    }
-                    perFloor[floor] = floors.nested(name) { $0.floor(requiring: []) }
-                }
+extension ThresholdsDocument {
+    /// The form of the HTTP API, which also accepts the stored form.
+    static func schema(_ limits: ReadingLimits) -> Schema {
+        func value(_ limit: Limit) -> Schema {
+            let range = limit.range(within: limits)
+            return limit.isUpper ? .number(above: 0, upTo: range.upperBound) : .number(range)
+        }
+        let minutes = Schema.closed(
+            Limit.allCases.map { .optional($0.rawValue, .number(0...FloorThresholds.minutesMax)) }
+        ).named("LimitDurations")
+        let phase = Schema.closed(Limit.ofPhases.map { .optional($0.rawValue, value($0)) }).named("PhaseLimits")
+        func floor(requiring required: [Limit]) -> Schema {
+            let limits: [Schema.Member] = Limit.allCases.map { limit in
+                let bound = limit.isUpper ? "Maximum" : "Minimum"
+                let note = "\(bound), in \(limit.metric.unit)\(limit == .dkwh ? " between two readings" : "")."
+                return (required.contains(limit) ? Schema.Member.required : Schema.Member.optional)(
+                    limit.rawValue, value(limit), note)
             }
+            return .closed(
+                limits + [
+                    .optional(
+                        "for_minutes", minutes,
+                        "How long a value must stay beyond a limit to raise an alert. Default: 0."),
+                    .optional(
+                        "phases", .closed(PhaseName.allCases.map { .optional($0.rawValue, phase) }),
+                        "Limits of single phases. Without one, the floor's current and voltage limits apply to the phase."
+                    ),
+                ])
         }
-        guard let standard, required.allSatisfy({ standard[$0] != nil }) else { return nil }
-        return Thresholds(standard: standard, perFloor: perFloor)
+        let floors = Schema.map(floor(requiring: [])).relating {
+            // "01" would be a second name for floor 1.
+            $0.members.filter { Int($0.name).map(String.init) != $0.name }
+                .map { FieldError(field: $0.name, detail: "expected a floor number") }
+        }
+        func building(requiring required: [Limit]) -> Schema {
+            .object([
+                .required("default", floor(requiring: required), "The thresholds of every floor."),
+                .optional("per_floor", floors.orNull, "Overrides, by floor number."),
+            ])
+        }
+        return building(requiring: Limit.required).named("Thresholds")
+            .alsoAccepting([.optional("version", .whole(1...version)), .optional("added", building(requiring: []))])
+            .relating { $0.given("default") == nil ? [] : Thresholds($0).problems(limits: limits) }
     }
+}
 
-    private mutating func floor(requiring required: [Limit]) -> FloorThresholds {
-        var floor = FloorThresholds()
-        for (limit, value) in numbers(Limit.allCases, requiring: required, beside: ["for_minutes", "phases"]) {
-            floor[limit] = value
+extension Thresholds {
+    /// Reads a value of ``ThresholdsDocument/schema(_:)``.
+    init(_ body: BodyValue) {
+        self.init(standard: FloorThresholds(body["default"]))
+        for (name, limits) in body.given("per_floor")?.members ?? [] {
+            if let floor = Int(name) { perFloor[floor] = FloorThresholds(limits) }
         }
-        if has("for_minutes") { floor.minutes = nested("for_minutes") { $0.numbers(Limit.allCases) } ?? [:] }
-        guard has("phases") else { return floor }
-        nested("phases") { phases in
-            phases.refuseOthers(than: PhaseName.allCases.map(\.rawValue))
-            for phase in PhaseName.allCases where phases.has(phase.rawValue) {
-                let limits = phases.nested(phase.rawValue) { $0.numbers(Limit.ofPhases) }
-                if limits?.isEmpty == false { floor.phases[phase] = limits }
-            }
-        }
-        return floor
+        guard let added = body.given("added").map(Thresholds.init) else { return }
+        standard = added.standard.applied(to: standard)
+        perFloor.merge(added.perFloor) { $1.applied(to: $0) }
     }
+}
 
-    private mutating func numbers(_ limits: [Limit], requiring required: [Limit] = [], beside others: [String] = [])
-        -> [Limit: Double]
-    {
-        refuseOthers(than: limits.map(\.rawValue) + others)
-        var values: [Limit: Double] = [:]
-        for limit in limits where has(limit.rawValue) || required.contains(limit) {
-            values[limit] = number(limit.rawValue)
+extension FloorThresholds {
+    fileprivate init(_ body: BodyValue) {
+        func numbers(_ object: BodyValue?) -> [Limit: Double] {
+            Limit.allCases.reduce(into: [:]) { $0[$1] = object?.given($1.rawValue)?.number }
         }
-        return values
-    }
-
-    /// Reads the object of this name, and keeps its errors.
-    @discardableResult
-    private mutating func nested<Value>(_ name: String, _ read: (inout FieldReader) -> Value) -> Value? {
-        guard var members = fields(name) else { return nil }
-        defer { addErrors(of: members) }
-        return read(&members)
+        self.init()
+        for (limit, value) in numbers(body) { self[limit] = value }
+        minutes = numbers(body.given("for_minutes"))
+        for phase in PhaseName.allCases {
+            let limits = numbers(body.given("phases")?.given(phase.rawValue))
+            if !limits.isEmpty { phases[phase] = limits }
+        }
     }
 }
