@@ -28,7 +28,7 @@ extension FleetSettings {
 
 extension FleetStore where Cluster == StormoClient {
     /// The fleet's documents, for agents and gateways.
-    init(
+    convenience init(
         _ settings: ResolvedSettings, client: StormoClient, publisher: String, logger: Logger
     ) throws(ConfigurationError) {
         let rules = try FleetSettings(settings)
@@ -44,7 +44,7 @@ extension FleetStore where Cluster == StormoClient {
     }
 
     /// The fleet's documents, for an agent.
-    init(_ agent: AgentContext) throws(ConfigurationError) {
+    convenience init(_ agent: AgentContext) throws(ConfigurationError) {
         try self.init(agent.settings, client: agent.client, publisher: agent.name, logger: agent.logger)
     }
 }

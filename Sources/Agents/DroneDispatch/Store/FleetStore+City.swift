@@ -115,7 +115,7 @@ extension FleetStore {
     {
         guard let stored else { return nil }
         let load = cityCache.load(stored.version, seenBefore: seenBefore, nowMs: nowMs()) {
-            () async throws(FleetStoreError) in try await decodeCity(stored)
+            () async throws(FleetStoreError) in try await self.decodeCity(stored)
         }
         return try await load.value.get()
     }

@@ -53,7 +53,9 @@ extension FleetStore {
         await withTaskGroup(of: Result<Bool, FleetStoreError>.self) { group in
             for drone in drones {
                 group.addTask {
-                    do throws(FleetStoreError) { return .success(try await send(command, to: drone).isChanged) } catch {
+                    do throws(FleetStoreError) {
+                        return .success(try await self.send(command, to: drone).isChanged)
+                    } catch {
                         return .failure(error)
                     }
                 }

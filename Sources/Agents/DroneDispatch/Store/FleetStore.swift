@@ -79,7 +79,7 @@ package enum FleetStoreError: ChangeFailure, Sendable, Hashable, CustomStringCon
 /// Every change is a compare-and-set on the version that was read. A change of a delivery carries a mark in the
 /// document until its event is published: whoever finds a mark publishes (``publishMarks(of:)``), so an event is reported
 /// at least once, and its `event-id` header distinguishes a second copy from a second event.
-package struct FleetStore<Cluster: ApplicationCluster>: Sendable {
+package final class FleetStore<Cluster: ApplicationCluster>: Sendable {
     /// The cluster the documents are in.
     package let cluster: Cluster
     /// The rules' numbers.
@@ -139,8 +139,8 @@ package struct FleetStore<Cluster: ApplicationCluster>: Sendable {
     func follow(_ topic: String, pausesMs: ClosedRange<UInt64>, _ handle: @escaping @Sendable (Record) -> Void) async {
         try? await untilReachable(pausesMs: pausesMs, logger) {
             try await cluster.follow(topic, logger: logger) { records in
-                for entry in records where FleetEvent.header(FleetEvent.publisherHeader, of: entry.record) != publisher
-                {
+                for entry in records
+                where FleetEvent.header(FleetEvent.publisherHeader, of: entry.record) != self.publisher {
                     handle(entry.record)
                 }
             }

@@ -25,7 +25,7 @@ extension EnergyAgentSettings {
 
 extension EnergyStore {
     /// The documents of the application, for gateways and the ingestor.
-    init(_ settings: ResolvedSettings, client: StormoClient, logger: Logger) throws(ConfigurationError) {
+    convenience init(_ settings: ResolvedSettings, client: StormoClient, logger: Logger) throws(ConfigurationError) {
         self.init(client: client, settings: try EnergyAgentSettings(settings), logger: logger)
     }
 }

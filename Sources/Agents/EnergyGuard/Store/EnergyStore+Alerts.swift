@@ -42,7 +42,7 @@ extension EnergyStore {
         guard !alerts.isEmpty else { return RaisedAlerts() }
         let floors = Array(Dictionary(grouping: alerts, by: \.piano).values)
         let results = try await pipelined(floors, inFlightMax: settings.inFlightMax) { changes throws(ClientError) in
-            try await reportFloor(changes, isFirstReport)
+            try await self.reportFloor(changes, isFirstReport)
         }
         var sum = RaisedAlerts()
         for result in results { sum.add(result) }
@@ -60,7 +60,7 @@ extension EnergyStore {
             places throws(ClientError) in
             var outcomes: [(place: Int, outcome: StoredChange)] = []
             for place in places {
-                let outcome = try await store(changes[place])
+                let outcome = try await self.store(changes[place])
                 outcomes.append((place, outcome))
             }
             return outcomes
@@ -83,9 +83,9 @@ extension EnergyStore {
     private func reportNew(_ alerts: [AlertDocument]) async throws(ClientError) -> RaisedAlerts {
         let steps = [nil] + alerts.map(Optional.some)
         let done = try await pipelined(steps, inFlightMax: steps.count) { alert throws(ClientError) in
-            guard var alert else { return try await publish(alerts) }
+            guard var alert else { return try await self.publish(alerts) }
             alert.isUnpublished = true
-            try await documents.create(alert, at: EnergyKeys.alert(id: alert.id))
+            try await self.documents.create(alert, at: EnergyKeys.alert(id: alert.id))
             return RaisedAlerts()
         }
         return done[0]
@@ -146,7 +146,7 @@ extension EnergyStore {
     func clearMarks(of published: [AlertDocument]) async throws(ClientError) {
         guard !published.isEmpty else { return }
         _ = try await pipelined(published, inFlightMax: settings.inFlightMax) { alert throws(ClientError) in
-            try await changeStoredAlert(id: alert.id) { document in
+            try await self.changeStoredAlert(id: alert.id) { document in
                 guard document.isUnpublished, document.revision == alert.revision else { return false }
                 document.isUnpublished = false
                 return true
@@ -215,7 +215,7 @@ extension EnergyStore {
         var seen: Set<String> = []
         let known = ids.filter { AlertID($0) != nil && seen.insert($0).inserted }
         let changed = try await pipelined(known, inFlightMax: settings.inFlightMax) { id throws(ClientError) in
-            try await changeAlert(id: id) { document in
+            try await self.changeAlert(id: id) { document in
                 guard !document.read else { return false }
                 document.read = true
                 return true

@@ -24,8 +24,8 @@ extension EnergyStore {
     func storedFloors(_ floors: [Int]) async throws(ClientError) -> [StoredFloor] {
         try await pipelined(floors, inFlightMax: settings.inFlightMax) { floor throws(ClientError) in
             let key = EnergyKeys.detector(floor: floor)
-            let stored = try await documents.value(at: key)
-            let document = try documents.decode(DetectorDocument.self, stored?.value, key)
+            let stored = try await self.documents.value(at: key)
+            let document = try self.documents.decode(DetectorDocument.self, stored?.value, key)
             return StoredFloor(floor: floor, document: document?.migrated, version: stored?.version)
         }
     }
@@ -43,7 +43,7 @@ extension EnergyStore {
     func learned(floor: Int, weekdays: [Int]) async throws(ClientError) -> StoredBaseline {
         let keys = [EnergyKeys.baseline(floor: floor)] + weekdays.map { EnergyKeys.baseline(floor: floor, weekday: $0) }
         let found = try await pipelined(keys, inFlightMax: keys.count) { key throws(ClientError) in
-            try await documents.value(at: key)
+            try await self.documents.value(at: key)
         }
         let days = try zip(keys, found).dropFirst().map { key, stored throws(ClientError) in
             try documents.decode(LearnedDay.self, stored?.value, key)
@@ -60,8 +60,8 @@ extension EnergyStore {
     {
         let found = try await pipelined(Array(requests), inFlightMax: settings.inFlightMax) {
             floor, request throws(ClientError) in
-            let stored = try await learned(floor: floor, weekdays: request.weekdays.sorted()).baseline
-            return (floor, LearnedBaseline.adding(request.waiting, to: stored, settings.rules))
+            let stored = try await self.learned(floor: floor, weekdays: request.weekdays.sorted()).baseline
+            return (floor, LearnedBaseline.adding(request.waiting, to: stored, self.settings.rules))
         }
         return Dictionary(uniqueKeysWithValues: found)
     }

@@ -61,7 +61,7 @@ extension EnergyStore {
             pending.removeLast(visits.count)
             let read = try await pipelined(visits, inFlightMax: visits.count) { visit throws(ClientError) in
                 guard let floor = visit.node.floor else { return MeterQuarters() }
-                return try await quarters(floor: floor, in: range)
+                return try await self.quarters(floor: floor, in: range)
             }
             rows += zip(visits, read).map { report.add($0, quarters: $1) }
         }

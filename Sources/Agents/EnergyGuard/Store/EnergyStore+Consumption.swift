@@ -9,7 +9,7 @@ extension EnergyStore {
         _ = try await pipelined(Array(samples.days), inFlightMax: settings.sampleDaysInFlightMax) {
             day, samples throws(ClientError) in
             let key = EnergyKeys.samples(floor: floor, atMs: day * CivilTime.dayMs)
-            try await documents.update(SampleDay.self, at: key) { known in
+            try await self.documents.update(SampleDay.self, at: key) { known in
                 guard known?.generation ?? 0 <= generation ?? 0 else { return nil }
                 var merged =
                     known.flatMap { $0.generation == generation ? $0 : nil } ?? SampleDay(generation: generation)

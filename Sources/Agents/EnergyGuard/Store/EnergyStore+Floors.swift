@@ -29,8 +29,8 @@ extension EnergyStore {
     /// Those of some floors that have reported, in the given order.
     package func floors(numbers: [Int]) async throws(ClientError) -> [ListedFloor] {
         try await pipelined(numbers, inFlightMax: settings.inFlightMax) { floor throws(ClientError) -> ListedFloor? in
-            guard let stored = try await documents.value(at: EnergyKeys.floor(floor)) else { return nil }
-            let document = try documents.decode(FloorDocument.self, stored.value, EnergyKeys.floor(floor))
+            guard let stored = try await self.documents.value(at: EnergyKeys.floor(floor)) else { return nil }
+            let document = try self.documents.decode(FloorDocument.self, stored.value, EnergyKeys.floor(floor))
             return ListedFloor(piano: floor, document: document ?? FloorDocument())
         }.compactMap { $0 }
     }
@@ -82,7 +82,7 @@ extension EnergyStore {
         while let items = try await pages.next() {
             let keys = items.map(\.key).filter { $0 != kept }
             _ = try await pipelined(keys, inFlightMax: settings.inFlightMax) { key throws(ClientError) in
-                try await cluster.delete(key, if: .none)
+                try await self.cluster.delete(key, if: .none)
             }
         }
     }

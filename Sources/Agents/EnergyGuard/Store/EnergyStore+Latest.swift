@@ -22,8 +22,8 @@ extension EnergyStore {
     ) async throws(ClientError) -> [(reading: ReadingDocument?, hasHistory: Bool)] {
         let pages = try await latestPages(of: floors)
         return try await pipelined(floors, inFlightMax: settings.inFlightMax) { floor throws(ClientError) in
-            let own = try await documents.read(ReadingDocument.self, at: EnergyKeys.latest(floor: floor))
-            let shared = newer(in: pages, than: own, floor: floor)
+            let own = try await self.documents.read(ReadingDocument.self, at: EnergyKeys.latest(floor: floor))
+            let shared = self.newer(in: pages, than: own, floor: floor)
             return (shared ?? own, shared == nil)
         }
     }
@@ -37,7 +37,7 @@ extension EnergyStore {
     private func latestPages(of floors: [Int]) async throws(ClientError) -> [Key: LatestPage] {
         let keys = Array(Set(floors.map { EnergyKeys.latestPage(floor: $0) }))
         let pages = try await pipelined(keys, inFlightMax: settings.inFlightMax) { key throws(ClientError) in
-            try await documents.read(LatestPage.self, at: key) ?? LatestPage()
+            try await self.documents.read(LatestPage.self, at: key) ?? LatestPage()
         }
         return Dictionary(uniqueKeysWithValues: zip(keys, pages))
     }

@@ -48,7 +48,7 @@ extension EnergyStore {
         try await pace.spread(alerts, groupMax: settings.trimRemovedPerStep, deadlineMs: { _ in untilMs }) {
             group throws(ClientError) in
             removed += try await pipelined(group, inFlightMax: settings.inFlightMax) { alert throws(ClientError) in
-                try await cluster.delete(EnergyKeys.alert(id: alert.id), if: .version(alert.version)).applied
+                try await self.cluster.delete(EnergyKeys.alert(id: alert.id), if: .version(alert.version)).applied
             }.count { $0 }
         }
         return removed

@@ -10,7 +10,7 @@ import WireTransport
 /// The documents of the energy application in the cluster, as agents and gateways read and write them.
 ///
 /// ``DocumentStore`` has the rules for damaged documents and for those of later releases.
-package struct EnergyStore: Sendable {
+package final class EnergyStore: Sendable {
     /// The cluster.
     let cluster: any ApplicationCluster
     let documents: DocumentStore
