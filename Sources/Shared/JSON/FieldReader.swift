@@ -29,9 +29,6 @@ package struct FieldReader: Sendable {
     /// How many errors are kept: a document with more has another problem.
     private static let errorsMax = 100
 
-    /// Names of the members, sorted.
-    package var names: [String] { object.members.map(\.name).sorted() }
-
     /// Notes an error of a member.
     package mutating func add(_ name: String, _ detail: String) {
         guard errors.count < Self.errorsMax else { return }
