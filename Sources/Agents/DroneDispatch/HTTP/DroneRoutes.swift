@@ -84,11 +84,7 @@ struct DroneRoutes {
     private func patch(_ call: Call) async throws -> Response {
         let id = call.parameter("id")
         _ = try KeyName.key(FleetNames.dronePrefix + id, field: "id")
-        var review = call.reviewBody()
-        if let position = review.valid.given("position")?.position, try await !fleet.zones().bounds.contains(position) {
-            review.add("position", "lies outside the city's bounds, see /zones")
-        }
-        let body = try review.accept()
+        let body = try await call.fields(withinCityOf: fleet)
         var patch = DronePatch()
         patch.status = body.given("status")?.word(DroneStatus.self)
         patch.battery = body.given("battery")?.number
@@ -100,4 +96,15 @@ struct DroneRoutes {
 
 extension PageCursor.List {
     fileprivate static let drones = PageCursor.List("drones")
+}
+
+extension Call {
+    /// The body of a request that places a drone. A `position` outside the city's bounds is refused with the schema's errors.
+    func fields(withinCityOf fleet: FleetStore<StormoClient>) async throws -> BodyValue {
+        var review = reviewBody()
+        if let position = review.valid.given("position")?.position, try await !fleet.zones().bounds.contains(position) {
+            review.add("position", "lies outside the city's bounds, see /zones")
+        }
+        return try review.accept()
+    }
 }

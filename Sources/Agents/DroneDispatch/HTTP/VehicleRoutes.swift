@@ -67,11 +67,7 @@ struct VehicleRoutes {
         if case .absent = try WriteCondition(call), let present = try await fleet.drone(id) {
             throw Problem.preconditionFailed(version: present.version.description)
         }
-        var review = call.reviewBody()
-        if let position = review.valid.given("position")?.position, try await !fleet.zones().bounds.contains(position) {
-            review.add("position", "lies outside the city's bounds, see /zones")
-        }
-        let body = try review.accept()
+        let body = try await call.fields(withinCityOf: fleet)
         let battery = body.batteryLevel
         var drone = Drone(
             id: id, type: body["type"].word(DroneClass.self), status: .idle, battery: battery ?? 0,
