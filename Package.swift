@@ -289,7 +289,7 @@ let package = Package(
                 "NodeCore",
                 "NodeStorage", "NodeShell",
                 "Gateway", "Diagnosis", "Settings", "ApplicationKit", "CommandKit", arguments, logging,
-                "Commands", "Backup", "Bench", histogram,
+                "Commands", "Backup", "Bench", "TestKit", histogram,
             ]),
         tests(
             "Process/ProcessTests",

@@ -1,5 +1,6 @@
 import Foundation
 import NodeCore
+import TestKit
 import Testing
 import Wire
 
@@ -66,15 +67,12 @@ final class StoredNodes {
 }
 
 extension StorageEngine {
-    /// Waits until every frozen memtable has reached SQLite and the topic files. The test fails if that takes a minute.
+    /// Waits until every frozen memtable has reached SQLite and the topic files.
     func waitUntilFlushed(sourceLocation: SourceLocation = #_sourceLocation) async throws {
-        let deadline = ContinuousClock.now + .seconds(60)
-        while !frozen.isEmpty {
-            let isInTime = ContinuousClock.now < deadline
-            try #require(
-                isInTime, "the flush did not end: \(readOnlyReason ?? "no error")", sourceLocation: sourceLocation)
-            try await Task.sleep(for: .milliseconds(5))
-            commit()
+        await eventually("the end of the flush", sourceLocation: sourceLocation) {
+            if !frozen.isEmpty { commit() }
+            return frozen.isEmpty
         }
+        try #require(frozen.isEmpty, "\(readOnlyReason ?? "no error")", sourceLocation: sourceLocation)
     }
 }
