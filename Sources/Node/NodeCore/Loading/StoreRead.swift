@@ -44,8 +44,16 @@ package struct RegisterQuery: Hashable, Sendable {
     package var bytesMax: Int
     /// The page ends once reading it has taken this many milliseconds.
     package var readMsMax: UInt64?
+    /// Whether the store may return every value as empty. A walk of tokens then reads only digests.
+    package var omitsValues: Bool
+    /// Whether the store also verifies the stored copies of the indexes that it has in memory.
+    package var isScrub = false
 
-    package init(_ walk: Walk, limit: Int, bytesMax: Int = WireLimits.scanBytesMax, readMsMax: UInt64? = nil) {
+    package init(
+        _ walk: Walk, limit: Int, bytesMax: Int = WireLimits.scanBytesMax, readMsMax: UInt64? = nil,
+        omitsValues: Bool = false
+    ) {
+        self.omitsValues = omitsValues
         self.walk = walk
         self.limit = limit
         self.bytesMax = bytesMax

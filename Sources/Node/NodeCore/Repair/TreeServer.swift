@@ -114,7 +114,7 @@ extension AntiEntropy {
     func sliceQuery(of tree: MerkleTree, keysMax: Int) -> RegisterQuery {
         RegisterQuery(
             .tokens(tree.range, after: tree.after), limit: min(max(keysMax, 1), WireLimits.scanItemsMax),
-            bytesMax: limits.repairSliceBytes, readMsMax: pace.sliceMs)
+            bytesMax: limits.repairSliceBytes, readMsMax: pace.sliceMs, omitsValues: true)
     }
 
     /// Reads a slice; nil when that fails. A slice that runs out of time or bytes uses up all of this tick's registers but

@@ -142,7 +142,8 @@ extension RegisterReplica {
         do throws(StoreError) {
             while let range = transfer.toClear.first, left > 0 {
                 let query = RegisterQuery(
-                    .tokens(range, after: transfer.clearedTo), limit: min(left, WireLimits.scanItemsMax))
+                    .tokens(range, after: transfer.clearedTo), limit: min(left, WireLimits.scanItemsMax),
+                    omitsValues: true)
                 guard context.isLoaded(.registers(query), orPark: .job(.clearing)) else { return }
                 let page = try context.store.registers(query)
                 for item in page.items {

@@ -7,7 +7,7 @@ enum ScrubPosition: Hashable {
     case log(PartitionID, next: Offset, end: Offset?)
     case registers(RegisterWalk, after: Key?)
 
-    /// Together these read every page of the table of registers and of its two indexes. The numbers are on disk.
+    /// Together these read every block of the registers and of their digests. The numbers are on disk.
     enum RegisterWalk: UInt8 {
         case tokens = 1
         case userKeys = 2

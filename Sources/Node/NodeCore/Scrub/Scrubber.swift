@@ -27,7 +27,7 @@ struct Scrubber {
     private var skipped: UInt64 = 0
     private var completed: UInt64 = 0
 
-    /// What a register costs the budget at least: rows lie scattered, so each may take a page.
+    /// What a register costs the budget at least, for the event loop's time and for its older versions.
     private static let registerCostBytes = 4_096
 
     init(_ context: NodeContext) {
@@ -121,7 +121,8 @@ struct Scrubber {
     }
 
     private mutating func scrub(_ walk: ScrubPosition.RegisterWalk, after: Key?, _ context: inout NodeContext) {
-        let query = RegisterQuery(walk.resumed(after: after), limit: limits.sliceKeys, bytesMax: limits.sliceBytes)
+        var query = RegisterQuery(walk.resumed(after: after), limit: limits.sliceKeys, bytesMax: limits.sliceBytes)
+        (query.isScrub, query.omitsValues) = (true, walk == .tokens)
         guard context.isLoaded(.registers(query), orPark: .job(.scrub)) else { return }
         do throws(StoreError) {
             let page = try context.store.registers(query)
