@@ -2,11 +2,11 @@
 #include <sqlite3.h>
 #include <sys/types.h>
 
-/// Frees the first `count` bytes of a file, which then read as zeros. Swift's Glibc module lacks fallocate(2).
-static inline int stormo_punch_hole(int descriptor, off_t count) {
+/// Frees `count` bytes of a file, which then read as zeros. Swift's Glibc module lacks fallocate(2).
+static inline int stormo_punch_hole(int descriptor, off_t offset, off_t count) {
     extern int fallocate(int, int, off_t, off_t);
     const int keepSize = 1, punchHole = 2;
-    return fallocate(descriptor, keepSize | punchHole, 0, count);
+    return fallocate(descriptor, keepSize | punchHole, offset, count);
 }
 
 /// O_DIRECT of open(2), which differs between processors and which Swift's Glibc module lacks.

@@ -1,4 +1,5 @@
 import CSQLite
+import Glibc
 import Synchronization
 import Wire
 
@@ -97,10 +98,15 @@ enum CheckedFile {
     // What SQLite knows as the file begins with this; SQLite's own file follows it.
     private struct Head {
         var methods: UnsafePointer<sqlite3_io_methods>?
-        // Nil for a write-ahead log.
+        // Nil for a write-ahead log and a rollback journal.
         var checks: Unmanaged<PageChecks>?
         // The database's file: this one, or that of this write-ahead log, which SQLite closes later.
         var database: File?
+        // SQLite keeps it until the file is closed.
+        var name: UnsafePointer<CChar>?
+        var isLog = false
+        // Whether the next sync must include the directory.
+        var mayHaveNewName = false
         // Bytes written since the last sync.
         var unsynced: Int32 = 0
         // Where the last writing ended.
@@ -135,6 +141,10 @@ enum CheckedFile {
         own.pointee.szOsFile += Int32(MemoryLayout<Head>.stride)
         own.pointee.pNext = nil
         own.pointee.xOpen = { _, name, file, flags, outFlags in open(name, file, flags, outFlags) }
+        own.pointee.xDelete = { _, name, syncsDirectory in
+            guard let system = sqlite3_vfs_find(nil), let delete = system.pointee.xDelete else { return SQLITE_ERROR }
+            return perform(.remove, at: name) { delete(system, name, syncsDirectory) }
+        }
         return own
     }()
 
@@ -155,16 +165,52 @@ enum CheckedFile {
     ) -> Int32 {
         guard let file, let system = sqlite3_vfs_find(nil), let open = system.pointee.xOpen else { return SQLITE_ERROR }
         let isDatabase = flags & SQLITE_OPEN_MAIN_DB != 0
-        guard isDatabase || flags & SQLITE_OPEN_WAL != 0, let name else {
+        let isLog = flags & SQLITE_OPEN_WAL != 0
+        guard isDatabase || isLog || flags & SQLITE_OPEN_MAIN_JOURNAL != 0, let name else {
             return open(system, name, file, flags, outFlags)
         }
         head(file).initialize(to: Head(methods: nil, checks: nil))
-        let code = open(system, name, inner(file), flags, outFlags)
+        let creates = flags & SQLITE_OPEN_CREATE != 0
+        let code = perform(.open(creates: creates, truncates: false), at: name) {
+            open(system, name, inner(file), flags, outFlags)
+        }
         guard code == SQLITE_OK else { return code }
         head(file).pointee = Head(
             methods: UnsafePointer(methods),
             checks: isDatabase ? .passRetained(PageChecks(path: String(cString: name))) : nil,
-            database: isDatabase ? file : sqlite3_database_file_object(name))
+            database: isDatabase ? file : sqlite3_database_file_object(name), name: name, isLog: isLog,
+            mayHaveNewName: creates && !isDatabase)
+        return SQLITE_OK
+    }
+
+    // Passes a call of SQLite's own layer through the `FileSystem`. Both return SQLite's codes.
+    private static func perform(_ call: FileCall, at name: UnsafePointer<CChar>?, _ body: () -> Int32) -> Int32 {
+        guard let path = name.map({ String(cString: $0) }) else { return body() }
+        var code = SQLITE_OK
+        let error = Mounts.system(of: path).perform(call, at: path) {
+            code = body()
+            return code == SQLITE_OK ? 0 : EIO
+        }
+        return code != SQLITE_OK || error == 0 ? code : error == ENOSPC ? SQLITE_FULL : SQLITE_IOERR
+    }
+
+    private static func writeBelow(_ file: File, _ buffer: UnsafeRawPointer?, _ count: Int32, _ offset: Int64) -> Int32 {
+        guard let below = below(file), let write = below.methods.xWrite else { return SQLITE_IOERR }
+        let bytes = UnsafeRawBufferPointer(start: buffer, count: Int(count))
+        return perform(.write(bytes, offset: Int(offset)), at: head(file).pointee.name) {
+            write(below.file, buffer, count, offset)
+        }
+    }
+
+    private static func sync(_ file: File?, _ flags: Int32) -> Int32 {
+        guard let file, let below = below(file), let name = head(file).pointee.name else { return SQLITE_IOERR }
+        let code = perform(.sync, at: name) { below.methods.xSync?(below.file, flags) ?? SQLITE_IOERR }
+        guard code == SQLITE_OK, head(file).pointee.mayHaveNewName else { return code }
+        // SQLite's own layer syncs the directory too, but ignores a failure. Its paths are absolute.
+        let path = String(cString: name)
+        let directory = String(path[..<(path.lastIndex(of: "/") ?? path.endIndex)])
+        guard (try? PosixDirectory.sync(directory.isEmpty ? "/" : directory)) != nil else { return SQLITE_IOERR }
+        head(file).pointee.mayHaveNewName = false
         return SQLITE_OK
     }
 
@@ -180,7 +226,9 @@ enum CheckedFile {
         _ file: File?, _ buffer: UnsafeMutableRawPointer?, _ count: Int32, _ offset: Int64
     ) -> Int32 {
         guard let file, let buffer, let below = below(file) else { return SQLITE_IOERR }
-        let code = below.methods.xRead?(below.file, buffer, count, offset) ?? SQLITE_IOERR
+        let code = perform(.read, at: head(file).pointee.name) {
+            below.methods.xRead?(below.file, buffer, count, offset) ?? SQLITE_IOERR
+        }
         // SQLite's own layer reports EIO as SQLITE_IOERR_CORRUPTFS, which a statement turns into SQLITE_CORRUPT. A failed
         // read says nothing about what is stored.
         guard code == SQLITE_OK || code == shortRead else { return failedRead }
@@ -194,13 +242,11 @@ enum CheckedFile {
     private static func write(
         _ file: File?, _ buffer: UnsafeRawPointer?, _ count: Int32, _ offset: Int64
     ) -> Int32 {
-        guard let file, let buffer, let below = below(file), let write = below.methods.xWrite else {
-            return SQLITE_IOERR
-        }
+        guard let file, let buffer else { return SQLITE_IOERR }
         guard head(file).pointee.checks != nil else {
             let code =
-                WALFrames.isPage(count: Int(count), at: offset)
-                ? writeFrame(file, page: buffer, at: offset) : write(below.file, buffer, count, offset)
+                head(file).pointee.isLog && WALFrames.isPage(count: Int(count), at: offset)
+                ? writeFrame(file, page: buffer, at: offset) : writeBelow(file, buffer, count, offset)
             return syncPiece(file, count, at: offset, after: code)
         }
         guard count == PageChecks.pageBytes, offset % Int64(PageChecks.pageBytes) == 0,
@@ -212,13 +258,12 @@ enum CheckedFile {
         return withUnsafeTemporaryAllocation(byteCount: PageChecks.pageBytes, alignment: 8) { page in
             page.copyMemory(from: UnsafeRawBufferPointer(start: buffer, count: PageChecks.pageBytes))
             PageChecks.seal(page, at: offset)
-            return syncPiece(file, count, at: offset, after: write(below.file, page.baseAddress, count, offset))
+            return syncPiece(file, count, at: offset, after: writeBelow(file, page.baseAddress, count, offset))
         }
     }
 
     // Writes a page to the write-ahead log with its hash. SQLite has written the frame's header before.
     private static func writeFrame(_ file: File, page: UnsafeRawPointer, at offset: Int64) -> Int32 {
-        guard let below = below(file), let write = below.methods.xWrite else { return SQLITE_IOERR }
         let start = offset - Int64(WALFrames.headerBytes)
         return withUnsafeTemporaryAllocation(byteCount: WALFrames.frameBytes, alignment: 8) { frame in
             var previous: UInt64 = 0
@@ -227,20 +272,20 @@ enum CheckedFile {
             else { return failedRead }
             (base + WALFrames.headerBytes).copyMemory(from: page, byteCount: PageChecks.pageBytes)
             WALFrames.seal(frame, previousChecksum: UInt64(bigEndian: previous))
-            return write(below.file, base, Int32(WALFrames.frameBytes), start)
+            return writeBelow(file, base, Int32(WALFrames.frameBytes), start)
         }
     }
 
     // Syncs a file once enough was written to it. `code` is SQLite's for the writing.
     private static func syncPiece(_ file: File, _ count: Int32, at offset: Int64, after code: Int32) -> Int32 {
-        guard code == SQLITE_OK, let below = below(file) else { return code }
+        guard code == SQLITE_OK else { return code }
         // A few bytes somewhere else take a page with them: before a commit SQLite may set the checksums of a whole log again.
         head(file).pointee.unsynced +=
             offset == head(file).pointee.end ? count : max(count, Int32(PageChecks.pageBytes))
         head(file).pointee.end = offset + Int64(count)
         guard head(file).pointee.unsynced >= pieceBytes else { return code }
         head(file).pointee.unsynced = 0
-        let synced = below.methods.xSync?(below.file, SQLITE_SYNC_NORMAL | SQLITE_SYNC_DATAONLY) ?? SQLITE_IOERR
+        let synced = sync(file, SQLITE_SYNC_NORMAL | SQLITE_SYNC_DATAONLY)
         if let database = head(file).pointee.database {
             head(database).pointee.checks?._withUnsafeGuaranteedRef { $0.pieceIsDurable() }
         }
@@ -261,13 +306,12 @@ enum CheckedFile {
         all.xRead = { read($0, $1, $2, $3) }
         all.xWrite = { write($0, $1, $2, $3) }
         all.xTruncate = { file, size in
-            guard let below = below(file) else { return SQLITE_IOERR }
-            return below.methods.xTruncate?(below.file, size) ?? SQLITE_IOERR
+            guard let file, let below = below(file) else { return SQLITE_IOERR }
+            return perform(.truncate(bytes: Int(size)), at: head(file).pointee.name) {
+                below.methods.xTruncate?(below.file, size) ?? SQLITE_IOERR
+            }
         }
-        all.xSync = { file, flags in
-            guard let below = below(file) else { return SQLITE_IOERR }
-            return below.methods.xSync?(below.file, flags) ?? SQLITE_IOERR
-        }
+        all.xSync = { sync($0, $1) }
         all.xFileSize = { file, size in
             guard let below = below(file) else { return SQLITE_IOERR }
             return below.methods.xFileSize?(below.file, size) ?? SQLITE_IOERR

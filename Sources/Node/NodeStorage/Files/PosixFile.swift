@@ -7,13 +7,14 @@ struct PosixFile: Sendable {
     let path: String
     /// The descriptor.
     let descriptor: Int32
+    private let system: any FileSystem
 
     /// Opens a file; `flags` as of open(2), close-on-exec is added. A new file is private to its owner.
     init(_ path: String, _ flags: Int32) throws(DiskError) {
-        let descriptor = path.withCString { name in Self.retried { open(name, flags | O_CLOEXEC, 0o600) } }
-        guard descriptor >= 0 else { throw DiskError(operation: "open", path: path, code: errno) }
         self.path = path
-        self.descriptor = descriptor
+        system = Mounts.system(of: path)
+        let call = FileCall.open(creates: flags & O_CREAT != 0, truncates: flags & O_TRUNC != 0)
+        descriptor = try system.call(call, "open", at: path) { open(path, flags | O_CLOEXEC, 0o600) }
     }
 
     /// Gives the descriptor back; the value must not be used any more.
@@ -31,10 +32,10 @@ struct PosixFile: Sendable {
         var done = 0
         while done < bytes.count {
             let rest = UnsafeRawBufferPointer(rebasing: bytes[done...])
-            let count = Self.retried { pwrite(descriptor, rest.baseAddress, rest.count, off_t(offset + done)) }
-            guard count > 0 else {
-                throw count == 0 ? DiskError(operation: "write", path: path, code: ENOSPC) : failure("write")
+            let count = try system.call(.write(rest, offset: offset + done), "write", at: path) {
+                pwrite(descriptor, rest.baseAddress, rest.count, off_t(offset + done))
             }
+            guard count > 0 else { throw DiskError(operation: "write", path: path, code: ENOSPC) }
             done += count
         }
     }
@@ -46,51 +47,57 @@ struct PosixFile: Sendable {
 
     /// Up to `count` bytes from `offset`; fewer only at the end of the file.
     func read(at offset: Int, count: Int) throws(DiskError) -> [UInt8] {
-        var failed = false
+        var failure: DiskError?
         let bytes = [UInt8](unsafeUninitializedCapacity: count) { buffer, filled in
-            while filled < count {
-                let rest = UnsafeMutableRawBufferPointer(rebasing: UnsafeMutableRawBufferPointer(buffer)[filled...])
-                let got = Self.retried { pread(descriptor, rest.baseAddress, rest.count, off_t(offset + filled)) }
-                if got < 0 { failed = true }
-                guard got > 0 else { return }
-                filled += got
-            }
+            let target = UnsafeMutableRawBufferPointer(start: buffer.baseAddress, count: count)
+            do throws(DiskError) { filled = try read(into: target, at: offset) } catch { failure = error }
         }
-        guard !failed else { throw failure("read") }
+        if let failure { throw failure }
         return bytes
+    }
+
+    /// Fills `buffer` and returns the bytes read, which are fewer only at the end of the file.
+    func read(into buffer: UnsafeMutableRawBufferPointer, at offset: Int) throws(DiskError) -> Int {
+        var filled = 0
+        while filled < buffer.count {
+            let rest = UnsafeMutableRawBufferPointer(rebasing: buffer[filled...])
+            let count = try system.call(.read, "read", at: path) {
+                pread(descriptor, rest.baseAddress, rest.count, off_t(offset + filled))
+            }
+            guard count > 0 else { break }
+            filled += count
+        }
+        return filled
     }
 
     /// Makes the content durable. After a failure the pages that were to be written may be gone from memory: only
     /// writing them again helps, a second sync that succeeds says nothing.
     func sync() throws(DiskError) {
-        guard Self.retried({ Int(fdatasync(descriptor)) }) == 0 else { throw failure("sync") }
+        try system.call(.sync, "sync", at: path) { fdatasync(descriptor) }
     }
 
     /// Reserves blocks for the first `count` bytes. Those that were never written read as zeros.
     func allocate(_ count: Int) throws(DiskError) {
-        var code = EINTR
-        while code == EINTR { code = posix_fallocate(descriptor, 0, off_t(count)) }
-        guard code == 0 else { throw DiskError(operation: "allocation", path: path, code: code) }
+        try system.call(.allocate(bytes: count), "allocation", at: path) {
+            errno = posix_fallocate(descriptor, 0, off_t(count))
+            return errno == 0 ? 0 : -1
+        }
     }
 
     /// Cuts the file to `count` bytes, unless it is shorter.
     func shorten(to count: Int) throws(DiskError) {
         guard try self.count() > count else { return }
-        guard Self.retried({ ftruncate(descriptor, off_t(count)) }) == 0 else { throw failure("truncation") }
+        try system.call(.truncate(bytes: count), "truncation", at: path) { ftruncate(descriptor, off_t(count)) }
     }
 
-    /// Returns the blocks before `offset` to the file system, where it can have holes in files.
-    func freeBytes(before offset: Int) { _ = stormo_punch_hole(descriptor, off_t(offset)) }
-
-    private func failure(_ operation: String) -> DiskError { DiskError(operation: operation, path: path, code: errno) }
-
-    private static func retried<T: SignedInteger>(_ call: () -> T) -> T {
-        while true {
-            let result = call()
-            if result < 0 && errno == EINTR { continue }
-            return result
+    /// Returns the whole blocks of a range to the file system. Throws `EOPNOTSUPP` where files cannot have holes.
+    func punchHole(_ range: Range<Int>) throws(DiskError) {
+        try system.call(.punchHole(range), "deallocation", at: path) {
+            stormo_punch_hole(descriptor, off_t(range.lowerBound), off_t(range.count))
         }
     }
+
+    private func failure(_ operation: String) -> DiskError { DiskError(operation: operation, path: path, code: errno) }
 }
 
 /// Calls on names instead of open files.
@@ -101,9 +108,7 @@ enum PosixDirectory {
         let slash = path.lastIndex(of: "/")
         let parent = slash.map { $0 == path.startIndex ? "/" : String(path[..<$0]) } ?? "."
         if parent != path { try create(parent) }
-        guard mkdir(path, 0o700) == 0 || errno == EEXIST else {
-            throw DiskError(operation: "creation", path: path, code: errno)
-        }
+        try call(.createDirectory, "creation", at: path, ignoring: [EEXIST]) { mkdir(path, 0o700) }
         do throws(DiskError) { try sync(parent) } catch {
             // A parent that may be written but not read cannot be opened for a sync.
             guard error.code == EACCES else { throw error }
@@ -114,15 +119,17 @@ enum PosixDirectory {
     static func sync(_ path: String) throws(DiskError) {
         let file = try PosixFile(path, O_RDONLY | O_DIRECTORY)
         defer { file.close() }
-        guard fsync(file.descriptor) == 0 else { throw DiskError(operation: "sync", path: path, code: errno) }
+        try call(.syncDirectory, "sync", at: path) { fsync(file.descriptor) }
     }
 
     /// The names in a directory in their order, without `.` and `..`; none when the directory is not there.
     static func names(_ path: String) throws(DiskError) -> [String] {
-        guard let directory = opendir(path) else {
-            if errno == ENOENT { return [] }
-            throw DiskError(operation: "readdir", path: path, code: errno)
+        var directory: OpaquePointer?
+        try call(.list, "readdir", at: path, ignoring: [ENOENT]) {
+            directory = opendir(path)
+            return directory == nil ? -1 : 0
         }
+        guard let directory else { return [] }
         defer { closedir(directory) }
         var names: [String] = []
         while true {
@@ -140,14 +147,12 @@ enum PosixDirectory {
 
     /// Gives a file another name, in the place of what had it.
     static func rename(_ from: String, to: String) throws(DiskError) {
-        guard Glibc.rename(from, to) == 0 else { throw DiskError(operation: "renaming", path: from, code: errno) }
+        try call(.rename(to: to), "renaming", at: from) { Glibc.rename(from, to) }
     }
 
     /// Removes a file; one that is not there is no error.
     static func removeFile(_ path: String) throws(DiskError) {
-        guard unlink(path) == 0 || errno == ENOENT else {
-            throw DiskError(operation: "removal", path: path, code: errno)
-        }
+        try call(.remove, "removal", at: path, ignoring: [ENOENT]) { unlink(path) }
     }
 
     /// Removes a file or a directory with all that is in it; one that is not there is no error.
@@ -162,9 +167,7 @@ enum PosixDirectory {
 
     /// Removes an empty directory; one that is not there or not empty is no error.
     static func removeIfEmpty(_ path: String) throws(DiskError) {
-        guard rmdir(path) == 0 || errno == ENOENT || errno == ENOTEMPTY || errno == EEXIST else {
-            throw DiskError(operation: "removal", path: path, code: errno)
-        }
+        try call(.remove, "removal", at: path, ignoring: [ENOENT, ENOTEMPTY, EEXIST]) { rmdir(path) }
     }
 
     /// Whether something has this name. Throws when the file system cannot say.
@@ -190,5 +193,13 @@ enum PosixDirectory {
         try file.sync()
         try rename(temporary, to: path)
         try sync(directory)
+    }
+
+    private static func call(
+        _ call: FileCall, _ operation: String, at path: String, ignoring codes: [Int32] = [], _ system: () -> Int32
+    ) throws(DiskError) {
+        do throws(DiskError) { try Mounts.system(of: path).call(call, operation, at: path, system) } catch {
+            guard codes.contains(error.code) else { throw error }
+        }
     }
 }

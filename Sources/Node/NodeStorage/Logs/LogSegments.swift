@@ -204,7 +204,7 @@ struct LogSegmentWriter: Sendable {
             let file = try? PosixFile(paths.file(partition, first.file), O_WRONLY)
         else { return }
         defer { file.close() }
-        file.freeBytes(before: first.position)
+        try? file.punchHole(0..<first.position)
     }
 
     /// Frees what follows a log's last batch in its file, as a failed append leaves it.

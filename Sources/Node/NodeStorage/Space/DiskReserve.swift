@@ -30,6 +30,6 @@ struct DiskReserve: Sendable {
         defer { file.close() }
         guard let held = try? file.count() else { return }
         let more = min(bytes - held, freeBytes - bytes / 16)
-        if more > 0 { posix_fallocate(file.descriptor, off_t(held), off_t(more)) }
+        if more > 0 { try? file.allocate(held + more) }
     }
 }
