@@ -149,7 +149,7 @@ let package = Package(
             name: "CSQLite", path: "Sources/Node/CSQLite", pkgConfig: "sqlite3", providers: [.apt(["libsqlite3-dev"])]),
         library("Membership", "Node/Membership", ["Wire"]),
         library("NodeCore", "Node/NodeCore", ["Wire", "Membership", deque]),
-        library("NodeStorage", "Node/NodeStorage", ["Wire", "NodeCore", "CSQLite", deque]),
+        library("NodeStorage", "Node/NodeStorage", ["Wire", "NodeCore", "CLZ4", "CSQLite", deque]),
         library(
             "NodeShell", "Node/NodeShell",
             [

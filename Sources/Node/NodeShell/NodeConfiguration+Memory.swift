@@ -11,7 +11,7 @@ extension NodeConfiguration {
         storage.memtableBytesMax = writeBytes
         core.backlogBytesMax = writeBytes
         core.loads.payloadBytesMax = writeBytes
-        storage.keyFilterBytesMax = sixteenth / 2
+        storage.keyFilterBytesMax = sixteenth
         storage.sqliteCacheBytes = sixteenth / 4
         core.coordinator.promisedPathsBytesMax = sixteenth
         core.partitions.compactionKeyBytesMax = sixteenth

@@ -4,12 +4,12 @@ package struct StorageConfiguration: Sendable, Hashable {
     package var directory: String
 
     /// Bytes of one journal segment, at least 64 KiB: large enough that a segment lasts for seconds of writes, so that
-    /// what is overwritten meanwhile reaches SQLite once.
+    /// what is overwritten meanwhile is flushed once.
     package var journalSegmentBytes = 64 << 20
     /// Bytes of the first segment of a new directory. It is written at the first start, which waits for it, so it is
     /// small; it grows when it is used again.
     package var journalFirstSegmentBytes = 1 << 20
-    /// Segments on disk, at least 2. When all of them wait for SQLite the journal takes no more, its backlog grows and
+    /// Segments on disk, at least 2. When all of them wait for a flush the journal takes no more, its backlog grows and
     /// the core refuses writes: this bounds the disk used and the time of a restart.
     package var journalSegmentsMax = 6
     /// Bytes of the newest states in memory, with their overhead, before they are handed to the background.
@@ -18,7 +18,7 @@ package struct StorageConfiguration: Sendable, Hashable {
     /// register fill theirs at the same pace, and would otherwise write them out at the same moment, when nobody has a disk to
     /// spare.
     package var memtableShares = 0.6...1.0
-    /// Memtables that may wait for SQLite, 1 to 16. While so many do, the newest one grows beyond its size; what it has
+    /// Memtables of a lane that may wait for their flush, 1 to 16. While so many do, the newest one grows beyond its size; what it has
     /// too much counts as backlog, so that the core refuses writes before memory grows without bound.
     package var memtablesWaitingMax = 1
 
@@ -33,13 +33,15 @@ package struct StorageConfiguration: Sendable, Hashable {
     /// The longest of these pauses, in milliseconds.
     package var flushPauseMsMax = 50
 
-    /// Bytes of the cache of registers read from SQLite; 0 switches it off.
+    /// Bytes of the cache of registers read from the disk; 0 switches it off.
     package var cacheBytesMax = 64 << 20
     /// Registers in that cache; 0 switches it off.
     package var cacheItemsMax = 1_000_000
-    /// Bytes of the filter of stored keys: enough for 22 million. As much again is used while a new filter is built.
-    package var keyFilterBytesMax = 32 << 20
-    /// Bytes of SQLite's page cache, for each of its two connections: the inner pages of the key index stay in it.
+    /// Bytes of the runs' filters and block indexes in memory: enough for about 20 million small keys.
+    package var keyFilterBytesMax = 64 << 20
+    /// Bytes of a range of keys after a merge, without its large values. A flush may wait for the merge of one range.
+    package var rangeBytes = 4 << 20
+    /// Bytes of SQLite's page cache, for each of its two connections.
     package var sqliteCacheBytes = 16 << 20
 
     /// Bytes of one segment file of a partition's log: retention drops whole files, so they should not be huge.
@@ -62,6 +64,11 @@ package struct StorageConfiguration: Sendable, Hashable {
     /// How long closing waits for a segment that the last entries need, in milliseconds: a flush to SQLite may be under
     /// way.
     package var closeWaitMsMax = 30_000
+
+    /// For reading the copy of a stopped node: no run is written, and scans leave out what damaged blocks may hold.
+    package var isOffline = false
+    /// Only tests can set it.
+    var mutation: StorageMutation?
 
     /// The defaults, for a directory.
     package init(directory: String) { self.directory = directory }

@@ -17,9 +17,9 @@ final class StorageCounters: Sendable {
     let journalFailures = Atomic<UInt64>(0)
     /// Commits that had to wait for a segment.
     let journalWaits = Atomic<UInt64>(0)
-    /// Memtables written to SQLite.
+    /// Memtables written.
     let flushes = Atomic<UInt64>(0)
-    /// Registers written to SQLite.
+    /// Registers written to runs.
     let flushedRegisters = Atomic<UInt64>(0)
     /// Bytes of batches written to the files of the logs.
     let flushedBatchBytes = Atomic<UInt64>(0)
@@ -31,8 +31,14 @@ final class StorageCounters: Sendable {
     let sqliteBytes = Atomic<UInt64>(0)
     /// Bytes of the free pages in it.
     let sqliteFreeBytes = Atomic<UInt64>(0)
-    /// Bytes of a register in it, in the mean of a sample.
-    let registerBytesMean = Atomic<UInt64>(0)
+    /// Bytes of runs and large values that flushes and the conversion wrote.
+    let flushedKeyBytes = Atomic<UInt64>(0)
+    let merges = Atomic<UInt64>(0)
+    /// Bytes that merges wrote.
+    let mergedBytes = Atomic<UInt64>(0)
+    let mergeNs = Atomic<UInt64>(0)
+    /// Merges, deallocations and steps of the conversion that failed, and merges that found no room.
+    let mergeFailures = Atomic<UInt64>(0)
 
     /// The monotonic clock, in milliseconds.
     static func nowMs() -> UInt64 { now() / 1_000_000 }

@@ -3,9 +3,9 @@ package import Wire
 
 /// What a node keeps on disk, and the core's `NodeStore`. Confined to the thread that opened it: the node's event loop.
 ///
-/// A change goes to the memtable, where reads find it, and to the journal's buffer. After applying entries the shell
-/// calls `commit()`, at the end of each tick of the loop and after each notice of `onDurable`. Full memtables go to
-/// SQLite in the background; then their part of the journal is used again. The shell also calls `maintain(nowMs:)` several
+/// A change goes to its lane's memtable, where reads find it, and to the journal's buffer. After applying entries the shell
+/// calls `commit()`, at the end of each tick of the loop and after each notice of `onDurable`. Full memtables are flushed
+/// in the background, keys to sorted runs and logs to their files; then their part of the journal is used again. The shell also calls `maintain(nowMs:)` several
 /// times a second, which reclaims the space of what was deleted.
 package final class StorageEngine: NodeStore {
     let configuration: StorageConfiguration
@@ -15,39 +15,35 @@ package final class StorageEngine: NodeStore {
     let counters: StorageCounters
     let journal: JournalWorker
     private let journalThread: StorageThread
-    private let background: FlushWorker
-    private let backgroundThread: StorageThread
+    let keyWorker: KeyWorker
+    private let logWorker: LogWorker
+    private var flushThreads: [StorageThread] = []
+    private let publishedKeys: PublishedKeys
     private let notice: DurableNotice
     private let reserve: DiskReserve
 
-    // What is newest first: the active memtable, those that wait for SQLite from the last to the first, SQLite.
-    var active: Memtable
-    var frozen: [Memtable] = []
+    // What is newest first: a lane's active memtable, its frozen ones from the last to the first, the disk.
+    var keyLane: FlushLane<Memtable>
+    var logLane: FlushLane<LogMemtable>
+    /// As of the last `collect`. It holds every memtable that has left `keyLane`.
+    private(set) var flushedKeys: KeySnapshot
     var reader: StorageReader
     let loader: DiskLoader
     var cache: LRUCache
     var logs: LogTable
-    let storedKeys: StoredKeys
     var assumedValues = AssumedValues()
     // The highest ballot of this run's memtables before the active one.
     private var highestFrozenBallot = Ballot.zero
     private var facts: [NodeFact: [UInt8]]
     private let recovered: [RecoveredLog]
-    // The last memtable that `reader` sees.
-    private(set) var writtenGeneration: UInt64 = 0
 
     // What waits for the journal: first jobs in order, then the newest entries.
     private var outgoing: [JournalJob] = []
     private var outgoingBytes = 0
     private var pending = JournalBuffer()
     private var sequence: UInt64 = 0
-    // Bytes that the active memtable has in the journal.
-    private var journalledBytes = 0
-    // The same of all memtables since the start.
-    private var appliedBytes: UInt64 = 0
     // `appliedBytes` when the disk last had room or a memtable was handed on.
     private var relievedBytes: UInt64 = 0
-    private var pace = FlushPace()
     // How full the active memtable and its journal segment may become.
     private var share = 1.0
     /// Entries that came when the active memtable was full and could not be handed on.
@@ -60,57 +56,38 @@ package final class StorageEngine: NodeStore {
     private var replayedUse: UInt64?
     private var preview = DeletionPreview()
     private var expectsSeal = false
+    private var owesCompaction = false
+    private var activity = KeyActivity()
 
     init(_ parts: StorageParts) throws(StorageOpenError) {
-        configuration = parts.configuration
-        lock = parts.lock
-        let health = StorageHealth()
-        let counters = StorageCounters()
-        let notice = DurableNotice(parts.onDurable)
-        storedKeys = StoredKeys(
-            databaseIsEmpty: parts.reader.keys == 0 && parts.reader.values != nil,
-            bytesMax: parts.configuration.keyFilterBytesMax)
-        let background = FlushWorker(
-            configuration: parts.configuration, disk: parts.disk, health: health, counters: counters, notice: notice,
-            damage: parts.damage, reserve: parts.reserve, storedKeys: storedKeys)
+        let context = parts.context
+        (configuration, health, counters) = (context.configuration, context.health, context.counters)
+        (databaseDamage, notice, reserve) = (context.damage, context.notice, context.reserve)
+        (lock, reader, logs, facts, recovered) = (parts.lock, parts.reader, parts.logs, parts.facts, parts.recovered)
+        (publishedKeys, flushedKeys) = (parts.runs.published, parts.runs.snapshot)
+        let (keyWorker, logWorker) = (KeyWorker(configuration), LogWorker(context, disk: parts.disk))
         let journal = JournalWorker(
-            configuration: parts.configuration, health: health, counters: counters, notice: notice,
-            want: { background.prepare($0) })
-        databaseDamage = parts.damage
-        self.health = health
-        self.notice = notice
-        reserve = parts.reserve
-        space = SpacePolicy(parts.configuration, floorBytes: parts.reserve.bytes)
-        self.counters = counters
-        self.background = background
-        self.journal = journal
-        reader = parts.reader
-        loader = try DiskLoader(parts.configuration, damage: parts.damage, notice: notice)
-        cache = LRUCache(itemsMax: parts.configuration.cacheItemsMax, bytesMax: parts.configuration.cacheBytesMax)
-        logs = parts.logs
-        facts = parts.facts
-        recovered = parts.recovered
-        active = Memtable(generation: parts.replayed.generation + 1)
-        share = .random(in: parts.configuration.memtableShares)
+            configuration: configuration, health: health, counters: counters, notice: notice,
+            want: { logWorker.prepare($0) })
+        (self.keyWorker, self.logWorker, self.journal) = (keyWorker, logWorker, journal)
+        space = SpacePolicy(configuration, floorBytes: reserve.bytes)
+        loader = try DiskLoader(context, keys: publishedKeys)
+        cache = LRUCache(itemsMax: configuration.cacheItemsMax, bytesMax: configuration.cacheBytesMax)
+        keyLane = FlushLane(replayed: parts.replayed?.keys, configuration: configuration, rests: keyWorker.rests)
+        logLane = FlushLane(replayed: parts.replayed?.logs, configuration: configuration, rests: logWorker.rests)
+        replayedUse = parts.replayed == nil ? nil : parts.journal.lastUse
+        share = .random(in: configuration.memtableShares)
 
-        let writer = parts.writer
-        let found = parts.journal
-        backgroundThread = try StorageThread(name: "stormo-flush", isInBackground: true) {
-            background.run(writer, journal: journal)
-        }
-        do throws(StorageOpenError) {
-            journalThread = try StorageThread(name: "stormo-journal") { journal.run(found) }
-        } catch {
-            background.close()
-            backgroundThread.join()
-            throw error
-        }
-        if parts.replayed.isEmpty {
-            writtenGeneration = parts.replayed.generation
-        } else {
-            frozen.append(parts.replayed)
-            replayedUse = found.lastUse
-        }
+        let (runs, writer, found) = (parts.runs, parts.writer, parts.journal)
+        journalThread = try StorageThread(name: "stormo-journal") { journal.run(found) }
+        // From here on `deinit` ends the threads that have started.
+        flushThreads.append(
+            try StorageThread(name: "stormo-flush", isInBackground: true) { logWorker.run(writer, journal: journal) })
+        flushThreads.append(
+            try StorageThread(name: "stormo-keys", isInBackground: true) {
+                var scheduler = KeyScheduler(runs, worker: keyWorker, journal: journal, context: context)
+                scheduler.run()
+            })
     }
 
     deinit { try? close() }
@@ -134,15 +111,17 @@ package final class StorageEngine: NodeStore {
         sequence += 1
         let before = pending.count
         pending.append(entry)
-        journalledBytes += pending.count - before
-        appliedBytes += UInt64(pending.count - before)
         switch entry {
         case .register(let key, let state): set(key, state)
         case .forget(let key): set(key, .empty)
         case .fact(let fact, let value):
-            active.update(fact, value)
+            logLane.active.update(fact, value)
             facts[fact] = value
-        case .append, .compact, .truncate, .log, .producers, .remove, .renew: logs.apply(entry, to: &active)
+        case .append, .compact, .truncate, .log, .producers, .remove, .renew: logs.apply(entry, to: &logLane.active)
+        }
+        switch entry.lane {
+        case .keys: keyLane.account(journalBytes: pending.count - before, share: share)
+        case .logs: logLane.account(journalBytes: pending.count - before, share: share)
         }
         freezeIfFull()
         if journalledBytes >= nextMeasuredBytes { measureSpace() }
@@ -150,11 +129,12 @@ package final class StorageEngine: NodeStore {
     }
 
     private func set(_ key: Key, _ state: RegisterState) {
-        let hadValue = active.update(key, state)
+        let hadValue = keyLane.active.update(key, state)
         // A promise alone has no value either, but precedes one.
-        if !state.hasValue, state.accepted != nil || state == .empty { active.hasDeletions = true }
-        if !key.isSystem, let change = active.valueChange {
-            active.valueChange = change + (state.hasValue ? 1 : 0) - (hadValue ?? hadValueOrIsAssumedTo(key) ? 1 : 0)
+        if !state.hasValue, state.accepted != nil || state == .empty { keyLane.active.hasDeletions = true }
+        if !key.isSystem {
+            let change = (state.hasValue ? 1 : 0) - (hadValue ?? hadValueOrIsAssumedTo(key) ? 1 : 0)
+            if change != 0 { keyLane.active.valueChange? += change }
         }
         cache.update(key, state)
     }
@@ -174,45 +154,57 @@ package final class StorageEngine: NodeStore {
         }
     }
 
-    /// Hands the active memtable to the background though it is not full, so that SQLite gets it soon. For tests, and
-    /// before the directory is copied.
+    /// Hands the active memtables to the background though they are not full. For tests, and before the directory is copied.
     package func flush() {
-        guard !active.isEmpty else { return commit() }
-        freeze()
+        if !keyLane.active.isEmpty || !logLane.active.isEmpty { freeze(Lane.allCases) }
         commit()
     }
+
+    /// Flushes the keys and merges every range in the background, which frees the space of all that were deleted or overwritten.
+    /// It has ended when the statistic `storage_compaction_ranges_left` is 0.
+    package func compact() {
+        owesCompaction = true
+        keyWorker.order { $0.compactsAfter = keyLane.active.generation }
+    }
+
+    /// Whether a memtable waits for its flush.
+    var isFlushing: Bool { !keyLane.frozen.isEmpty || !logLane.frozen.isEmpty }
 
     /// Measures the free space, and flushes and shrinks what is due. `nowMs` is by a monotonic clock.
     package func maintain(nowMs: UInt64) {
         guard !isClosed else { return }
         collect()
         measureSpace()
-        checkAssumedValues(background)
-        if active.hasDeletions { expectSeal() }
-        if background.owesRebuild { space.oweShrink() }
+        checkAssumedValues(keyWorker)
+        if let isIdle = activity.measure(appliedBytes: keyLane.appliedBytes, nowMs: nowMs) {
+            keyWorker.order { $0.isIdle = isIdle }
+        }
+        let hasDeletions = keyLane.active.hasDeletions || logLane.active.hasDeletions
+        // A lane that missed a seal pins a segment, whose space a flush frees too.
+        let freesSpace = hasDeletions || keyLane.missedSeals + logLane.missedSeals > 0
+        if hasDeletions { expectSeal() }
         let due = space.due(
-            nowMs: nowMs, hasDeletions: active.hasDeletions, isFull: health.isFull, isFlushing: !frozen.isEmpty,
+            nowMs: nowMs, hasDeletions: freesSpace, isFull: health.isFull, isFlushing: isFlushing,
             journalBytes: counters.journalBytes.value)
-        if due.flush, mayFreeze {
+        if due.flush || owesCompaction, mayFreeze {
             // Without a spare segment every commit would wait until one is prepared, which takes seconds on a slow disk.
             if journal.isReadyForSeal || health.isFull {
-                freeze()
+                freeze(Lane.allCases)
             } else if outgoing.isEmpty {
                 outgoing.append(.expectSeal)
             }
+        } else if mayFreeze || !hasDeletions || !health.isFull {
+            preview.settle(journalledBytes: journalledBytes)
+        } else if due.shrink, preview.isIdle {
+            var memtable = logLane.active
+            logs.summarize(&memtable)
+            preview.take(keyLane.active, memtable, sequence: sequence, journalledBytes: journalledBytes)
         }
         if due.shrink {
             if outgoing.isEmpty { outgoing.append(.shrink) }
-            background.shrink()
+            logWorker.shrink()
         }
-        if mayFreeze || !active.hasDeletions || !health.isFull {
-            preview.settle(journalledBytes: journalledBytes)
-        } else if due.shrink, preview.isIdle {
-            var memtable = active
-            logs.summarize(&memtable)
-            preview.take(memtable, sequence: sequence, journalledBytes: journalledBytes)
-        }
-        preview.advance(durable: notice.durable, background: background)
+        preview.advance(durable: notice.durable, keyWorker, logWorker)
         commit()
     }
 
@@ -222,7 +214,11 @@ package final class StorageEngine: NodeStore {
         outgoing.append(.expectSeal)
     }
 
-    private var mayFreeze: Bool { frozen.count < configuration.memtablesWaitingMax }
+    private var mayFreeze: Bool { keyLane.mayFreeze && logLane.mayFreeze }
+
+    private var journalledBytes: Int { keyLane.journalledBytes + logLane.journalledBytes }
+
+    private var appliedBytes: UInt64 { keyLane.appliedBytes + logLane.appliedBytes }
 
     // Overwrites fill the journal without growing the memtable, and a full disk has no room for more segments.
     private var hasFilledJournalShare: Bool { appliedBytes - relievedBytes > UInt64(reserve.bytes / 8) }
@@ -231,13 +227,16 @@ package final class StorageEngine: NodeStore {
         nextMeasuredBytes = journalledBytes + max(space.floorBytes / 16, 16 << 10)
         guard let freeBytes = reserve.freeBytes else { return }
         if !health.isFull { relievedBytes = appliedBytes }
-        if space.isTooLarge(flushBytes: active.flushBytes, freeBytes: freeBytes) || hasFilledJournalShare {
-            if mayFreeze { freeze() } else { background.hurry(nextFullness: 1) }
+        let activeBytes = keyLane.active.flushBytes + logLane.active.flushBytes
+        if space.isTooLarge(flushBytes: activeBytes, freeBytes: freeBytes) || hasFilledJournalShare {
+            if mayFreeze { freeze(Lane.allCases) }
+            keyLane.hurry()
+            logLane.hurry()
         }
         let wasLow = space.isLow
         space.measured(
             freeBytes: freeBytes, reusableBytes: Int(counters.sqliteFreeBytes.value),
-            flushBytes: frozen.reduce(active.flushBytes) { $0 + $1.flushBytes })
+            flushBytes: keyLane.flushBytes + logLane.flushBytes + max(0, flushedKeys.mergeBytesMax - reserve.bytes))
         guard space.isLow != wasLow else { return }
         let reason = "the disk is full: too little is free in \(configuration.directory) for new data"
         health.report(.space, space.isLow ? StorageHealth.Fault(reason: reason, isFull: true) : nil)
@@ -246,46 +245,58 @@ package final class StorageEngine: NodeStore {
     /// Takes over what the background and the journal have finished. `commit` does it too; this one hands nothing to
     /// the journal.
     package func collect() {
-        if let use = replayedUse.take(), let replayed = frozen.first { background.flush(replayed, use: use) }
-        for event in loader.admit(background.takeEvents()) {
-            switch event {
-            case .flushed(let generation, let indexedBytes):
-                written(generation, indexedBytes)
-                freezeIfFull()
-            case .reorganized:
-                // The write-ahead log can then start again, and deleted files give up their space.
-                reader.refresh()
-                reader.closeFiles()
+        if let use = replayedUse.take() { beginFlush(SealedGenerations(generations: [.keys: 1, .logs: 1], use: use)) }
+        var events = logWorker.takeEvents()
+        let newest = publishedKeys.current
+        if newest.generation > flushedKeys.generation { events.append(.flushedKeys(generation: newest.generation)) }
+        flushedKeys = newest
+        for event in loader.admit(events) { handle(event) }
+        for sealed in journal.takeSealed() { beginFlush(sealed) }
+    }
+
+    private func handle(_ event: FlushEvent) {
+        switch event {
+        case .flushedKeys(let generation):
+            keyWorker.order { $0.discarded += keyLane.removeWritten(through: generation) }
+        case .flushed(let generation, let indexedBytes):
+            for memtable in logLane.removeWritten(through: generation) {
+                logs.flushed(memtable, indexedBytes: indexedBytes)
             }
-            background.viewMoved()
+            fallthrough
+        case .reorganized:
+            // The write-ahead log can then start again, and deleted files give up their space.
+            reader.refresh()
+            reader.closeFiles()
+            logWorker.viewMoved()
         }
-        for sealed in journal.takeSealed() {
-            guard let memtable = frozen.first(where: { $0.generation == sealed.generation }) else { continue }
-            background.flush(memtable, use: sealed.use)
+        freezeIfFull()
+    }
+
+    private func beginFlush(_ sealed: SealedGenerations) {
+        if let memtable = keyLane.frozen(sealed.generations[.keys]) {
+            keyWorker.order { $0.flushes.append(KeyWorker.Flush(memtable: memtable, use: sealed.use)) }
         }
+        if let memtable = logLane.frozen(sealed.generations[.logs]) { logWorker.flush(memtable, use: sealed.use) }
     }
 
     /// See `NodeStore`. What the active memtable holds above its size counts too: it waits for those before it.
-    package var backlogBytes: Int { unsyncedBytes + max(0, active.bytes - configuration.memtableBytesMax) }
+    package var backlogBytes: Int { unsyncedBytes + keyLane.excessBytes }
+
+    /// See `NodeStore`.
+    package var logBacklogBytes: Int { unsyncedBytes + logLane.excessBytes }
 
     private var unsyncedBytes: Int { pending.count + outgoingBytes + journal.inFlightBytes }
 
     /// See `NodeStore`.
-    package var writePressure: WritePressure {
-        WritePressure(
-            appliedBytes: appliedBytes, unsyncedBytes: unsyncedBytes,
-            flushBytesPerSecond: pace.bytesPerSecond(nowMs: StorageCounters.nowMs()),
-            excessBytes: max(
-                0, active.bytes - configuration.memtableBytesMax, journalledBytes - configuration.journalSegmentBytes))
-    }
+    package var writePressure: WritePressure { keyLane.pressure(unsyncedBytes: unsyncedBytes) }
+
+    /// See `NodeStore`.
+    package var logPressure: WritePressure { logLane.pressure(unsyncedBytes: unsyncedBytes) }
 
     /// See `NodeStore`.
     package func exceedsStoredBallots(_ ballot: Ballot, of key: Key) -> Bool {
-        ballot > active.state(key)?.highestBallot ?? highestFrozenBallot
+        ballot > keyLane.active.state(key)?.highestBallot ?? highestFrozenBallot
     }
-
-    /// False only when the database has no row for the key. Reads nothing.
-    func mayBeInDatabase(_ key: Key) -> Bool { storedKeys.mayContain(key) }
 
     /// See `NodeStore`.
     package var readOnlyReason: String? { health.reason }
@@ -303,7 +314,7 @@ package final class StorageEngine: NodeStore {
     }
 
     /// What of the database was found damaged while it was read or written, and where: not the state of one key that is
-    /// repaired by writing it again, but a page, whose keys nobody knows. Stays until the directory is opened with
+    /// repaired by writing it again, but a page or a block, whose keys nobody knows. Stays until the directory is opened with
     /// `salvage`; nil while nothing was found.
     package var damage: String? { databaseDamage.found }
 
@@ -320,8 +331,9 @@ package final class StorageEngine: NodeStore {
         outgoing = []
         journal.close()
         journalThread.join()
-        background.close()
-        backgroundThread.join()
+        logWorker.close()
+        keyWorker.order { $0.isClosing = true }
+        for thread in flushThreads { thread.join() }
         reader.close()
         lock.release()
         if let lost = journal.lost { throw .io("the last entries could not be written to the journal: \(lost)") }
@@ -334,55 +346,44 @@ package final class StorageEngine: NodeStore {
         pending = JournalBuffer()
     }
 
+    /// Each seal takes a segment of the journal, so the lanes freeze together while both keep up. A lane freezes alone only when the
+    /// other one's flush would hold it up, and not on a full disk, which has no room for the segments that this pins.
     private func freezeIfFull() {
-        let fullness = max(
-            Double(active.bytes) / Double(configuration.memtableBytesMax),
-            Double(journalledBytes) / Double(configuration.journalSegmentBytes))
-        let isLarge = max(active.bytes, journalledBytes) >= configuration.lateFlushBytesMin
-        if isLarge, fullness >= share / 2 { expectSeal() }
-        if !frozen.isEmpty {
-            if isLarge, fullness >= share * 0.75, !pace.isBehind {
-                pace.fallBehind(bytes: journalledBytes, nowMs: StorageCounters.nowMs())
-            }
-            if pace.isBehind || fullness >= share / 2 {
-                background.hurry(nextFullness: pace.isBehind ? 1 : fullness / share)
-            }
-        }
-        guard fullness >= share else { return }
-        guard mayFreeze else {
+        let fullness = keyLane.fullness + logLane.fullness
+        if fullness >= share / 2, !expectsSeal, keyLane.isLarge || logLane.isLarge { expectSeal() }
+        guard fullness >= share || keyLane.missedSeals + logLane.missedSeals >= 2 else { return }
+        if mayFreeze {
+            freeze(Lane.allCases, isFull: true)
+        } else if keyLane.needsOwnSeal(share: share), logLane.mayMissSeal, !health.isFull {
+            logLane.missSeal()
+            freeze([.keys], isFull: true)
+        } else if logLane.needsOwnSeal(share: share), keyLane.mayMissSeal, !health.isFull {
+            keyLane.missSeal()
+            freeze([.logs], isFull: true)
+        } else {
             memtableWaits += 1
-            return
         }
-        if isLarge { pace.beginFlush(bytes: journalledBytes, nowMs: StorageCounters.nowMs()) }
-        freeze()
     }
 
-    private func freeze() {
+    private func freeze(_ lanes: [Lane], isFull: Bool = false) {
+        space.froze(withDeletions: keyLane.active.hasDeletions || logLane.active.hasDeletions || owesCompaction)
+        var generations: [Lane: UInt64] = [:]
+        if lanes.contains(.keys) {
+            keyLane.active.sort()
+            highestFrozenBallot = max(highestFrozenBallot, keyLane.active.highestBallot)
+            (assumedValues, owesCompaction) = (AssumedValues(), false)
+            generations[.keys] = keyLane.freeze(isFull: isFull)
+        }
+        if lanes.contains(.logs) {
+            logs.summarize(&logLane.active)
+            generations[.logs] = logLane.freeze(isFull: isFull)
+        }
         queuePending()
-        outgoing.append(.seal(generation: active.generation))
-        logs.summarize(&active)
-        active.sort()
-        frozen.append(active)
-        highestFrozenBallot = max(highestFrozenBallot, active.highestBallot)
-        assumedValues = AssumedValues()
-        space.froze(withDeletions: active.hasDeletions)
-        preview.settle(journalledBytes: 0)
+        outgoing.append(.seal(generations: generations))
+        preview.settle(journalledBytes: journalledBytes)
         expectsSeal = false
         nextMeasuredBytes = 0
-        active = Memtable(generation: active.generation + 1)
-        journalledBytes = 0
         relievedBytes = appliedBytes
         share = .random(in: configuration.memtableShares)
-    }
-
-    private func written(_ generation: UInt64, _ indexedBytes: [PartitionID: UInt64]) {
-        reader.refresh()
-        writtenGeneration = generation
-        pace.endFlush(nowMs: StorageCounters.nowMs())
-        if let index = frozen.firstIndex(where: { $0.generation == generation }) {
-            let memtable = frozen.remove(at: index)
-            logs.flushed(memtable, indexedBytes: indexedBytes)
-            if !memtable.logs.isEmpty { reader.closeFiles() }
-        }
     }
 }

@@ -7,7 +7,9 @@ final class StorageHealth: Sendable {
         /// The journal could not be written.
         case journal
         /// SQLite or a log's file could not be written.
-        case background
+        case logs
+        /// A run or the catalog could not be written.
+        case keys
         /// A new segment of the journal could not be written.
         case segment
         /// Free space is low.

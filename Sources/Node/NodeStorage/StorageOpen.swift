@@ -3,27 +3,25 @@ import Wire
 
 /// What an engine is made of, as found in its directory.
 struct StorageParts {
-    let configuration: StorageConfiguration
+    let context: StorageContext
     let lock: DirectoryLock
-    let reserve: DiskReserve
     let disk: any JournalDisk
     let journal: Journal
-    let writer: MemtableWriter
+    let runs: RunStore
+    let writer: LogWriter
     let reader: StorageReader
     let facts: [NodeFact: [UInt8]]
     let logs: LogTable
     let recovered: [RecoveredLog]
-    /// What the journal has and SQLite has not.
-    let replayed: Memtable
-    let damage: DatabaseDamage
-    let onDurable: @Sendable (JournalSequence) -> Void
+    /// What the journal has beyond each lane's last flush; nil when both have reached its end.
+    let replayed: (keys: Memtable, logs: LogMemtable)?
 }
 
 extension StorageEngine {
     /// Opens a data directory, creating what is not there, and replays its journal.
     ///
     /// With `salvage` a database that was found damaged, here or by the engine before (`damage`), is moved into
-    /// a `Quarantine` with the logs and the journal. The node then has no registers and no logs, its facts with `NodeFact.stateLoss`, and logs that it
+    /// a `Quarantine` with the runs, the logs and the journal. The node then has no registers and no logs, its facts with `NodeFact.stateLoss`, and logs that it
     /// begins have new ids. Throws `identityLost` when the facts may be lost too.
     ///
     /// `onDurable` is called on a thread of the storage with the last durable entry, in order; it may repeat a number,
@@ -79,14 +77,19 @@ extension StorageEngine {
         let isInUse = try StorageOpenError.fromDisk { () throws(DiskError) in
             try PosixDirectory.exists(directory + "/FACTS") && seed == nil
         }
-        try DatabaseFiles.check(path, isInUse: isInUse)
-        try StorageOpenError.fromDisk { () throws(DiskError) in try DatabaseFiles.create(path) }
-        let database = try sql { () throws(SQLiteError) in
-            try SQLiteDatabase(path: path, cacheBytes: configuration.sqliteCacheBytes, damage: damage)
+        let database = try StorageSchema.open(
+            configuration, seed: seed ?? DatabaseSeed(), isInUse: isInUse, damage: damage)
+        let runs = try RunStore(configuration, damage: damage)
+        let reader = try StorageOpenError.fromSQLite { () throws(SQLiteError) in
+            let connection = try SQLiteDatabase(path: path, cacheBytes: configuration.sqliteCacheBytes, damage: damage)
+            return try StorageReader(connection, keys: runs.published, configuration: configuration)
         }
-        try StorageSchema.open(database, seed: seed ?? DatabaseSeed(), isInUse: isInUse)
-        let (reader, facts, use) = try readings(path, configuration, damage)
-        var recovery = Recovery(facts: facts)
+        let logsUse = try StorageOpenError.fromSQLite { () throws(SQLiteError) in
+            try StorageSchema.journalUse(of: database)
+        }
+        let keysUse = runs.progress.journalUse
+        let use = min(keysUse, logsUse)
+        var recovery = Recovery(facts: try FactTable.load(database))
         for (partition, summary) in try reader.index.logs() { recovery.restore(partition, summary) }
 
         // `FACTS` is made after the first segment.
@@ -98,15 +101,25 @@ extension StorageEngine {
         let limits = JournalLimits(
             segmentBytes: configuration.journalSegmentBytes, segmentsMax: configuration.journalSegmentsMax,
             saltSeed: random.next())
-        var journal = try Journal.recover(disk: disk, limits: limits, flushedUse: use) {
-            (entry) throws(StorageOpenError) in try recovery.apply(entry)
+        var replayedUse = use
+        var journal = try Journal.recover(
+            disk: disk, limits: limits, flushedUse: use, beginUse: { replayedUse = $0 },
+            replay: { entry throws(StorageOpenError) in
+                if replayedUse > (entry.lane == .keys ? keysUse : logsUse) { try recovery.apply(entry) }
+            })
+        guard journal.lastUse >= max(keysUse, logsUse) else {
+            throw .corrupt(
+                "the journal ends with use \(journal.lastUse), before use \(max(keysUse, logsUse)) that was flushed")
         }
-        let recovered = try sql { () throws(SQLiteError) in try recovery.recoveredLogs(reader.index) }
+        try StorageOpenError.fromDisk(runs.removeUnlistedFiles)
+        let recovered = try StorageOpenError.fromSQLite { () throws(SQLiteError) in
+            try recovery.recoveredLogs(reader.index)
+        }
         recovery.finish()
         let isCurrent = factsFile?.facts == recovery.facts
         let file = (isCurrent ? factsFile : nil) ?? FactsFile(facts: recovery.facts, use: journal.lastUse)
-        var writer = try sql { () throws(SQLiteError) in
-            try MemtableWriter(database, configuration: configuration, factsFile: file)
+        var writer = try StorageOpenError.fromSQLite { () throws(SQLiteError) in
+            try LogWriter(database, configuration: configuration, factsFile: file)
         }
         let reserve = DiskReserve(configuration)
         if reserve.freeBytes ?? .max < reserve.bytes {
@@ -115,40 +128,19 @@ extension StorageEngine {
             try? journal.shrink()
         }
         if !isCurrent { try StorageOpenError.fromDisk { () throws(DiskError) in try file.store(in: directory) } }
+        let context = StorageContext(
+            configuration: configuration, damage: damage, reserve: reserve, notice: DurableNotice(onDurable))
         return StorageParts(
-            configuration: configuration, lock: lock, reserve: reserve, disk: disk, journal: journal,
-            writer: writer, reader: reader,
-            facts: recovery.facts, logs: recovery.logs, recovered: recovered, replayed: recovery.memtable,
-            damage: damage, onDurable: onDurable)
-    }
-
-    private static func readings(
-        _ path: String, _ configuration: StorageConfiguration, _ damage: DatabaseDamage
-    ) throws(StorageOpenError) -> (StorageReader, [NodeFact: [UInt8]], UInt64) {
-        let database = try sql { () throws(SQLiteError) in
-            try SQLiteDatabase(path: path, cacheBytes: configuration.sqliteCacheBytes, damage: damage)
-        }
-        let use = try sql { () throws(SQLiteError) in
-            guard let use = try database.number("SELECT value FROM progress WHERE name = 'journal use'") else {
-                throw SQLiteError(code: 0, message: "the journal's progress is missing", path: path)
-            }
-            return UInt64(bitPattern: use)
-        }
-        let facts = try FactTable.load(database)
-        let reader = try sql { () throws(SQLiteError) in
-            try StorageReader(database, configuration: configuration)
-        }
-        return (reader, facts, use)
-    }
-
-    private static func sql<T>(_ body: () throws(SQLiteError) -> T) throws(StorageOpenError) -> T {
-        do throws(SQLiteError) { return try body() } catch { throw error.openError }
+            context: context, lock: lock, disk: disk, journal: journal, runs: runs, writer: writer, reader: reader,
+            facts: recovery.facts, logs: recovery.logs, recovered: recovered,
+            replayed: journal.lastUse > use ? (recovery.keys, recovery.memtable) : nil)
     }
 }
 
-/// The state of a node while its journal is replayed over what SQLite has.
+/// The state of a node while its journal is replayed over what was flushed.
 private struct Recovery {
-    private(set) var memtable = Memtable(generation: 1)
+    private(set) var keys = Memtable(generation: 1)
+    private(set) var memtable = LogMemtable(generation: 1)
     private(set) var facts: [NodeFact: [UInt8]]
     private(set) var logs = LogTable()
     private var stored: [PartitionID: LogSummary] = [:]
@@ -165,8 +157,8 @@ private struct Recovery {
     mutating func apply(_ entry: JournalEntry) throws(StorageOpenError) {
         if let objection = logs.objection(to: entry) { throw .corrupt("the journal has \(objection)") }
         switch entry {
-        case .register(let key, let state): memtable.update(key, state)
-        case .forget(let key): memtable.update(key, .empty)
+        case .register(let key, let state): keys.update(key, state)
+        case .forget(let key): keys.update(key, .empty)
         case .fact(let fact, let value):
             memtable.update(fact, value)
             facts[fact] = value
@@ -201,9 +193,9 @@ private struct Recovery {
 
     /// Makes the memtable ready for the background.
     mutating func finish() {
-        // What the keys had before is in SQLite: the background looks when it writes them.
-        memtable.valueChange = nil
+        // What the keys had before is on the disk, so their number is known only after the flush.
+        keys.valueChange = nil
         logs.summarize(&memtable)
-        memtable.sort()
+        keys.sort()
     }
 }

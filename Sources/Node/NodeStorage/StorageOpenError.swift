@@ -28,6 +28,11 @@ package enum StorageOpenError: Error, Hashable, Sendable, CustomStringConvertibl
         do throws(DiskError) { return try body() } catch { throw .disk(error) }
     }
 
+    /// The same for calls of SQLite.
+    static func fromSQLite<T>(_ body: () throws(SQLiteError) -> T) throws(StorageOpenError) -> T {
+        do throws(SQLiteError) { return try body() } catch { throw error.openError }
+    }
+
     /// Returns nil in place of throwing `corrupt`.
     static func unlessCorrupt<T>(_ body: () throws(StorageOpenError) -> T?) throws(StorageOpenError) -> T? {
         do throws(StorageOpenError) { return try body() } catch {

@@ -4,24 +4,26 @@ package import Wire
 extension StorageEngine {
     /// See `NodeStore`.
     package func register(_ key: Key) throws(StoreError) -> RegisterState {
-        if let state = active.state(key) { return state }
+        if let state = keyLane.active.state(key) { return state }
         if let state = frozenState(key) { return state }
         if let state = cache.state(key) { return state }
-        guard mayBeInDatabase(key), case .register(let state?) = try data(.register(key)) else { return .empty }
+        guard flushedKeys.mayContain(key), case .register(let state?) = try data(.register(key)) else { return .empty }
         cache.insert(key, state)
         return state
     }
 
     /// Speeds up the reads and writes of the keys with these tokens that follow at once.
     package func prefetch(_ tokens: [UInt64]) {
-        active.prefetch(tokens)
-        for index in frozen.indices { frozen[index].prefetch(tokens) }
+        keyLane.active.prefetch(tokens)
+        for index in keyLane.frozen.indices { keyLane.frozen[index].prefetch(tokens) }
     }
 
-    /// Keys of users with a value here, expired ones until they are dropped; nil while that is being counted after a start.
+    /// Keys of users with a value here, expired ones until they are dropped; nil until the replayed and the unconverted
+    /// keys are flushed. It is an estimate while many keys are written.
     var valueCount: UInt64? {
-        guard var count = reader.values.map({ Int(clamping: $0) }) else { return nil }
-        for memtable in frozen + [active] {
+        guard flushedKeys.legacy == nil else { return nil }
+        var count = flushedKeys.tally.values
+        for memtable in keyLane.frozen + [keyLane.active] where memtable.generation > flushedKeys.generation {
             guard let change = memtable.valueChange else { return nil }
             count += change
         }
@@ -29,17 +31,19 @@ extension StorageEngine {
     }
 
     private func frozenState(_ key: Key) -> RegisterState? {
-        for memtable in frozen.reversed() {
+        for memtable in keyLane.frozen.reversed() {
             if let state = memtable.state(key) { return state }
         }
         return nil
     }
 
     /// A key's state in the newest memtable that has it.
-    func memtableState(_ key: Key) -> RegisterState? { active.state(key) ?? frozenState(key) }
+    func memtableState(_ key: Key) -> RegisterState? { keyLane.active.state(key) ?? frozenState(key) }
 
-    /// Whether a key's state is known without the database.
-    func isInMemory(_ key: Key) -> Bool { memtableState(key) != nil || cache.peek(key) != nil || !mayBeInDatabase(key) }
+    /// Whether a key's state is known without the disk.
+    func isInMemory(_ key: Key) -> Bool {
+        memtableState(key) != nil || cache.peek(key) != nil || !flushedKeys.mayContain(key)
+    }
 
     /// The result of a read of the disk: that of the present load, or else a read that blocks this thread.
     private func data(_ read: DiskRead) throws(StoreError) -> DiskData {
@@ -74,12 +78,12 @@ extension StorageEngine {
             let isLast = found.hasMore && rest.isEmpty
             switch span {
             case .keys(let lower, let upper, let isDescending):
-                active.sort()
+                keyLane.active.sort()
                 let cursors = allMemtables { $0.cursor(from: lower, below: upper, isDescending: isDescending) }
                 try builder.add(MergedRegisters(memtables: cursors, rows: rows, endsWithRows: isLast), of: walk)
             case .tokens(let places):
-                active.fileTokens()
-                for index in frozen.indices { frozen[index].fileTokens() }
+                keyLane.active.fileTokens()
+                for index in keyLane.frozen.indices { keyLane.frozen[index].fileTokens() }
                 let cursors = allMemtables { TokenCursor($0, places) }
                 try builder.add(MergedRegisters(memtables: cursors, rows: rows, endsWithRows: isLast), of: walk)
             }
@@ -87,7 +91,9 @@ extension StorageEngine {
     }
 
     // What is made of each memtable, from the newest on.
-    private func allMemtables<T>(_ make: (Memtable) -> T) -> [T] { [make(active)] + frozen.reversed().map(make) }
+    private func allMemtables<T>(_ make: (Memtable) -> T) -> [T] {
+        [make(keyLane.active)] + keyLane.frozen.reversed().map(make)
+    }
 
     /// See `NodeStore`.
     package func batches(
@@ -185,6 +191,6 @@ extension StorageEngine {
 
     // Until the memtable that made the log is written, the files hold nothing of it.
     private func logWithFiles(_ partition: PartitionID) -> LogState? {
-        logs.logs[partition].flatMap { $0.generation <= writtenGeneration ? $0 : nil }
+        logs.logs[partition].flatMap { $0.generation <= logLane.writtenGeneration ? $0 : nil }
     }
 }

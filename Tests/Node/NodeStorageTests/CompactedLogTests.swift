@@ -64,7 +64,7 @@ import Wire
         }
         test.settle()
         // The background must be at rest: a copy of files that change is no state that a crash could leave.
-        test.until { test.engine.frozen.isEmpty }
+        test.until { !test.engine.isFlushing }
         let copy = try directory.copy()
         let crashed = try TestEngine(copy)
         try expect(crashed, expected, "after a crash before anything is written")

@@ -41,7 +41,7 @@ import Wire
         test = try TestEngine(directory)
         test.apply(.register(Key("c"), state(1, "three")))
         test.drain()
-        #expect(test.engine.statistics[storage: "sqlite_keys"] == 3)
+        #expect(test.counted("sqlite_keys") == 3)
         try test.engine.close()
         test = try TestEngine(directory)
         #expect(try test.value("a") == "two")
@@ -76,7 +76,7 @@ import Wire
         }
         test.drain()
         #expect(test.engine.statistics[storage: "flushes_total"] > 5)
-        #expect(test.engine.statistics[storage: "sqlite_keys"] == 1_500)
+        #expect(test.counted("sqlite_keys") == 1_500)
         // Each has about 110 bytes of key and value, and takes some more.
         let bytes = test.engine.statistics[storage: "key_bytes"]
         #expect((165_000..<300_000).contains(bytes), "\(bytes)")
@@ -108,7 +108,7 @@ import Wire
                 inMemory,
                 test.engine.statistics[storage: "memtable_bytes"]
                     + test.engine.statistics[storage: "memtables_waiting_bytes"])
-            #expect(test.engine.frozen.count <= 1)
+            #expect(test.engine.keyLane.frozen.count <= 1)
             number += 1
         }
         // The one that waits and the active one, each with its excess.

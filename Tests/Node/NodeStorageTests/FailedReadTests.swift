@@ -44,9 +44,10 @@ private enum ReadFault {
 /// An intact database is never reported as damaged, whatever fails or opens it in between.
 @Suite(.timeLimit(.minutes(2)), .serialized) struct FailedReadTests {
     private static let keys = 40
+    private static let other = PartitionID(topic: TopicID(0x11), index: 0)
     private static let value = String(repeating: "v", count: 300)
 
-    /// A directory as a crash leaves it, with its newest registers in the write-ahead log only.
+    /// A directory as a crash leaves it, with its newest batches indexed in the write-ahead log only.
     private func crashed(keys: Int = keys, value: String = value) throws -> TemporaryDirectory {
         let directory = TemporaryDirectory()
         // Little cache and one memtable: a large transaction spills pages into the log and then overwrites them there.
@@ -58,9 +59,17 @@ private enum ReadFault {
         test.drain()
         // A reader that never moves keeps checkpoints from copying the log.
         let reader = try SQLiteDatabase(path: directory.path + "/state.sqlite", cacheBytes: 1 << 20)
-        try reader.execute("BEGIN; SELECT count(*) FROM registers")
+        try reader.execute("BEGIN; SELECT count(*) FROM batches")
         for number in 0..<keys { test.apply(.register(Key("k\(number)"), state(1, value))) }
+        // The index then takes about as many bytes as the values.
+        var next = try batch(0, 1)
+        test.apply(.log(Self.other, facts()))
+        for offset in 0..<Offset(keys * value.count / 40) {
+            next.baseOffset = offset
+            test.apply(.append(Self.other, [next]))
+        }
         test.drain()
+        _ = test.counted("keys")
         let copy = try directory.copy()
         reader.close()
         try test.engine.close()
@@ -98,12 +107,14 @@ private enum ReadFault {
         #expect(try read(path).count < read(path + "-wal").count)
         var connection: OpaquePointer?
         #expect(sqlite3_open(path, &connection) == SQLITE_OK)
-        #expect(sqlite3_exec(connection, "SELECT count(*) FROM registers", nil, nil, nil) == SQLITE_OK)
+        #expect(sqlite3_exec(connection, "SELECT count(*) FROM batches", nil, nil, nil) == SQLITE_OK)
         #expect(sqlite3_close(connection) == SQLITE_OK)
         #expect(!exists(path + "-wal"))
 
         let test = try TestEngine(directory)
-        #expect(test.engine.statistics[storage: "sqlite_keys"] == UInt64(keys))
+        #expect(test.counted("sqlite_keys") == UInt64(keys))
+        #expect(
+            try test.engine.batches(Self.other, from: 0, limit: .max, bytesMax: .max).count == keys * valueBytes / 40)
         for number in 0..<keys { #expect(try test.value("k\(number)") == value) }
         #expect(try test.offsets(from: 0) == [0])
         try test.engine.close()

@@ -39,7 +39,7 @@ struct FullDiskTests {
         #expect(try crashed.value("k7") == "new" + value)
         try crashed.engine.close()
         disk.empty()
-        test.until { test.engine.readOnlyReason == nil && test.engine.frozen.isEmpty }
+        test.until { test.engine.readOnlyReason == nil && !test.engine.isFlushing }
         try test.engine.close()
         let again = try open(disk)
         for number in 0..<200 { #expect(try again.value("k\(number)") == "new" + value) }
@@ -61,7 +61,7 @@ struct FullDiskTests {
         #expect(try #require(test.engine.readOnlyReason).contains("full"))
         #expect(try test.offsets(from: 0) == [0, 5])
         disk.empty()
-        test.until { test.engine.readOnlyReason == nil && test.engine.frozen.isEmpty }
+        test.until { test.engine.readOnlyReason == nil && !test.engine.isFlushing }
         try test.engine.close()
         let again = try open(disk)
         #expect(try again.engine.batches(partition, from: 5, limit: .max, bytesMax: 1 << 20) == [large])

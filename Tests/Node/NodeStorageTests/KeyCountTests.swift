@@ -20,7 +20,7 @@ import Wire
     @Test func `keys count once, whatever else is written`() throws {
         let directory = TemporaryDirectory()
         var test = try TestEngine(directory, Self.bounds)
-        #expect(test.engine.statistics[storage: "keys"] == 0)
+        #expect(test.counted("keys") == 0)
         var numbers = Numbers(7)
         for round in 0..<4 {
             for number in 0..<600 {
@@ -49,11 +49,11 @@ import Wire
             // What the journal has is counted again after a start, as soon as it is in the database.
             try test.engine.close()
             test = try TestEngine(directory, Self.bounds)
-            test.until { test.engine.frozen.isEmpty }
-            #expect(test.engine.statistics[storage: "keys"] == expected, "after start \(round)")
+            test.until { !test.engine.isFlushing }
+            #expect(test.counted("keys") == expected, "after start \(round)")
         }
         test.drain()
-        #expect(test.engine.statistics[storage: "keys"] == (try listed(test)))
+        #expect(test.counted("keys") == (try listed(test)))
         try test.engine.close()
     }
 
@@ -73,7 +73,7 @@ import Wire
         }
         #expect(test.engine.statistics[storage: "flushes_total"] == 1)
         test.drain()
-        #expect(test.engine.valueCount == 101)
+        #expect(test.counted("keys") == 101)
         try test.engine.close()
     }
 
@@ -86,7 +86,7 @@ import Wire
         // Nothing is taken over from the background before the first commit.
         #expect(test.engine.valueCount == nil)
         #expect(!test.engine.statistics.items.contains { $0.name == "storage_keys" })
-        test.until { test.engine.frozen.isEmpty }
+        test.until { !test.engine.isFlushing }
         #expect(test.engine.valueCount == 100)
         try test.engine.close()
     }

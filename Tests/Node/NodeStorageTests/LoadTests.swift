@@ -68,9 +68,9 @@ import Wire
         finishLoad(test, .register(Key(name(0))))
         test.apply(.register(Key(name(0)), state(2, "new")))
         test.engine.flush()
-        test.until { test.engine.loader.isHoldingEvents || test.engine.frozen.isEmpty }
+        test.until { test.engine.loader.isHoldingEvents || !test.engine.isFlushing }
         #expect(try deliver(test) { try test.value(name(0)) } == "new")
-        test.until { test.engine.frozen.isEmpty }
+        test.until { !test.engine.isFlushing }
         #expect(try test.value(name(0)) == "new")
     }
 

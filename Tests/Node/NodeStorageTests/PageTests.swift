@@ -9,6 +9,7 @@ import Wire
 /// Databases whose pages are not what was written: nothing of them is answered, least of all that a key is not there.
 @Suite(.timeLimit(.minutes(4))) struct PageTests {
     private static let keys = 700
+    private static let databases = ["/state.sqlite", "/runs/catalog.sqlite"]
 
     private func filled() throws -> TemporaryDirectory {
         let directory = TemporaryDirectory()
@@ -26,7 +27,7 @@ import Wire
     private func damage(_ directory: TemporaryDirectory, _ place: Comment) throws -> Set<String> {
         var found: Set<String> = []
         let test: TestEngine
-        do { test = try TestEngine(directory) } catch {
+        do { test = try TestEngine(directory) { ($0.rangeBytes, $0.closeWaitMsMax) = (32 << 10, 0) } } catch {
             guard let error = error as? StorageOpenError, case .corrupt(let what) = error else { throw error }
             return [what]
         }
@@ -48,19 +49,23 @@ import Wire
         #expect((test.engine.damage != nil) == !found.isEmpty, place)
         // What only the background reads, such as the map of pages when a value needs a new one.
         let large = String(repeating: "v", count: PageChecks.pageBytes)
-        test.apply(.append(partition, [try batch(8, 1)]), .register(Key("another"), state(1, large)))
-        test.engine.flush()
-        test.until { test.engine.frozen.isEmpty || test.engine.damage != nil }
+        test.apply(.append(partition, [try batch(8, 1)]), .fact(.peers, Array(large.utf8)))
+        for number in 0..<200 {
+            test.apply(
+                .register(own(String(large.prefix(400)) + "\(number)"), state(1, noise(4_000, seed: UInt64(number)))))
+        }
+        test.compact()
+        test.until { !test.engine.isFlushing || test.engine.damage != nil }
         if let what = test.engine.damage { found.insert(what) }
         try? test.engine.close()
         return found
     }
 
-    @Test func aFlippedBitOfAnyPageIsFound() throws {
+    @Test(arguments: databases) func aFlippedBitOfAnyPageIsFound(name: String) throws {
         let whole = try filled()
-        let bytes = try read(whole.path + "/state.sqlite")
+        let bytes = try read(whole.path + name)
         let pages = bytes.count / PageChecks.pageBytes
-        #expect(pages > 30 && bytes.count % PageChecks.pageBytes == 0)
+        #expect(pages > 5 && bytes.count % PageChecks.pageBytes == 0)
         #expect(bytes[PageChecks.reservedOffset] == 8)
         var numbers = Numbers(1)
         // The first page holds the header, each of whose fields SQLite may look at first.
@@ -70,18 +75,18 @@ import Wire
         }
         for place in places {
             let directory = try whole.copy()
-            try flip(directory.path + "/state.sqlite", at: place)
+            try flip(directory.path + name, at: place)
             let found = try damage(directory, "bit at \(place)")
             #expect(!found.isEmpty, "bit at \(place)")
-            for what in found { #expect(what.contains("state.sqlite"), "bit at \(place)") }
+            for what in found { #expect(what.contains(name), "bit at \(place)") }
         }
         // And without damage none is found.
         #expect(try damage(try whole.copy(), "whole").isEmpty)
     }
 
-    @Test func aPageInThePlaceOfAnotherIsFound() throws {
+    @Test(arguments: databases) func aPageInThePlaceOfAnotherIsFound(name: String) throws {
         let directory = try filled()
-        let path = directory.path + "/state.sqlite"
+        let path = directory.path + name
         var bytes = try read(path)
         let last = bytes.count - PageChecks.pageBytes
         bytes.replaceSubrange(last..., with: bytes[last - PageChecks.pageBytes..<last])
@@ -91,26 +96,28 @@ import Wire
             found.contains { $0.contains("page \(bytes.count / PageChecks.pageBytes) fails its checksum") }, "\(found)")
     }
 
-    @Test func aTruncatedEmptyMissingOrForeignFileIsFoundAtTheStart() throws {
+    @Test(arguments: databases) func aTruncatedEmptyMissingOrForeignFileIsFoundAtTheStart(name: String) throws {
         let whole = try filled()
-        let bytes = try read(whole.path + "/state.sqlite")
+        let bytes = try read(whole.path + name)
         for count in [0, 50, 100, 4_096, 5_000, bytes.count / 2, bytes.count - 4_096, bytes.count - 1] {
             let directory = try whole.copy()
-            try write(Array(bytes[..<count]), to: directory.path + "/state.sqlite")
+            try write(Array(bytes[..<count]), to: directory.path + name)
             let found = try damage(directory, "cut to \(count)")
             #expect(!found.isEmpty, "cut to \(count)")
         }
         let missing = try whole.copy()
-        unlink(missing.path + "/state.sqlite")
+        unlink(missing.path + name)
         #expect(try damage(missing, "missing").contains { $0.contains("missing or empty") })
         let foreign = try whole.copy()
-        unlink(foreign.path + "/state.sqlite")
-        try execute("CREATE TABLE other (a)", in: foreign.path + "/state.sqlite")
+        unlink(foreign.path + name)
+        try execute("CREATE TABLE other (a)", in: foreign.path + name)
         #expect(try damage(foreign, "foreign").contains { $0.contains("not a database of stormo") })
     }
 
     @Test func aDamagedStateOfOneKeyIsRepairedByWritingItAgain() throws {
-        let directory = try filled()
+        let directory = TemporaryDirectory()
+        try TestEngine(directory).engine.close()
+        try directory.makeLegacy((0..<Self.keys).map { (Key("key number \($0)"), state(1, "old")) })
         let database = try SQLiteDatabase(path: directory.path + "/state.sqlite", cacheBytes: 1 << 20)
         try database.execute(
             "UPDATE registers SET state = CAST(x'00' || state AS BLOB) WHERE key = CAST('key number 7' AS BLOB)")

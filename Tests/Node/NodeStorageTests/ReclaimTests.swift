@@ -9,7 +9,7 @@ import Wire
 @Suite(.timeLimit(.minutes(2)), .enabled(if: SmallDisk.isPossible, "mounting needs the right to"))
 final class ReclaimTests {
     private static let diskBytes = 12 << 20
-    private static let value = String(repeating: "v", count: 1_000)
+    private static func value(_ number: Int) -> String { noise(1_000, seed: UInt64(number)) }
 
     private let disk: SmallDisk
     private var nowMs: UInt64 = 0
@@ -66,7 +66,7 @@ final class ReclaimTests {
     private static let template = Result { try batch(0, 10, bytes: 5_000) }
 
     private func put(_ keys: Range<Int>, _ test: TestEngine) {
-        for number in keys { test.apply(.register(Key("k\(number)"), state(1, Self.value))) }
+        for number in keys { test.apply(.register(Key("k\(number)"), state(1, Self.value(number)))) }
         test.settle()
     }
 
@@ -115,7 +115,7 @@ final class ReclaimTests {
         while disk.usedBytes < Self.diskBytes * 3 / 4 || test.engine.readOnlyReason == nil {
             try #require(test.deadline.allowsWaiting())
             try append(test)
-            maintain(test) { test.engine.frozen.isEmpty }
+            maintain(test) { !test.engine.isFlushing }
         }
         #expect(test.engine.acceptsDeletions)
         #expect(test.engine.statistics[storage: "flush_failures_total"] == 0)
@@ -154,7 +154,7 @@ final class ReclaimTests {
         let test = try open()
         #expect(try test.offsets(from: 0, bytesMax: 8 << 20).count == 56)
         test.apply(.remove(partition))
-        maintain(test) { test.engine.frozen.isEmpty && test.engine.active.isEmpty && test.engine.readOnlyReason == nil }
+        maintain(test) { test.isFlushed && test.engine.readOnlyReason == nil }
         #expect(test.engine.fact(.peers) == [1])
         try test.engine.close()
     }
@@ -175,7 +175,7 @@ final class ReclaimTests {
         try blockFlush(test)
         #expect(test.engine.readOnlyReason != nil && test.engine.acceptsDeletions)
         test.apply(.remove(partition))
-        maintain(test) { test.engine.readOnlyReason == nil && test.engine.frozen.isEmpty }
+        maintain(test) { test.engine.readOnlyReason == nil && !test.engine.isFlushing }
         try test.engine.close()
         let again = try open()
         #expect(again.engine.recoveredLogs().map(\.partition) == [other])
@@ -196,35 +196,29 @@ final class ReclaimTests {
             delete(start..<start + 200, test)
             maintain(test) { test.engine.acceptsDeletions }
         }
-        maintain(test) { test.engine.readOnlyReason == nil && test.engine.frozen.isEmpty && test.engine.active.isEmpty }
-        #expect(test.engine.statistics[storage: "keys"] == 700)
+        maintain(test) { test.engine.readOnlyReason == nil && test.isFlushed }
+        maintain(test) { test.engine.statistics[storage: "keys"] == 700 }
         try test.engine.close()
         let again = try open()
-        for number in 0..<4_700 { #expect(try again.value("k\(number)") == (number < 4_000 ? nil : Self.value)) }
+        for number in 0..<4_700 {
+            #expect(try again.value("k\(number)") == (number < 4_000 ? nil : Self.value(number)))
+        }
         try again.engine.close()
     }
 
-    /// The first release created its databases without incremental vacuum.
-    @Test(arguments: [true, false]) func theDatabaseShrinksAfterMassDeletion(shrinksInSteps: Bool) throws {
-        try open().engine.close()
-        let path = disk.directory.path + "/state.sqlite"
-        if !shrinksInSteps {
-            let database = try SQLiteDatabase(path: path, cacheBytes: 1 << 20)
-            try database.execute("PRAGMA auto_vacuum = NONE; VACUUM")
-            #expect(try !DatabaseSize(of: database).shrinksInSteps)
-        }
+    @Test func theRunsShrinkAfterMassDeletion() throws {
         let test = try open()
         for start in stride(from: 0, to: 3_000, by: 500) {
             put(start..<start + 500, test)
             test.drain()
         }
-        maintain(test) { test.engine.statistics[storage: "sqlite_bytes"] > 3 << 20 }
+        maintain(test) { test.engine.statistics[storage: "run_bytes"] > 3_000_000 }
         delete(100..<3_000, test)
         maintain(test) { disk.usedBytes < 3 << 19 }
-        #expect(try read(path).count < 1 << 20)
+        #expect(test.engine.flushedKeys.trees.ranges.reduce(0) { $0 + $1.weight } < 1 << 20)
         try test.engine.close()
         let again = try open()
-        for number in 0..<3_000 { #expect(try again.value("k\(number)") == (number < 100 ? Self.value : nil)) }
+        for number in 0..<3_000 { #expect(try again.value("k\(number)") == (number < 100 ? Self.value(number) : nil)) }
         #expect(try again.keys(limit: 10_000).count == 3_000)
         try again.engine.close()
     }

@@ -84,7 +84,7 @@ import Wire
         let test = try TestEngine(directory)
         test.drain()
         try damage(directory)
-        let error = #expect(throws: StoreError.self) { _ = try test.engine.register(Key("k7")) }
+        let error = #expect(throws: StoreError.self) { _ = try test.offsets(from: 0) }
         #expect("\(try #require(error))".contains("state.sqlite: page "))
         #expect(test.engine.damage == (error.map { "\($0)".replacing("stored data is damaged: ", with: "") }))
         #expect(test.engine.statistics[storage: "damaged"] == 1)
@@ -102,6 +102,7 @@ import Wire
         test.drain()
         try damage(directory)
         for number in 0..<300 { test.apply(.register(Key("k\(number)"), state(2, "new"))) }
+        test.apply(.append(partition, [try batch(50, 1)]))
         test.engine.flush()
         test.until { test.engine.damage != nil && test.engine.readOnlyReason != nil }
         #expect(try #require(test.engine.readOnlyReason).contains("stored data is damaged"))

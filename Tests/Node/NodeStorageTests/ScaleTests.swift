@@ -82,18 +82,19 @@ import Wire
 
         var test = try open()
         let loaded = seconds { write(0..<keys, round: 0, to: test) }
-        #expect(test.engine.statistics[storage: "sqlite_keys"] == UInt64(keys))
+        #expect(test.counted("sqlite_keys") == UInt64(keys))
         let flushUs = test.engine.statistics[storage: "flush_us_total"]
-        report("load: \(Int(Double(keys) / loaded)) keys/s, to SQLite \(keys * 1_000_000 / Int(flushUs + 1)) keys/s")
+        report("load: \(Int(Double(keys) / loaded)) keys/s, flushed \(keys * 1_000_000 / Int(flushUs + 1)) keys/s")
         report("memory: \(try memory("VmRSS")) MiB, at most \(try memory("VmHWM")) MiB")
         let renewed = seconds { write(some, round: 1, to: test) }
         let againUs = test.engine.statistics[storage: "flush_us_total"] - flushUs
         report(
             "updates: \(Int(Double(some.count) / renewed)) keys/s, "
-                + "to SQLite \(some.count * 1_000_000 / Int(againUs + 1)) keys/s")
+                + "flushed \(some.count * 1_000_000 / Int(againUs + 1)) keys/s")
         try test.engine.close()
 
-        let files = "\(try diskMiB(path + "/state.sqlite")) MiB"
+        let runs = try PosixDirectory.names(path + "/runs").map { try diskMiB(path + "/runs/" + $0) }
+        let files = "\(runs.reduce(0, +)) MiB with holes"
         let opened = try seconds { test = try open() }
         report("disk: \(files); opened in \(opened) s")
         report("cold reads: \(try reads(some, round: 1, of: test))")

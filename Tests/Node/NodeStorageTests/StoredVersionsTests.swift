@@ -7,8 +7,8 @@ import Wire
 @Suite(.timeLimit(.minutes(4))) struct StoredVersionsTests {
     private func content(of path: String) throws -> [String: [UInt8]] {
         var files: [String: [UInt8]] = [:]
-        for folder in [path, path + "/journal"] {
-            for name in try PosixDirectory.names(folder) where name != "journal" {
+        for folder in [path, path + "/journal", path + "/runs"] {
+            for name in try PosixDirectory.names(folder) where name != "journal" && name != "runs" {
                 files[name] = try read(folder + "/" + name)
             }
         }

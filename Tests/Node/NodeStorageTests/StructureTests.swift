@@ -71,9 +71,10 @@ import Wire
         #expect((1_000...1_400).contains(large))
         table.update(Key("a"), state(2, "x"))
         #expect(table.bytes == large - 999)
-        table.update(.ring, [1, 2, 3, 4])
-        table.update(.ring, [1])
-        #expect(table.bytes == large - 998)
+        var logs = LogMemtable(generation: 1)
+        logs.update(.ring, [1, 2, 3, 4])
+        logs.update(.ring, [1])
+        #expect(logs.bytes == 1)
     }
 
     @Test func theRangesOfAPrefix() {

@@ -47,7 +47,10 @@ final class TemporaryDirectory {
                 try PosixDirectory.create(to + "/" + name)
                 try copy(from + "/" + name, to: to + "/" + name)
             } else {
-                try write(try read(from + "/" + name), to: to + "/" + name)
+                // A merge may delete a run meanwhile.
+                do { try write(try read(from + "/" + name), to: to + "/" + name) } catch let error as DiskError
+                    where error.code == ENOENT
+                {}
             }
         }
     }
@@ -88,6 +91,18 @@ struct Numbers: RandomNumberGenerator {
         z = (z ^ (z >> 27)) &* 0x94D0_49BB_1331_11EB
         return z ^ (z >> 31)
     }
+}
+
+private let noiseSource: [UInt8] = {
+    var numbers = Numbers(1)
+    return (0..<1 << 20).map { _ in UInt8(33 + numbers.next() % 94) }
+}()
+
+/// Text that LZ4 cannot compress.
+func noise(_ bytes: Int, seed: UInt64) -> String {
+    var numbers = Numbers(seed)
+    let start = Int(numbers.next() % UInt64(noiseSource.count - bytes))
+    return String(decoding: noiseSource[start..<start + bytes], as: UTF8.self)
 }
 
 func ballot(_ time: UInt64) -> Ballot { Ballot(time: HybridTime(time), node: NodeID(7)) }
@@ -178,18 +193,37 @@ final class TestEngine {
             let before = notices.seen.withLock { $0.count }
             engine.commit()
             if condition() { return }
-            _ = notices.seen.wait(atMostMs: 1_000) { $0.count != before ? () : nil }
+            _ = notices.seen.wait(atMostMs: 20) { $0.count != before ? () : nil }
         }
     }
 
     /// Until all that was applied is durable.
     func settle() { until { durable >= last.rawValue } }
 
-    /// Until all that was applied is in SQLite and in the logs' files, and nothing is kept in memtables.
+    /// Until all that was applied is in the runs and in the logs' files, and nothing is kept in memtables.
     func drain() {
         engine.flush()
         settle()
-        until { engine.frozen.isEmpty }
+        until { !engine.isFlushing }
+    }
+
+    /// Whether no memtable holds anything.
+    var isFlushed: Bool { !engine.isFlushing && engine.keyLane.active.isEmpty && engine.logLane.active.isEmpty }
+
+    /// Until every range has one run and the dead space is free.
+    func compact() {
+        engine.compact()
+        until {
+            engine.maintain(nowMs: 0)
+            return engine.statistics[storage: "compaction_ranges_left"] == 0 || engine.damage != nil
+        }
+        engine.collect()
+    }
+
+    /// A statistic of the storage, once the flushed keys are counted.
+    func counted(_ name: String) -> UInt64 {
+        until { engine.flushedKeys.trees.keys.ranges.allSatisfy(\.isCounted) }
+        return engine.statistics[storage: name]
     }
 
     func value(_ key: String) throws -> String? {

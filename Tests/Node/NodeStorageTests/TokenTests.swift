@@ -96,7 +96,7 @@ import Wire
                 test.drain()
                 try check("in SQLite \(round)")
                 let rows = model.keys.count { !$0.isLocal }
-                #expect(test.engine.statistics[storage: "sqlite_keys"] == UInt64(rows))
+                #expect(test.counted("sqlite_keys") == UInt64(rows))
                 change(700)
                 test.engine.flush()
                 change(300)
@@ -152,14 +152,12 @@ import Wire
                 #expect(try Set(walk(test, .all).map(\.key.description)) == ["b", "c"])
                 if !flushed { test.drain() }
             }
-            #expect(test.engine.statistics[storage: "sqlite_keys"] == 2)
+            #expect(test.counted("sqlite_keys") == 2)
             try test.engine.close()
             test = try TestEngine(directory)
         }
-        let database = try SQLiteDatabase(path: directory.path + "/state.sqlite", cacheBytes: 1 << 20)
-        #expect(try database.number("SELECT count(*) FROM registers") == 2)
-        #expect(try database.number("SELECT count(*) FROM tokens") == 2)
-        database.close()
+        test.compact()
+        #expect(test.engine.flushedKeys.trees.ranges.flatMap(\.runs).map(\.content.rows) == [2, 2])
         try test.engine.close()
     }
 

@@ -33,7 +33,7 @@ final class StoredNodes {
         return try StorageEngine.open(configuration: configuration) { _ in }
     }
 
-    /// Stores entries in a node's journal. With `isFlushed` they also reach SQLite and the topic files.
+    /// Stores entries in a node's journal. With `isFlushed` they also reach the runs and the topic files.
     func write(_ node: Int, _ entries: [JournalEntry], isFlushed: Bool = false) async throws {
         let store = try open(node)
         try NodeIdentity(
@@ -67,12 +67,12 @@ final class StoredNodes {
 }
 
 extension StorageEngine {
-    /// Waits until every frozen memtable has reached SQLite and the topic files.
+    /// Waits until every frozen memtable has reached the runs and the topic files.
     func waitUntilFlushed(sourceLocation: SourceLocation = #_sourceLocation) async throws {
         await eventually("the end of the flush", sourceLocation: sourceLocation) {
-            if !frozen.isEmpty { commit() }
-            return frozen.isEmpty
+            if isFlushing { commit() }
+            return !isFlushing
         }
-        try #require(frozen.isEmpty, "\(readOnlyReason ?? "no error")", sourceLocation: sourceLocation)
+        try #require(!isFlushing, "\(readOnlyReason ?? "no error")", sourceLocation: sourceLocation)
     }
 }

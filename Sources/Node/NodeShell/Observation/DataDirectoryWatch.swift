@@ -13,7 +13,7 @@ struct DataDirectoryWatch {
     }
 
     /// Entries that a running node never replaces. It holds the files open, so their inodes cannot be reused.
-    private static let names = ["LOCK", "state.sqlite", "journal", "logs"]
+    private static let names = ["LOCK", "state.sqlite", "journal", "logs", "runs"]
 
     let directory: String
     /// Whether the last check found an entry missing or replaced.

@@ -1,7 +1,7 @@
 import NodeCore
 import Synchronization
 
-/// What was found wrong with the database, by any of its connections. The first finding stays: the database as a whole
+/// What was found wrong with a database or a run, by any thread. The first finding stays: the stored state as a whole
 /// is not to be trusted then.
 final class DatabaseDamage: Sendable {
     private let first = Mutex<String?>(nil)
@@ -10,8 +10,8 @@ final class DatabaseDamage: Sendable {
     var found: String? { first.withLock(\.self) }
 
     /// Notes a failure if it means damage.
-    func note(_ error: SQLiteError) {
-        guard case .corrupt(let detail, _) = error.storeError else { return }
+    func note(_ error: StoreError) {
+        guard case .corrupt(let detail, _) = error else { return }
         first.withLock { first in
             if first == nil { first = detail }
         }

@@ -10,6 +10,11 @@ enum DatabaseFiles {
     /// permissions to the write-ahead log.
     static func create(_ path: String) throws(DiskError) { try PosixFile(path, O_RDONLY | O_CREAT).close() }
 
+    /// Deletes them all.
+    static func remove(_ path: String) throws(DiskError) {
+        for suffix in suffixes { try PosixDirectory.removeFile(path + suffix) }
+    }
+
     /// Bytes of the write-ahead log's file, which the next transaction overwrites; 0 without one.
     static func logBytes(_ path: String) -> Int {
         var status = stat()

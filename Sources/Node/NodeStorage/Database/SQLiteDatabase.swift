@@ -10,10 +10,19 @@ final class SQLiteDatabase: @unchecked Sendable {
     private var statements: [OpaquePointer] = []
     private var closed = false
 
+    /// Who else uses the file.
+    enum Access {
+        case shared
+        /// No other connection, so that no shared memory is needed.
+        case exclusive
+        /// Only readers, so that neither locks nor a log are needed.
+        case immutable
+    }
+
     /// Opens the file at `path`, creating it when it is not there. Its pages have 4 KiB and checksums; a commit is durable when
     /// it returns. Damage is noted in `damage`.
     init(
-        path: String, cacheBytes: Int, damage: DatabaseDamage = DatabaseDamage()
+        path: String, cacheBytes: Int, damage: DatabaseDamage = DatabaseDamage(), access: Access = .shared
     ) throws(SQLiteError) {
         self.path = path
         self.damage = damage
@@ -22,12 +31,16 @@ final class SQLiteDatabase: @unchecked Sendable {
             throw SQLiteError(code: layer, message: "SQLite takes no layer for files", path: path)
         }
         var opened: OpaquePointer?
-        let flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX
-        let code = sqlite3_open_v2(path, &opened, flags, CheckedFile.layer)
+        let escaped = path.utf8.map { "%" + String(0x100 + Int($0), radix: 16).dropFirst() }.joined()
+        let (name, flags) =
+            access == .immutable
+            ? ("file:\(escaped)?immutable=1", SQLITE_OPEN_READONLY | SQLITE_OPEN_URI)
+            : (path, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE)
+        let code = sqlite3_open_v2(name, &opened, flags | SQLITE_OPEN_NOMUTEX, CheckedFile.layer)
         guard let opened else { throw SQLiteError(code: code, message: "no memory for a connection", path: path) }
         guard code == SQLITE_OK else {
             let error = SQLiteError(code: code, message: String(cString: sqlite3_errmsg(opened)), path: path)
-            damage.note(error)
+            damage.note(error.storeError)
             sqlite3_close_v2(opened)
             throw error
         }
@@ -37,6 +50,7 @@ final class SQLiteDatabase: @unchecked Sendable {
         do throws(SQLiteError) {
             // The other connection may hold the file for a moment while it opens or checkpoints.
             sqlite3_busy_timeout(connection, Self.busyMs)
+            if access == .exclusive { try execute("PRAGMA locking_mode = EXCLUSIVE") }
             try execute("PRAGMA page_size = \(PageChecks.pageBytes)")
             var reserved = Int32(PageChecks.reservedBytes)
             guard sqlite3_file_control(connection, "main", SQLITE_FCNTL_RESERVE_BYTES, &reserved) == SQLITE_OK else {
@@ -44,7 +58,7 @@ final class SQLiteDatabase: @unchecked Sendable {
             }
             // On an existing database this would write, which a full disk refuses.
             if try number("PRAGMA page_count") == 0 { try execute("PRAGMA auto_vacuum = INCREMENTAL") }
-            try execute("PRAGMA journal_mode = WAL")
+            if access != .immutable { try execute("PRAGMA journal_mode = WAL") }
             try execute("PRAGMA synchronous = FULL")
             // Checkpoints are asked for when no reader needs what they would leave behind.
             try execute("PRAGMA wal_autocheckpoint = 0")
@@ -101,9 +115,6 @@ final class SQLiteDatabase: @unchecked Sendable {
     /// Whether a transaction is open.
     var isInTransaction: Bool { sqlite3_get_autocommit(connection) == 0 }
 
-    /// The id of the row that was inserted last.
-    var lastInsertedID: Int64 { sqlite3_last_insert_rowid(connection) }
-
     /// Copies what it can of the write-ahead log into the database file and syncs that.
     func checkpoint() throws(SQLiteError) {
         let code = sqlite3_wal_checkpoint_v2(connection, nil, SQLITE_CHECKPOINT_PASSIVE, nil, nil)
@@ -118,32 +129,17 @@ final class SQLiteDatabase: @unchecked Sendable {
         guard code == SQLITE_OK || code == SQLITE_BUSY else { throw failure() }
     }
 
-    /// Rewrites the database without its free space, and with incremental vacuum on. Throws, and has changed nothing, when
-    /// `isInterrupted` returns true in between.
-    func rebuild(interruptedBy isInterrupted: @escaping @Sendable () -> Bool) throws(SQLiteError) {
-        let size = try DatabaseSize(of: self)
-        let poll = Unmanaged.passRetained(Poll(isInterrupted))
-        sqlite3_progress_handler(
-            connection, 10_000,
-            { $0.map { Unmanaged<Poll>.fromOpaque($0).takeUnretainedValue().isInterrupted() } == true ? 1 : 0 },
-            poll.toOpaque())
-        defer {
-            sqlite3_progress_handler(connection, 0, nil, nil)
-            poll.release()
-            try? execute("PRAGMA temp_store = MEMORY")
+    /// Inserts all rows of another database's table into the table of the same name and columns.
+    func copyRows(of table: String, from other: SQLiteDatabase) throws(SQLiteError) {
+        let rows = try other.prepare("SELECT * FROM \(table)")
+        let columns = 0..<sqlite3_column_count(rows.statement)
+        let insert = try prepare("INSERT INTO \(table) VALUES (\(columns.map { _ in "?" }.joined(separator: ", ")))")
+        while try rows.step() {
+            for column in columns {
+                sqlite3_bind_value(insert.statement, column + 1, sqlite3_column_value(rows.statement, column))
+            }
+            try insert.run()
         }
-        if size.bytes - size.freeBytes > Self.rebuildInMemoryBytesMax { try execute("PRAGMA temp_store = FILE") }
-        // Not noted as damage: SQLite reports a failed read of its temporary file as corruption.
-        let code = sqlite3_exec(connection, "PRAGMA auto_vacuum = INCREMENTAL; VACUUM", nil, nil, nil)
-        guard code == SQLITE_OK else {
-            throw SQLiteError(code: code, message: String(cString: sqlite3_errmsg(connection)), path: path)
-        }
-    }
-
-    private final class Poll {
-        let isInterrupted: () -> Bool
-
-        init(_ isInterrupted: @escaping () -> Bool) { self.isInterrupted = isInterrupted }
     }
 
     /// See ``PageChecks/restBetweenPieces(_:)``.
@@ -155,12 +151,10 @@ final class SQLiteDatabase: @unchecked Sendable {
         var message = String(cString: sqlite3_errmsg(connection))
         if code == CheckedFile.damaged, let failed = checks?.failed { message = failed }
         let error = SQLiteError(code: code, message: message, path: path)
-        damage.note(error)
+        damage.note(error.storeError)
         return error
     }
 
-    // The copy of a larger database goes to a temporary file.
-    private static let rebuildInMemoryBytesMax = 256 << 20
     private static let busyMs: Int32 = 5_000
     // Bytes of its file that the write-ahead log keeps when it starts again: enough that it rarely has to grow again.
     private static let walBytesKept = 192 << 20

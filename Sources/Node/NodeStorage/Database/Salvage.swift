@@ -13,7 +13,7 @@ struct DatabaseSeed: Sendable {
 /// The way on when the database is damaged: the node goes on without its registers and logs, which it fetches from the other
 /// replicas, and keeps the facts about itself, without which it could not be the same node.
 enum Salvage {
-    /// Moves the database, the logs and the journal into a new `Quarantine`, which is then the data directory as it was.
+    /// Moves the database, the runs, the logs and the journal into a new `Quarantine`, which is then the data directory as it was.
     /// Returns what a new database begins with: all facts, those from the journal too, with `NodeFact.stateLoss` and the next
     /// `NodeFact.logsLost`. It deletes nothing, and continues after a crash in the middle.
     ///
@@ -30,7 +30,8 @@ enum Salvage {
             try PosixDirectory.create(staging + "/journal")
             for name in ["FACTS", "IDENTITY"] { try copyOnce(name, from: directory, to: staging) }
             // The database goes first: without it the next start comes here again.
-            try move(DatabaseFiles.suffixes.map { "state.sqlite" + $0 } + ["logs"], from: directory, to: staging)
+            try move(DatabaseFiles.suffixes.map { "state.sqlite" + $0 }, from: directory, to: staging)
+            try move([LegacyRegisters.fileName, RunFiles.folderName, "logs"], from: directory, to: staging)
 
             let reason = "the database of the node was damaged; it is kept in \(quarantine.path)"
             seed.facts[.stateLoss] = Array(reason.utf8)

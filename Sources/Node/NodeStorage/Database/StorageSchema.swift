@@ -1,33 +1,47 @@
 import NodeCore
 import Wire
 
-/// The tables of a node's database and their version.
-///
-/// Rows are in rowid tables with a unique index of the key: a table without rowid would spill larger rows into overflow
-/// pages. Only the small rows of the order of tokens and of the index of batches are kept by their key.
-///
+/// The tables of `state.sqlite`: the node's facts and the index of its logs. Their version also covers the folder `runs`.
 enum StorageSchema {
     /// The version of the tables; kept in the file's `user_version`.
-    static let version: Int64 = 4
+    static let version: Int64 = 5
     // "STOR", in the file's `application_id`.
     private static let application: Int64 = 0x5354_4F52
 
-    /// Creates the tables in a new file, beginning with `seed`, and throws for a file of an unknown version or another
-    /// program. `isInUse` says that there must be tables.
-    static func open(_ database: SQLiteDatabase, seed: DatabaseSeed, isInUse: Bool) throws(StorageOpenError) {
-        let found: Int64
-        do throws(SQLiteError) {
-            found = try check(database)
-            if found == 0 {
-                guard !isInUse else { throw SQLiteError(code: 0, message: "the tables are gone", path: database.path) }
-                return try create(database, seed)
-            }
-        } catch {
-            throw error.openError
+    /// Opens a directory's database. It creates a new one, beginning with `seed`, migrates an earlier one, and throws for one of an
+    /// unknown version or another program. `isInUse` says that there must be tables.
+    static func open(
+        _ configuration: StorageConfiguration, seed: DatabaseSeed, isInUse: Bool, damage: DatabaseDamage
+    ) throws(StorageOpenError) -> SQLiteDatabase {
+        let (directory, path) = (configuration.directory, configuration.directory + "/state.sqlite")
+        try StorageOpenError.fromDisk { () throws(DiskError) in try SchemaMigration.finish(in: directory) }
+        try DatabaseFiles.check(path, isInUse: isInUse)
+        try StorageOpenError.fromDisk { () throws(DiskError) in try DatabaseFiles.create(path) }
+        let database = try StorageOpenError.fromSQLite { () throws(SQLiteError) in
+            try SQLiteDatabase(path: path, cacheBytes: configuration.sqliteCacheBytes, damage: damage)
         }
-        guard found == version else {
-            throw .unknownVersion(file: database.path, found: UInt64(bitPattern: found), known: UInt64(version))
+        let files = RunFiles(directory: directory, damage: damage)
+        switch try StorageOpenError.fromSQLite({ () throws(SQLiteError) in try check(database) }) {
+        case version: return database
+        case SchemaMigration.legacyVersion:
+            try SchemaMigration.run(database, files: files, directory: directory)
+            return try open(configuration, seed: seed, isInUse: isInUse, damage: damage)
+        case 0:
+            guard !isInUse else { throw .corrupt("\(path): the tables are gone") }
+            // The catalog comes first, so that tables without one are always damage.
+            try RunCatalog.create(for: files, progress: RunCatalog.Progress(journalUse: seed.use))
+            try StorageOpenError.fromSQLite { () throws(SQLiteError) in try create(database, seed) }
+            return database
+        case let found: throw .unknownVersion(file: path, found: UInt64(bitPattern: found), known: UInt64(version))
         }
+    }
+
+    /// The use of the journal up to which the database has everything that belongs into it.
+    static func journalUse(of database: SQLiteDatabase) throws(SQLiteError) -> UInt64 {
+        guard let use = try database.number("SELECT value FROM progress WHERE name = 'journal use'") else {
+            throw SQLiteError(code: 0, message: "the journal's progress is missing", path: database.path)
+        }
+        return UInt64(bitPattern: use)
     }
 
     // The version of the tables; 0 without tables. Throws for a database of another program.
@@ -41,11 +55,11 @@ enum StorageSchema {
         return found
     }
 
-    private static func create(_ database: SQLiteDatabase, _ seed: DatabaseSeed) throws(SQLiteError) {
+    /// Creates the tables in an empty database.
+    static func create(_ database: SQLiteDatabase, _ seed: DatabaseSeed) throws(SQLiteError) {
         try database.execute(
             """
             BEGIN IMMEDIATE;
-            CREATE TABLE registers (id INTEGER PRIMARY KEY, key BLOB NOT NULL UNIQUE, state BLOB NOT NULL);
             CREATE TABLE facts (fact INTEGER PRIMARY KEY, value BLOB NOT NULL);
             CREATE TABLE logs (
                 topic INTEGER NOT NULL, partition INTEGER NOT NULL, summary BLOB NOT NULL,
@@ -57,7 +71,6 @@ enum StorageSchema {
                 PRIMARY KEY (topic, partition, base)) WITHOUT ROWID;
             CREATE TABLE progress (name TEXT PRIMARY KEY, value INTEGER NOT NULL);
             INSERT INTO progress VALUES ('journal use', \(Int64(bitPattern: seed.use)));
-            \(tokens)
             PRAGMA application_id = \(application);
             PRAGMA user_version = \(version);
             """)
@@ -67,12 +80,6 @@ enum StorageSchema {
         }
         try database.execute("COMMIT")
     }
-
-    // Places in the order of tokens (see `TokenOrder`) and the ids of the registers there.
-    private static let tokens = """
-        CREATE TABLE tokens (token INTEGER NOT NULL, id INTEGER NOT NULL, PRIMARY KEY (token, id)) WITHOUT ROWID;
-        INSERT INTO progress VALUES ('keys', 0), ('values', 0);
-        """
 }
 
 /// Values in the database carry a checksum that is seeded with what they belong to, so that neither a flipped bit nor

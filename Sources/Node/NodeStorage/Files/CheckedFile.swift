@@ -194,7 +194,8 @@ enum CheckedFile {
         return code != SQLITE_OK || error == 0 ? code : error == ENOSPC ? SQLITE_FULL : SQLITE_IOERR
     }
 
-    private static func writeBelow(_ file: File, _ buffer: UnsafeRawPointer?, _ count: Int32, _ offset: Int64) -> Int32 {
+    private static func writeBelow(_ file: File, _ buffer: UnsafeRawPointer?, _ count: Int32, _ offset: Int64) -> Int32
+    {
         guard let below = below(file), let write = below.methods.xWrite else { return SQLITE_IOERR }
         let bytes = UnsafeRawBufferPointer(start: buffer, count: Int(count))
         return perform(.write(bytes, offset: Int(offset)), at: head(file).pointee.name) {

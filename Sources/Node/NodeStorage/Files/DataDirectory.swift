@@ -4,7 +4,7 @@ import Glibc
 enum DataDirectory {
     /// The beginnings of the names that a node creates there.
     private static let ownPrefixes = [
-        "FACTS", "IDENTITY", "LOCK", "RESERVE", "damaged", "journal", "logs", "state.sqlite",
+        "FACTS", "IDENTITY", "LOCK", "RESERVE", "damaged", "journal", "logs", "runs", "state.sqlite",
     ]
 
     /// Makes the node's entries private to their owner, and the directory too unless it holds files of others.
@@ -20,12 +20,15 @@ enum DataDirectory {
     ///
     /// Call it before SQLite opens the database: closing a descriptor drops all of the process's locks on that file.
     static func syncLeftovers(_ directory: String) throws(DiskError) {
-        for name in ["state.sqlite", "state.sqlite-wal"] where try PosixDirectory.exists(directory + "/" + name) {
+        for name in ["state.sqlite", "state.sqlite-wal", "runs/catalog.sqlite", "runs/catalog.sqlite-wal"]
+        where try PosixDirectory.exists(directory + "/" + name) {
             let file = try PosixFile(directory + "/" + name, O_RDONLY)
             defer { file.close() }
             try file.sync()
         }
-        if try PosixDirectory.exists(directory + "/journal") { try PosixDirectory.sync(directory + "/journal") }
+        for folder in [directory + "/journal", directory + "/runs"] where try PosixDirectory.exists(folder) {
+            try PosixDirectory.sync(folder)
+        }
         try PosixDirectory.sync(directory)
     }
 }

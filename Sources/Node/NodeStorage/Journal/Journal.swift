@@ -2,7 +2,7 @@ import Wire
 
 /// Why a block was not committed. None of it counts as durable; the same block may be tried again.
 package enum JournalFailure: Error, Hashable, Sendable {
-    /// Every segment still holds what SQLite does not have: one must be prepared or freed first.
+    /// Every segment still holds what is not flushed: one must be prepared or freed first.
     case noSegment
     /// The disk failed.
     case disk(DiskError)
@@ -11,13 +11,13 @@ package enum JournalFailure: Error, Hashable, Sendable {
 /// The journal of a node: blocks of records in segments that were written in advance and are used over and over.
 ///
 /// A value over a `JournalDisk`: each call does its work on the disk and returns, and the same calls on an equal disk
-/// do the same. One commit is one write and one sync. A segment's use is numbered; when SQLite durably holds everything
+/// do the same. One commit is one write and one sync. A segment's use is numbered; when both lanes have flushed everything
 /// up to a use, `free` gives its segment back.
 package struct Journal: Sendable {
     private struct Slot {
         let number: Int
         var bytes: Int
-        // The use whose content SQLite may lack; nil for a spare.
+        // The use whose content may not be flushed; nil for a spare.
         var use: UInt64?
     }
 
@@ -44,8 +44,8 @@ package struct Journal: Sendable {
     // The last use that takes no more blocks, and the end of its durable ones.
     private var closedUse: UInt64
     private var closedEnd: Int
-    // The last use of the last sealed memtable. No flush frees a later one.
-    private var sealedUse: UInt64
+    // The last use of each lane's last sealed memtable. No flush frees one after the lower of them.
+    private var sealedUses: [UInt64]
     // A spare whose header may already name the next use; no other may be used for that.
     private var begun: Int?
     // The slot whose header names `lastUse`. It is never deleted, because the extent refers to it.
@@ -67,7 +67,7 @@ package struct Journal: Sendable {
         saltSeed = limits.saltSeed
         self.slots = slots.map { Slot(number: $0.slot.number, bytes: $0.slot.bytes, use: $0.use) }
         self.closedUse = closedUse
-        sealedUse = closedUse
+        sealedUses = Lane.allCases.map { _ in closedUse }
         self.closedEnd = closedEnd
         self.newestSlot = newestSlot
     }
@@ -109,7 +109,10 @@ package struct Journal: Sendable {
     // Where space is scarce slots are small, and one memtable needs many. The bound of their number therefore holds only while a
     // flush will free one: otherwise the seal would wait for ever behind a block without a segment.
     private var mayAddSlot: Bool {
+        let sealedUse = sealedUses.min() ?? 0
         guard slots.contains(where: { $0.use ?? .max <= sealedUse }) else {
+            // A lane that has missed seals can pin every slot. Its own seal is at most the backlog away.
+            if sealedUse != sealedUses.max() { return true }
             return slots.reduce(0) { $0 + min($1.bytes, segmentBytes) } < segmentsMax * segmentBytes
         }
         return slots.count { $0.bytes > Self.shortBytes(segmentBytes: segmentBytes) } < segmentsMax
@@ -160,9 +163,9 @@ package struct Journal: Sendable {
     }
 
     /// Ends the present use, so that the next block begins another, and says the number of the last use.
-    package mutating func seal() -> UInt64 {
+    mutating func seal(_ lanes: [Lane] = Lane.allCases) -> UInt64 {
         close()
-        sealedUse = closedUse
+        for lane in lanes { sealedUses[lane.rawValue] = closedUse }
         return closedUse
     }
 

@@ -2,15 +2,15 @@ package import NodeCore
 import Wire
 
 extension Journal {
-    /// Reads the journal after a start: `replay` gets every entry of the uses after `flushedUse` (what SQLite has) in
-    /// order. All of them are durable when this returns.
+    /// Reads the journal after a start: `replay` gets every entry of the uses after `flushedUse` in order, and
+    /// `beginUse` each use before its entries. All of them are durable when this returns.
     ///
     /// The tail of the newest segment is cut where its blocks end, when nothing shows that more had been durable. Any
     /// other damage, and less than the `JournalExtent` names, throws `corrupt`: then entries are missing that the node has answered for.
     /// `mayHaveGaps` says that some of the uses may have been flushed, so that their segments may be used again.
     package static func recover(
         disk: any JournalDisk, limits: JournalLimits, flushedUse: UInt64, mayHaveGaps: Bool = false,
-        replay: (JournalEntry) throws(StorageOpenError) -> Void
+        beginUse: (UInt64) -> Void = { _ in }, replay: (JournalEntry) throws(StorageOpenError) -> Void
     ) throws(StorageOpenError) -> Journal {
         let found = try StorageOpenError.fromDisk { () throws(DiskError) in try disk.slots() }
         if flushedUse > 0 { try requireSegments(on: disk) }
@@ -34,6 +34,7 @@ extension Journal {
             let follower = index + 1 < live.count ? live[index + 1].header : nil
             let next = follower?.use == segment.header.use + 1 ? follower : nil
             let reader = SegmentRecovery(disk: disk, slot: segment.slot, header: segment.header)
+            beginUse(segment.header.use)
             end = try reader.replay(knownEnd: next.map { Int($0.previousEnd) }, replay)
         }
         let lastUse = live.last?.header.use ?? flushedUse

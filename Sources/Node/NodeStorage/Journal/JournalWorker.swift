@@ -4,19 +4,19 @@ import Synchronization
 enum JournalJob: Sendable {
     /// To commit records; the last has the sequence `through`.
     case block(JournalBuffer, through: UInt64)
-    /// To end the use of the present segment: what follows belongs to the next memtable.
-    case seal(generation: UInt64)
+    /// To end the use of the present segment: what follows belongs to the next memtable of these lanes.
+    case seal(generations: [Lane: UInt64])
     /// To have a spare segment prepared, so that no commit waits after a seal that comes early.
     case expectSeal
     /// To return unused space to the file system.
     case shrink
 }
 
-/// A memtable of which everything is durable in the journal, up to a use of a segment.
-struct SealedGeneration: Sendable, Hashable {
-    /// The memtable's number.
-    var generation: UInt64
-    /// The last use that holds something of it.
+/// Memtables of which everything is durable in the journal, up to a use of a segment.
+struct SealedGenerations: Sendable, Hashable {
+    /// The memtables' numbers.
+    var generations: [Lane: UInt64]
+    /// The last use that holds something of them.
     var use: UInt64
 }
 
@@ -29,10 +29,10 @@ final class JournalWorker: Sendable {
         var closing = false
         // What failed for good, once closing; nil when nothing did.
         var lost: String?
-        var freedUse: UInt64 = 0
+        var freedUses = Lane.allCases.map { _ in UInt64(0) }
         var prepared: [JournalSlot] = []
         var preparationFails = false
-        var sealed: [SealedGeneration] = []
+        var sealed: [SealedGenerations] = []
         // Storage of a block that was committed, for the next one.
         var spare: JournalBuffer?
         // Grows with everything that may help a commit that waits.
@@ -86,8 +86,8 @@ final class JournalWorker: Sendable {
         }
     }
 
-    /// Memtables that can go to SQLite since the last call.
-    func takeSealed() -> [SealedGeneration] {
+    /// Memtables that can be flushed since the last call.
+    func takeSealed() -> [SealedGenerations] {
         guard sealedWaiting.exchange(false, ordering: .acquiringAndReleasing) else { return [] }
         return mailbox.withLock { mailbox in
             defer { mailbox.sealed = [] }
@@ -95,10 +95,10 @@ final class JournalWorker: Sendable {
         }
     }
 
-    /// Everything up to a use is durable in SQLite.
-    func freed(upTo use: UInt64) {
+    /// A lane has flushed everything up to a use.
+    func freed(upTo use: UInt64, by lane: Lane) {
         mailbox.change {
-            $0.freedUse = max($0.freedUse, use)
+            $0.freedUses[lane.rawValue] = use
             $0.supplies += 1
         }
     }
@@ -132,9 +132,9 @@ final class JournalWorker: Sendable {
         while var jobs = takeJobs() {
             for job in jobs {
                 switch job {
-                case .seal(let generation):
-                    let use = journal.seal()
-                    mailbox.withLock { $0.sealed.append(SealedGeneration(generation: generation, use: use)) }
+                case .seal(let generations):
+                    let use = journal.seal(Array(generations.keys))
+                    mailbox.withLock { $0.sealed.append(SealedGenerations(generations: generations, use: use)) }
                     sealedWaiting.store(true, ordering: .releasing)
                 case .expectSeal:
                     supply(&journal)
@@ -183,7 +183,9 @@ final class JournalWorker: Sendable {
     private func supply(_ journal: inout Journal) {
         let (freed, prepared, fails) = mailbox.withLock { mailbox in
             defer { mailbox.prepared = [] }
-            return (mailbox.freedUse, mailbox.prepared, mailbox.preparationFails)
+            let uses = mailbox.freedUses
+            let freed = configuration.mutation == .reusesJournalAfterOneLane ? uses.max() : uses.min()
+            return (freed ?? 0, mailbox.prepared, mailbox.preparationFails)
         }
         for slot in prepared { journal.prepared(slot) }
         if fails { journal.preparationFailed() }

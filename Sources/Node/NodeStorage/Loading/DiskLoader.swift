@@ -31,14 +31,13 @@ final class DiskLoader {
     /// a flush is not held back for long.
     static let pageReadMsMax: UInt64 = 500
 
-    init(_ configuration: StorageConfiguration, damage: DatabaseDamage, notice: DurableNotice) throws(StorageOpenError)
-    {
-        let count = Self.threadsPerPool
+    init(_ context: StorageContext, keys: PublishedKeys) throws(StorageOpenError) {
+        let (count, notice) = (Self.threadsPerPool, context.notice)
         lookups = ReaderPool(threads: count, begunMax: Self.begunMax.lookups, wakesPerSubmit: 1, notice: notice)
         bulk = ReaderPool(threads: count, begunMax: Self.begunMax.bulk, wakesPerSubmit: count, notice: notice)
         for (pool, name) in [(lookups, "stormo-lookup"), (bulk, "stormo-read")] {
             for thread in 0..<count {
-                let connection = try Self.connect(configuration, damage: damage)
+                let connection = try Self.connect(context.configuration, keys: keys, damage: context.damage)
                 threads.append(try StorageThread(name: name) { pool.run(thread, connection) })
             }
         }
@@ -47,14 +46,15 @@ final class DiskLoader {
     deinit { close() }
 
     /// The readers together cache as many pages as one other connection.
-    private static func connect(_ configuration: StorageConfiguration, damage: DatabaseDamage) throws(StorageOpenError)
+    private static func connect(_ configuration: StorageConfiguration, keys: PublishedKeys, damage: DatabaseDamage)
+        throws(StorageOpenError)
         -> ReaderPool.Connection
     {
         do throws(SQLiteError) {
             let database = try SQLiteDatabase(
                 path: configuration.directory + "/state.sqlite",
                 cacheBytes: configuration.sqliteCacheBytes / (2 * threadsPerPool), damage: damage)
-            let reader = try StorageReader(database, configuration: configuration)
+            let reader = try StorageReader(database, keys: keys, configuration: configuration)
             reader.endView()
             return ReaderPool.Connection(reader)
         } catch { throw error.openError }

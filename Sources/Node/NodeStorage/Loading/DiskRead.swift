@@ -1,7 +1,7 @@
 import NodeCore
 import Wire
 
-/// A read of SQLite and the files of logs alone. It knows nothing of memtables, so any thread with a connection can make it; the
+/// A read of the runs, SQLite and the files of logs alone. It knows nothing of memtables, so any thread with a connection can make it; the
 /// event loop combines its result with the memtables when the core asks.
 enum DiskRead: Hashable, Sendable {
     case register(Key)
@@ -39,7 +39,7 @@ enum DiskData: Sendable {
     case bytes(UInt64)
 }
 
-/// Consecutive rows of a walk over the table of registers.
+/// Consecutive rows of a walk over the flushed registers.
 struct Rows: Sendable {
     struct Row: Sendable {
         let key: Key

@@ -55,7 +55,8 @@ extension StorageEngine {
         case .rows(let query, _):
             return loader.results.first { other, _ in
                 guard case .rows(let loaded, _) = other else { return false }
-                return loaded.walk == query.walk && continuation(of: other) == nil
+                return loaded.walk == query.walk && loaded.omitsValues == query.omitsValues
+                    && continuation(of: other) == nil
             }?.value
         case .batches(let query):
             return loader.results[read] ?? loader.results.lazy.compactMap { Self.serve(query, from: $0, $1) }.first
@@ -87,12 +88,12 @@ extension StorageEngine {
         guard case .rows(var query, let skip) = read, case .success(.rows(let found))? = loader.results[read] else {
             return nil
         }
-        if let skip, skip.generation != writtenGeneration { return .rows(query, skip: nil) }
+        if let skip, skip.generation != keyLane.writtenGeneration { return .rows(query, skip: nil) }
         let listsSome = found.rows.contains { row in
             (memtableState(row.key) ?? (try? row.state.get())).map(query.walk.lists) ?? true
         }
         guard found.hasMore, !listsSome, let last = found.rows.last else { return nil }
         query.limit = max(query.limit, WireLimits.scanItemsMax)
-        return .rows(query, skip: DiskRead.Skip(last: last.key, generation: writtenGeneration))
+        return .rows(query, skip: DiskRead.Skip(last: last.key, generation: keyLane.writtenGeneration))
     }
 }

@@ -156,7 +156,7 @@ struct LogTable {
     }
 
     /// Applies an entry of a log, here and in the memtable. Entries of other kinds do nothing.
-    mutating func apply(_ entry: JournalEntry, to memtable: inout Memtable) {
+    mutating func apply(_ entry: JournalEntry, to memtable: inout LogMemtable) {
         switch entry {
         case .register, .forget, .fact: break
         case .append(let partition, let batches): append(batches, to: partition, &memtable)
@@ -198,12 +198,12 @@ struct LogTable {
     }
 
     /// Completes a memtable that is about to be handed on: the state of each log that it touches.
-    func summarize(_ memtable: inout Memtable) {
+    func summarize(_ memtable: inout LogMemtable) {
         for partition in memtable.logs.keys { memtable.logs[partition]?.summary = logs[partition]?.summary }
     }
 
     /// A memtable was written: its batches are in files now.
-    mutating func flushed(_ memtable: Memtable, indexedBytes: [PartitionID: UInt64]) {
+    mutating func flushed(_ memtable: LogMemtable, indexedBytes: [PartitionID: UInt64]) {
         for partition in memtable.logs.keys {
             guard var log = logs.removeValue(forKey: partition) else { continue }
             while let first = log.recent.first, first.generation <= memtable.generation {
@@ -218,7 +218,7 @@ struct LogTable {
         }
     }
 
-    private mutating func append(_ batches: [RecordBatch], to partition: PartitionID, _ memtable: inout Memtable) {
+    private mutating func append(_ batches: [RecordBatch], to partition: PartitionID, _ memtable: inout LogMemtable) {
         guard !batches.isEmpty else { return }
         var added = 0
         for batch in batches {

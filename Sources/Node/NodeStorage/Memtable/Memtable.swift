@@ -3,10 +3,10 @@ import NodeCore
 import Wire
 
 /// The newest states of what changed since the last one was handed to the background: registers by key with orders for
-/// scans, facts, and what happened to logs. An empty state says that the key is forgotten.
+/// scans. An empty state says that the key is forgotten.
 ///
 /// A value: the loop writes one, and a copy that no longer changes is read by the loop and the background at once.
-struct Memtable: Sendable {
+struct Memtable: LaneMemtable {
     /// A register.
     struct Entry: Sendable {
         let key: Key
@@ -19,13 +19,9 @@ struct Memtable: Sendable {
     private(set) var entries: [Entry] = []
     private(set) var runs = SortedRuns()
     private(set) var tokens = TokenBuckets()
-    /// Facts that changed.
-    private(set) var facts: [NodeFact: [UInt8]] = [:]
-    /// What changed of logs.
-    var logs: [PartitionID: LogDelta] = [:]
     /// By how much it changes the number of keys with a value, but for `AssumedValues`; nil after a replay.
     var valueChange: Int? = 0
-    /// Whether it deletes values or records, so that writing it frees space.
+    /// Whether it deletes values, so that writing it frees space.
     var hasDeletions = false
     /// Bytes that all of it takes in memory, about.
     private(set) var bytes = 0
@@ -39,10 +35,10 @@ struct Memtable: Sendable {
     init(generation: UInt64) { self.generation = generation }
 
     /// Whether nothing changed.
-    var isEmpty: Bool { entries.isEmpty && facts.isEmpty && logs.isEmpty }
+    var isEmpty: Bool { entries.isEmpty }
 
-    /// The disk space that writing it takes at most, about: registers go to the write-ahead log and then to the database.
-    var flushBytes: Int { bytes + 2 * registerBytes }
+    /// The disk space that writing it takes at most, about: a row and its digest take less than an entry in memory.
+    var flushBytes: Int { bytes }
 
     /// A key's state; nil when it did not change in this memtable.
     @inline(__always)
@@ -92,15 +88,6 @@ struct Memtable: Sendable {
         runs.append(number) { [entries] in KeyOrder.precedes(entries[$0].key.bytes, entries[$1].key.bytes) }
         return nil
     }
-
-    /// Sets a fact.
-    mutating func update(_ fact: NodeFact, _ value: [UInt8]) {
-        bytes += value.count - (facts[fact]?.count ?? 0)
-        facts[fact] = value
-    }
-
-    /// Accounts for the batches of a log.
-    mutating func addLogBytes(_ more: Int) { bytes += more }
 
     /// Sorts what is not yet, so that a cursor can walk the keys.
     mutating func sort() {

@@ -1,9 +1,9 @@
 import NodeCore
 import Wire
 
-/// Keys of the active memtable that were written without a read and are assumed to have had a value in the database.
+/// Keys of the active memtable that were written without a read and are assumed to have had a value on the disk.
 ///
-/// The flush counts exactly. Before it, the background looks these keys up so that the count of an idle node is exact too.
+/// The background looks these keys up, so that the count of an idle node is exact.
 struct AssumedValues {
     /// Keys for the background to look up, and then its answer.
     struct Check: Sendable {
@@ -44,21 +44,21 @@ struct AssumedValues {
 extension StorageEngine {
     /// Whether a key that has just entered the active memtable had a value before, as far as memory knows.
     func hadValueOrIsAssumedTo(_ key: Key) -> Bool {
-        for memtable in frozen.reversed() {
+        for memtable in keyLane.frozen.reversed() {
             if let state = memtable.state(key) { return state.hasValue }
         }
-        guard mayBeInDatabase(key) else { return false }
+        guard flushedKeys.mayContain(key) else { return false }
         if let state = cache.peek(key) { return state.hasValue }
-        assumedValues.append(entry: active.entries.count - 1)
+        assumedValues.append(entry: keyLane.active.entries.count - 1)
         return true
     }
 
     /// Corrects the count by the background's last answer, and asks for the next one.
-    func checkAssumedValues(_ background: FlushWorker) {
-        if let check = background.takeCheckedValues(), check.generation == active.generation {
-            active.valueChange? += check.withoutValue
+    func checkAssumedValues(_ background: KeyWorker) {
+        if let check = background.takeCheckedValues(), check.generation == keyLane.active.generation {
+            keyLane.active.valueChange? += check.withoutValue
             assumedValues.endCheck()
         }
-        if let check = assumedValues.nextCheck(of: active) { background.checkValues(check) }
+        if let check = assumedValues.nextCheck(of: keyLane.active) { background.order { $0.valuesToCheck = check } }
     }
 }

@@ -9,16 +9,15 @@ enum KeyOrder {
     /// Less than, equal to or greater than 0, as `a` comes before, is, or comes after `b`.
     @inline(__always)
     static func compare(_ a: [UInt8], _ b: [UInt8]) -> Int {
-        a.withUnsafeBufferPointer { a in
-            b.withUnsafeBufferPointer { b in
-                let common = min(a.count, b.count)
-                if common > 0, let first = a.baseAddress, let second = b.baseAddress {
-                    let order = memcmp(first, second, common)
-                    if order != 0 { return Int(order) }
-                }
-                return a.count - b.count
-            }
-        }
+        a.withUnsafeBytes { a in b.withUnsafeBytes { compare(a, $0) } }
+    }
+
+    /// The same for keys in place.
+    @inline(__always)
+    static func compare(_ a: UnsafeRawBufferPointer, _ b: UnsafeRawBufferPointer) -> Int {
+        guard let first = a.baseAddress, let second = b.baseAddress else { return a.count - b.count }
+        let order = memcmp(first, second, min(a.count, b.count))
+        return order != 0 ? Int(order) : a.count - b.count
     }
 
     /// The ranges of keys that begin with `prefix` and come after `after`, in order; those that come before it, in descending

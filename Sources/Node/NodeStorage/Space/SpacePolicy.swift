@@ -49,9 +49,6 @@ struct SpacePolicy {
         owesShrink = owesShrink || withDeletions
     }
 
-    /// Makes a shrink due the next time that the node is idle.
-    mutating func oweShrink() { owesShrink = true }
-
     /// Returns what is due now. `journalBytes` counts all bytes journalled since the start.
     mutating func due(nowMs: UInt64, hasDeletions: Bool, isFull: Bool, isFlushing: Bool, journalBytes: UInt64) -> Due {
         var due = Due()

@@ -37,7 +37,7 @@ final class StoppedDirectory {
     func copy(to copy: String, onCopied: (Int) -> Void) throws(FileError) {
         try Files.makePrivateDirectory(copy)
         for name in try Files.names(in: path)
-        where ["FACTS", "journal", "logs"].contains(name) || name.hasPrefix("state.sqlite") {
+        where ["FACTS", "journal", "logs", "runs"].contains(name) || name.hasPrefix("state.sqlite") {
             try Files.copyTree("\(path)/\(name)", to: "\(copy)/\(name)", onCopied: onCopied)
         }
     }

@@ -32,7 +32,7 @@ struct SurvivingKeys {
             }
             if let newest, !coverage.isLeftover(key, heldBy: holders) { try body(key, newest.cell) }
         }
-        warnings += cursors.compactMap(\.warning)
+        warnings += cursors.compactMap(\.warning).filter { !warnings.contains($0) }
     }
 
     /// Reads one survivor's keys page by page, and skips those that are damaged.
@@ -60,7 +60,8 @@ struct SurvivingKeys {
         }
 
         var warning: String? {
-            firstDamage.map {
+            // The store skips damaged blocks by itself.
+            (firstDamage ?? survivor.store.damage).map {
                 "\(isAbandoned ? "the remaining" : "some") keys of \(survivor.identity.name) are unreadable, "
                     + "and missing or outdated unless another directory has them: "
                     + $0.replacing(survivor.copy, with: survivor.directory)

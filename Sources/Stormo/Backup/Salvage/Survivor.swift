@@ -17,6 +17,7 @@ struct Survivor {
 
     init(_ stopped: StoppedDirectory, copy: String) throws(SalvageError) {
         var configuration = StorageConfiguration(directory: copy)
+        configuration.isOffline = true
         // Each key is read once and nothing is appended, so a cache, a reserve and large new segments are of no use.
         configuration.cacheItemsMax = 0
         configuration.reserveBytesMax = 0

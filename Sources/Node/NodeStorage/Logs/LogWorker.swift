@@ -4,6 +4,8 @@ import Wire
 
 /// What the background has finished.
 enum FlushEvent: Sendable {
+    /// A memtable of keys is in the runs.
+    case flushedKeys(generation: UInt64)
     /// A memtable is in SQLite and in the files of its logs.
     case flushed(generation: UInt64, indexedBytes: [PartitionID: UInt64])
     /// The database or the files of logs have changed, and reads find the same in them: after a checkpoint, or after space was
@@ -11,10 +13,10 @@ enum FlushEvent: Sendable {
     case reorganized
 }
 
-/// The background on a thread of its own: it writes memtables to SQLite and prepares segments of the journal.
-final class FlushWorker: Sendable {
+/// The thread that flushes logs and facts, and prepares segments of the journal.
+final class LogWorker: Sendable {
     private struct Flush: Sendable {
-        let memtable: Memtable
+        let memtable: LogMemtable
         let use: UInt64
     }
 
@@ -30,14 +32,10 @@ final class FlushWorker: Sendable {
         // write-ahead log from beginning again.
         var viewIsBehind = false
         var needsShrink = false
-        var owesRebuild = false
+        var writtenGeneration: UInt64 = 1
         // The active memtable as far as the journal has it, while a full disk holds up the one before.
-        var preview: (memtable: Memtable, sequence: UInt64)?
+        var preview: (memtable: LogMemtable, sequence: UInt64)?
         var previewedSequence: UInt64 = 0
-        var valuesToCheck: AssumedValues.Check?
-        var checkedValues: AssumedValues.Check?
-        // False after a failed read, until the next flush.
-        var mayBuildFilter = true
         var closing = false
         var events: [FlushEvent] = []
     }
@@ -47,16 +45,12 @@ final class FlushWorker: Sendable {
         case flush(Flush)
         case checkpoint
         case shrink
-        case checkValues(AssumedValues.Check)
-        case buildFilter
+        case preview
     }
 
     private let mailbox = Monitor(Mailbox())
     private let eventsWaiting = Atomic<Bool>(false)
-    // How many times as long as it has worked the thread pauses: less as the next memtable fills.
-    private let pausesPerWork = Atomic<Int>(0)
-    // Since when the thread has worked without a pause.
-    private let workBeganNs = Atomic<UInt64>(0)
+    let rests: BackgroundRests
     private let configuration: StorageConfiguration
     private let disk: any JournalDisk
     private let health: StorageHealth
@@ -64,32 +58,18 @@ final class FlushWorker: Sendable {
     private let notice: DurableNotice
     private let damage: DatabaseDamage
     private let reserve: DiskReserve
-    private let storedKeys: StoredKeys
 
     /// A worker for the journal's `disk`.
-    init(
-        configuration: StorageConfiguration, disk: any JournalDisk, health: StorageHealth, counters: StorageCounters,
-        notice: DurableNotice, damage: DatabaseDamage, reserve: DiskReserve, storedKeys: StoredKeys
-    ) {
-        self.storedKeys = storedKeys
-        self.reserve = reserve
-        self.damage = damage
-        self.configuration = configuration
+    init(_ context: StorageContext, disk: any JournalDisk) {
+        (configuration, health, counters) = (context.configuration, context.health, context.counters)
+        (notice, damage, reserve) = (context.notice, context.damage, context.reserve)
+        rests = BackgroundRests(context.configuration)
         self.disk = disk
-        self.health = health
-        self.counters = counters
-        self.notice = notice
     }
 
     /// Asks for a memtable to be written; then SQLite has everything up to `use`.
-    func flush(_ memtable: Memtable, use: UInt64) {
+    func flush(_ memtable: LogMemtable, use: UInt64) {
         mailbox.change { $0.flushes.append(Flush(memtable: memtable, use: use)) }
-    }
-
-    /// Asks for the present memtable to be written faster, since the next one is more than half full: with short pauses, and from three
-    /// quarters on without any. `nextFullness` is 1 when it is full.
-    func hurry(nextFullness: Double) {
-        pausesPerWork.store(nextFullness < 0.75 ? min(1, configuration.flushPausesPerWork) : 0, ordering: .relaxed)
     }
 
     /// Asks for a segment. It goes before all other work: the journal may wait for it.
@@ -98,23 +78,14 @@ final class FlushWorker: Sendable {
     /// Asks for the database and its write-ahead log to be made as small as possible.
     func shrink() { mailbox.change { $0.needsShrink = true } }
 
-    /// Whether a rebuild of the database has ended early, so that a later `shrink` must try again.
-    var owesRebuild: Bool { mailbox.withLock { $0.owesRebuild } }
-
     /// Shows a memtable whose entries are durable but which cannot be handed on, so that its deletions make room for the one
     /// before.
-    func preview(_ memtable: Memtable, through sequence: UInt64) {
-        mailbox.withLock { $0.preview = (memtable, sequence) }
+    func preview(_ memtable: LogMemtable, through sequence: UInt64) {
+        mailbox.change { $0.preview = (memtable, sequence) }
     }
 
     /// The last entry of a preview that was carried out, as far as that was possible.
     var previewedSequence: UInt64 { mailbox.withLock { $0.previewedSequence } }
-
-    /// Asks which of some keys have a value in the database. It replaces a request that was not begun.
-    func checkValues(_ check: AssumedValues.Check) { mailbox.change { $0.valuesToCheck = check } }
-
-    /// The answer to `checkValues`, once.
-    func takeCheckedValues() -> AssumedValues.Check? { mailbox.withLock { $0.checkedValues.take() } }
 
     /// The loop has taken up all events: its view is of what is written, and it has released written memtables.
     func viewMoved() { mailbox.change { $0.viewIsBehind = !$0.events.isEmpty } }
@@ -135,9 +106,9 @@ final class FlushWorker: Sendable {
     ///
     /// Each memtable is followed by a checkpoint, also when others wait: so the write-ahead log is never larger than
     /// what one of them takes.
-    func run(_ writer: consuming MemtableWriter, journal: JournalWorker) {
+    func run(_ writer: consuming LogWriter, journal: JournalWorker) {
         // Given up only after the loop has released it: taking apart so many small values would stall it.
-        var written: Memtable?
+        var written: LogMemtable?
         measure(writer)
         writer.restBetweenPieces {
             // A commit or a checkpoint can take seconds, for which the journal must not wait.
@@ -146,57 +117,35 @@ final class FlushWorker: Sendable {
         }
         // What the first flush needs is read again, so that damage is found which has come meanwhile.
         writer.releaseMemory()
-        var reclaimer = SpaceReclaimer(
+        let reclaimer = SpaceReclaimer(
             reserve: reserve, moveView: { () throws(FlushFailure) in try self.moveView() },
             isNeededElsewhere: { self.mailbox.withLock { $0.closing || !$0.flushes.isEmpty || Self.hasUrgentSlot($0) } }
         )
         while let work = next() {
-            workBeganNs.store(StorageCounters.now(), ordering: .relaxed)
+            rests.beginWork()
             switch work {
             case .prepare(let slot): prepare(slot, journal)
             case .flush(let flush):
-                guard write(flush, &writer, &reclaimer, journal) else { continue }
+                guard write(flush, &writer, reclaimer, journal) else { continue }
                 written = flush.memtable
             case .checkpoint:
                 if let memtable = written {
                     removeCompacted(memtable, writer)
                     written = nil
                 }
-                let done = persist(nil, &writer, &reclaimer, journal) { writer throws(FlushFailure) in
+                let done = persist(nil, &writer, reclaimer, journal) { writer throws(FlushFailure) in
                     try writer.checkpoint()
                 }
                 guard done else { continue }
-                shrink(writer, &reclaimer, tightly: false)
-            case .shrink: shrink(writer, &reclaimer, tightly: true)
-            case .checkValues(let check): checkValues(check, writer)
-            case .buildFilter:
-                do throws(FlushFailure) { try storedKeys.build(from: writer) } catch {
-                    mailbox.withLock { $0.mayBuildFilter = false }
-                }
-                if storedKeys.needsBuilding { rest(journal) } else { notice.news() }
+                shrink(writer, reclaimer, tightly: false)
+            case .shrink: shrink(writer, reclaimer, tightly: true)
+            case .preview: makeRoom(for: nil, &writer, reclaimer)
             }
         }
         writer.close()
     }
 
-    private func checkValues(_ check: AssumedValues.Check, _ writer: borrowing MemtableWriter) {
-        var check = check
-        while let key = check.keys.popLast() {
-            // A key that cannot be read stays as assumed.
-            if (try? writer.hasValue(key)) == false { check.withoutValue += 1 }
-            // On a slow disk the lookups take seconds. Other work goes first.
-            let isInterrupted = mailbox.withLock { [check] mailbox in
-                guard mailbox.closing || !mailbox.flushes.isEmpty || Self.hasUrgentSlot(mailbox) else { return false }
-                mailbox.valuesToCheck = mailbox.valuesToCheck ?? check
-                return true
-            }
-            if isInterrupted { return }
-        }
-        mailbox.withLock { [check] in $0.checkedValues = check }
-        notice.news()
-    }
-
-    private func shrink(_ writer: borrowing MemtableWriter, _ reclaimer: inout SpaceReclaimer, tightly: Bool) {
+    private func shrink(_ writer: borrowing LogWriter, _ reclaimer: SpaceReclaimer, tightly: Bool) {
         do throws(FlushFailure) {
             try moveView()
             try reclaimer.shrink(writer, tightly: tightly)
@@ -204,8 +153,6 @@ final class FlushWorker: Sendable {
             // Free pages only take room. A step that was committed must not stay in the write-ahead log for ever.
             try? writer.truncateLog()
         }
-        let owesRebuild = reclaimer.owesRebuild
-        mailbox.withLock { $0.owesRebuild = owesRebuild }
         reserve.refill()
         measure(writer)
         report(.reorganized)
@@ -220,12 +167,11 @@ final class FlushWorker: Sendable {
         !mailbox.prepares.isEmpty && mailbox.prepareFailures == 0
     }
 
-    private func measure(_ writer: borrowing MemtableWriter) {
+    private func measure(_ writer: borrowing LogWriter) {
         if let size = try? writer.databaseSize() {
             counters.sqliteBytes.store(UInt64(size.bytes), ordering: .relaxed)
             counters.sqliteFreeBytes.store(UInt64(size.freeBytes), ordering: .relaxed)
         }
-        if let bytes = try? writer.registerBytesMean() { counters.registerBytesMean.store(bytes, ordering: .relaxed) }
     }
 
     private func next() -> Work? {
@@ -245,8 +191,7 @@ final class FlushWorker: Sendable {
                 mailbox.needsShrink = false
                 return .shrink
             }
-            if let check = mailbox.valuesToCheck.take() { return .checkValues(check) }
-            return mailbox.mayBuildFilter && storedKeys.needsBuilding ? .buildFilter : nil
+            return mailbox.preview?.sequence ?? 0 > mailbox.previewedSequence ? .preview : nil
         }
     }
 
@@ -295,16 +240,14 @@ final class FlushWorker: Sendable {
         if let freeBytes = reserve.freeBytes, freeBytes < 4 * bytes + reserve.bytes { bytes = short }
         do throws(DiskError) { try disk.prepare(slot.number, bytes: bytes) { journal.awaitsSegment } } catch {
             guard error.isFull, reserve.bytes > 0 else { throw error }
-            reserve.release()
-            defer { reserve.refill() }
             bytes = min(short, Journal.shortBytes(segmentBytes: reserve.bytes * 2))
-            try disk.prepare(slot.number, bytes: bytes)
+            try reserve.lend { () throws(DiskError) in try disk.prepare(slot.number, bytes: bytes) }
         }
         return JournalSlot(number: slot.number, bytes: bytes)
     }
 
     private func fail(_ part: StorageHealth.Part, _ failure: FlushFailure) {
-        if case .sqlite(let error) = failure { damage.note(error) }
+        if case .sqlite(let error) = failure { damage.note(error.storeError) }
         counters.flushFailures.add(1)
         health.report(part, StorageHealth.Fault(failure))
         // News, so that the node hears of it at once.
@@ -312,16 +255,14 @@ final class FlushWorker: Sendable {
     }
 
     private func write(
-        _ flush: Flush, _ writer: inout MemtableWriter, _ reclaimer: inout SpaceReclaimer, _ journal: JournalWorker
+        _ flush: Flush, _ writer: inout LogWriter, _ reclaimer: SpaceReclaimer, _ journal: JournalWorker
     ) -> Bool {
         let began = StorageCounters.now()
         var indexedBytes: [PartitionID: UInt64] = [:]
-        pausesPerWork.store(configuration.flushPausesPerWork, ordering: .relaxed)
-        let done = persist(flush.memtable, &writer, &reclaimer, journal) { writer throws(FlushFailure) in
+        rests.setUrgency(0)
+        let done = persist(flush.memtable, &writer, reclaimer, journal) { writer throws(FlushFailure) in
             // An attempt that cannot succeed would take the space that deletions need.
-            if let freeBytes = reserve.freeBytes, freeBytes < 2 * flush.memtable.flushBytes,
-                freeBytes < (try writer.bytesNeeded(for: flush.memtable))
-            {
+            if let freeBytes = reserve.freeBytes, freeBytes < writer.bytesNeeded(for: flush.memtable) {
                 throw .disk(DiskError(operation: "flush", path: configuration.directory, code: ENOSPC))
             }
             indexedBytes = try writer.write(flush.memtable, use: flush.use) { () throws(FlushFailure) in
@@ -330,28 +271,29 @@ final class FlushWorker: Sendable {
             }
         }
         guard done else { return false }
-        storedKeys.insert(flush.memtable)
-        mailbox.withLock { ($0.preview, $0.mayBuildFilter) = (nil, true) }
+        mailbox.withLock { mailbox in
+            mailbox.writtenGeneration = flush.memtable.generation
+            if mailbox.preview?.memtable.generation ?? 0 <= flush.memtable.generation { mailbox.preview = nil }
+        }
         do throws(FlushFailure) {
             try writer.removeFiles(after: flush.memtable, compacted: false)
         } catch {
             // They only take room; the next change of the log tries again.
             counters.flushFailures.add(1)
         }
-        counters.flushes.add(1)
-        counters.flushedRegisters.add(UInt64(flush.memtable.entries.count))
+        counters.flushes.add(flush.memtable.isEmpty ? 0 : 1)
         counters.flushedBatchBytes.add(
             flush.memtable.logs.values.reduce(0) { $0 + $1.batches.reduce(0) { $0 + UInt64($1.encodedCount) } })
         counters.flushNs.add(StorageCounters.now() - began)
         // The loop must hear first, and seal a memtable that has waited for this one. Otherwise that memtable could fill the
         // freed segments too, and its seal would wait for ever behind a block that has no segment.
         report(.flushed(generation: flush.memtable.generation, indexedBytes: indexedBytes))
-        journal.freed(upTo: flush.use)
+        journal.freed(upTo: flush.use, by: .logs)
         return true
     }
 
     // The loop's view is of what is written: it reads nothing of what compaction has left.
-    private func removeCompacted(_ memtable: Memtable, _ writer: borrowing MemtableWriter) {
+    private func removeCompacted(_ memtable: LogMemtable, _ writer: borrowing LogWriter) {
         do throws(FlushFailure) {
             try writer.removeFiles(after: memtable, compacted: true)
         } catch {
@@ -374,34 +316,34 @@ final class FlushWorker: Sendable {
     // Leaves the disk and the processor to those that clients wait for: there are tens of seconds until the next memtable is full,
     // and one takes a second of work. While the journal has no segment, all writes wait for this thread.
     private func rest(_ journal: JournalWorker) {
-        let workedMs = Int(clamping: (StorageCounters.now() - workBeganNs.load(ordering: .relaxed)) / 1_000_000)
-        guard workedMs >= configuration.flushWorkMs, !journal.awaitsSegment else { return }
-        let pauseMs = min(workedMs * pausesPerWork.load(ordering: .relaxed), configuration.flushPauseMsMax)
-        if pauseMs > 0 {
+        guard !journal.awaitsSegment else { return }
+        rests.rest { pauseMs in
+            guard pauseMs > 0 else { return }
             _ = mailbox.wait(atMostMs: pauseMs) { $0.closing || !$0.prepares.isEmpty || !$0.flushes.isEmpty ? () : nil }
         }
-        workBeganNs.store(StorageCounters.now(), ordering: .relaxed)
     }
 
     // Tries until it works; false when the storage closes before. `memtable` is the one that `body` writes.
     private func persist(
-        _ memtable: Memtable?, _ writer: inout MemtableWriter, _ reclaimer: inout SpaceReclaimer,
-        _ journal: JournalWorker, _ body: (inout MemtableWriter) throws(FlushFailure) -> Void
+        _ memtable: LogMemtable?, _ writer: inout LogWriter, _ reclaimer: SpaceReclaimer,
+        _ journal: JournalWorker, _ body: (inout LogWriter) throws(FlushFailure) -> Void
     ) -> Bool {
         var pauseMs = configuration.retryPauseMsMin
         var lacksRoom = false
         while true {
             do throws(FlushFailure) {
-                if lacksRoom { makeRoom(for: memtable, &writer, &reclaimer) }
-                try body(&writer)
-                health.report(.background, nil)
+                try reserve.lend(if: lacksRoom) { () throws(FlushFailure) in
+                    if lacksRoom { makeRoom(for: memtable, &writer, reclaimer) }
+                    try body(&writer)
+                }
+                health.report(.logs, nil)
                 return true
             } catch {
                 if case .closing = error { return false }
                 defer { lacksRoom = error.isFull }
                 // The node stays writable if making room is enough.
                 if error.isFull, !lacksRoom { continue }
-                fail(.background, error)
+                fail(.logs, error)
             }
             if lacksRoom {
                 try? reclaimer.deleteRecords(of: waiting(memtable), &writer)
@@ -420,21 +362,17 @@ final class FlushWorker: Sendable {
     }
 
     // Failures are ignored: the attempt that follows reports what is wrong.
-    private func makeRoom(for memtable: Memtable?, _ writer: inout MemtableWriter, _ reclaimer: inout SpaceReclaimer) {
-        reserve.release()
+    private func makeRoom(for memtable: LogMemtable?, _ writer: inout LogWriter, _ reclaimer: SpaceReclaimer) {
         let sequence = mailbox.withLock { $0.preview?.sequence ?? 0 }
-        defer { mailbox.withLock { $0.previewedSequence = sequence } }
-        let memtables = waiting(memtable)
-        try? reclaimer.deleteRecords(of: memtables, &writer)
-        // While a checkpoint fails, more transactions would only lengthen the write-ahead log.
-        if memtable != nil { try? reclaimer.deleteValues(of: memtables, &writer) }
+        defer { mailbox.withLock { $0.previewedSequence = max($0.previewedSequence, sequence) } }
+        try? reclaimer.deleteRecords(of: waiting(memtable), &writer)
     }
 
     // The memtables that are durable in the journal and not written, in order and without a gap.
-    private func waiting(_ memtable: Memtable?) -> [Memtable] {
-        let (flushes, preview) = mailbox.withLock { ($0.flushes, $0.preview?.memtable) }
+    private func waiting(_ memtable: LogMemtable?) -> [LogMemtable] {
+        let (flushes, preview, written) = mailbox.withLock { ($0.flushes, $0.preview?.memtable, $0.writtenGeneration) }
         let memtables = (memtable.map { [$0] } ?? []) + flushes.map(\.memtable)
-        guard let preview, let last = memtables.last, preview.generation == last.generation + 1 else {
+        guard let preview, preview.generation == (memtables.last?.generation ?? written) + 1 else {
             return memtables
         }
         return memtables + [preview]

@@ -29,11 +29,9 @@ enum FlushFailure: Error {
     }
 }
 
-/// Writes memtables: batches to the files of their logs, all the rest to SQLite in one transaction, registers in the
-/// order in which they lie there.
-struct MemtableWriter: Sendable {
+/// Writes memtables: batches to the files of their logs, all the rest to SQLite in one transaction.
+struct LogWriter: Sendable {
     private let database: SQLiteDatabase
-    private var registers: RegisterWriter
     private let facts: SQLiteStatement
     private let index: LogIndexWriter
     private var segments: LogSegmentWriter
@@ -45,12 +43,8 @@ struct MemtableWriter: Sendable {
     // How far later memtables delete each log: the present one need not write those batches.
     private var deletedLater: [PartitionID: Offset] = [:]
 
-    /// Rows between two calls of `between`.
-    private static let rowsBetween = 512
     /// So many small files that compaction has made become one.
     private static let smallFilesMax = 8
-    /// Registers of which the size is looked at: enough to know it within some percent, and at most as many reads.
-    private static let sampled = 128
 
     /// Prepares the statements. `factsFile` is what that file holds.
     init(
@@ -59,7 +53,6 @@ struct MemtableWriter: Sendable {
         self.database = database
         directory = configuration.directory
         self.factsFile = factsFile
-        registers = try RegisterWriter(database)
         facts = try FactTable.writer(database)
         index = try LogIndexWriter(database)
         segments = LogSegmentWriter(
@@ -71,7 +64,7 @@ struct MemtableWriter: Sendable {
     /// durable when this returns. Calls `between` every now and then; what it throws ends the work. Returns the bytes
     /// in files of each log that was touched.
     mutating func write(
-        _ memtable: Memtable, use: UInt64, between: () throws(FlushFailure) -> Void
+        _ memtable: LogMemtable, use: UInt64, between: () throws(FlushFailure) -> Void
     ) throws(FlushFailure) -> [PartitionID: UInt64] {
         do throws(FlushFailure) {
             try sql { () throws(SQLiteError) in try database.execute("BEGIN IMMEDIATE") }
@@ -80,7 +73,6 @@ struct MemtableWriter: Sendable {
                 bytes[partition] = try write(delta, of: partition)
                 try between()
             }
-            try writeRegisters(memtable, between)
             try keep(memtable.facts, use: use)
             try sql { () throws(SQLiteError) in
                 for fact in NodeFact.allCases {
@@ -102,7 +94,7 @@ struct MemtableWriter: Sendable {
 
     /// Removes the files that a memtable, once written, has left without batches: those of logs that it compacts, which are
     /// read until the loop's view has moved, or those of the others.
-    func removeFiles(after memtable: Memtable, compacted: Bool) throws(FlushFailure) {
+    func removeFiles(after memtable: LogMemtable, compacted: Bool) throws(FlushFailure) {
         for (partition, delta) in memtable.logs.sorted(by: { $0.key < $1.key }) {
             guard delta.compacted.isEmpty != compacted else { continue }
             guard
@@ -123,7 +115,7 @@ struct MemtableWriter: Sendable {
 
     /// Frees the batches that `memtables` delete, and what a failed attempt to write one has left in the files. They are those
     /// that wait, in order, and durable in the journal; the index keeps its rows until each is written.
-    mutating func deleteRecordsAhead(of memtables: [Memtable]) throws(FlushFailure) {
+    mutating func deleteRecordsAhead(of memtables: [LogMemtable]) throws(FlushFailure) {
         var deleted: [PartitionID: Offset] = [:]
         var damaged: Set<PartitionID> = []
         for (place, memtable) in memtables.enumerated() {
@@ -142,33 +134,13 @@ struct MemtableWriter: Sendable {
         }
     }
 
-    /// Writes the deletions among `entries` of a waiting memtable that free a value, in a transaction of their own. Returns
-    /// whether there were any.
-    mutating func deleteValuesAhead(_ entries: ArraySlice<Memtable.Entry>, generation: UInt64) throws(FlushFailure)
-        -> Bool
-    {
-        var piece = Memtable(generation: generation)
-        for entry in entries where try hasValue(entry.key) {
-            piece.update(entry.key, entry.state)
-        }
-        guard !piece.isEmpty else { return false }
-        piece.sort()
-        defer { if database.isInTransaction { try? database.execute("ROLLBACK") } }
-        try sql { () throws(SQLiteError) in try database.execute("BEGIN IMMEDIATE") }
-        try writeRegisters(piece) { () throws(FlushFailure) in }
-        try sql { () throws(SQLiteError) in try database.execute("COMMIT") }
-        return true
-    }
-
-    /// The free space without which writing a memtable, or the checkpoint after it, would fail.
-    func bytesNeeded(for memtable: Memtable) throws(FlushFailure) -> Int {
+    /// The free space without which writing a memtable would fail.
+    func bytesNeeded(for memtable: LogMemtable) -> Int {
         var bytes = 0
         for (partition, delta) in memtable.logs {
             bytes += undeleted(delta, of: partition).reduce(0) { $0 + $1.encodedCount }
         }
-        let values = memtable.entries.reduce(0) { $0 + $1.state.contentBytes }
-        return bytes + max(0, values - DatabaseFiles.logBytes(database.path))
-            + max(0, values - (try databaseSize().freeBytes))
+        return bytes
     }
 
     private func undeleted(_ delta: LogDelta, of partition: PartitionID) -> [RecordBatch] {
@@ -196,48 +168,8 @@ struct MemtableWriter: Sendable {
         try sql { () throws(SQLiteError) in try database.execute("PRAGMA incremental_vacuum(\(count))") }
     }
 
-    /// See ``SQLiteDatabase/rebuild(interruptedBy:)``.
-    func rebuildDatabase(interruptedBy isInterrupted: @escaping @Sendable () -> Bool) throws(FlushFailure) {
-        try sql { () throws(SQLiteError) in try database.rebuild(interruptedBy: isInterrupted) }
-    }
-
     /// See ``SQLiteDatabase/truncateLog()``.
     func truncateLog() throws(FlushFailure) { try sql { () throws(SQLiteError) in try database.truncateLog() } }
-
-    /// Registers in the database, without the node's own.
-    func keyCount() throws(FlushFailure) -> Int {
-        try sql { () throws(SQLiteError) in
-            Int(try database.number("SELECT value FROM progress WHERE name = 'keys'") ?? 0)
-        }
-    }
-
-    /// See ``RegisterWriter/hasValue(_:)``.
-    func hasValue(_ key: Key) throws(FlushFailure) -> Bool {
-        try sql { () throws(SQLiteError) in try registers.hasValue(key) }
-    }
-
-    /// See ``RegisterWriter/tokenPlaces(from:limit:)``.
-    func tokenPlaces(from first: Int64, limit: Int) throws(FlushFailure) -> [Int64] {
-        try sql { () throws(SQLiteError) in try registers.tokenPlaces(from: first, limit: limit) }
-    }
-
-    /// Bytes of all registers with their index entries, by a sample.
-    func registerBytesEstimate() throws(FlushFailure) -> Int {
-        try keyCount() * (Int(try registerBytesMean()) + RegisterState.rowBytes)
-    }
-
-    /// Bytes of a register, key and state, in the mean of a sample: the first ones in the order of tokens, which are as good as
-    /// any, since tokens are hashes. 0 without registers.
-    func registerBytesMean() throws(FlushFailure) -> UInt64 {
-        try sql { () throws(SQLiteError) in
-            let mean = try database.number(
-                """
-                SELECT avg(length(key) + length(state)) FROM (
-                    SELECT key, state FROM tokens CROSS JOIN registers USING (id) ORDER BY token LIMIT \(Self.sampled))
-                """)
-            return UInt64(mean ?? 0)
-        }
-    }
 
     /// Gives back the memory of pages that were read.
     func releaseMemory() { try? database.execute("PRAGMA shrink_memory") }
@@ -253,50 +185,6 @@ struct MemtableWriter: Sendable {
         next.use = use
         do throws(DiskError) { try next.store(in: directory) } catch { throw .disk(error) }
         factsFile = next
-    }
-
-    private mutating func writeRegisters(
-        _ memtable: Memtable, _ between: () throws(FlushFailure) -> Void
-    ) throws(FlushFailure) {
-        // Those of an attempt that failed went with its transaction.
-        _ = registers.takeTokenChanges()
-        var cursor = memtable.cursor()
-        var known: [(id: Int64, entry: Memtable.Entry)] = []
-        var rows = 0
-        var valueChange = 0
-        while let entry = cursor.current {
-            do throws(SQLiteError) {
-                if !entry.key.isSystem {
-                    if entry.state.hasValue { valueChange += 1 }
-                    if entry.state == .empty, try registers.hasValue(entry.key) { valueChange -= 1 }
-                }
-                if let id = try registers.write(entry.key, entry.state) { known.append((id, entry)) }
-            } catch { throw .sqlite(error) }
-            cursor.advance()
-            rows += 1
-            if rows % Self.rowsBetween == 0 { try between() }
-        }
-        // Rows stand in the order in which they came. In that order each page is changed once, and not written to the log again and
-        // again whenever the cache is full.
-        known.sort { $0.id < $1.id }
-        for (id, entry) in known {
-            do throws(SQLiteError) {
-                if !entry.key.isSystem, try registers.hasValue(entry.key, inRow: id) { valueChange -= 1 }
-                try registers.update(id, entry.key, entry.state)
-            } catch { throw .sqlite(error) }
-            rows += 1
-            if rows % Self.rowsBetween == 0 { try between() }
-        }
-        let changes = registers.takeTokenChanges()
-        for change in changes {
-            try sql { () throws(SQLiteError) in try registers.write(change) }
-            rows += 1
-            if rows % Self.rowsBetween == 0 { try between() }
-        }
-        try sql { () throws(SQLiteError) in
-            try registers.count(changes.reduce(0) { $0 + ($1.isAdded ? 1 : -1) })
-            try registers.countValues(valueChange)
-        }
     }
 
     private mutating func write(_ delta: LogDelta, of partition: PartitionID) throws(FlushFailure) -> UInt64 {

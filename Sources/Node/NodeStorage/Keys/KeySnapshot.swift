@@ -1,0 +1,93 @@
+import NodeCore
+import Synchronization
+import Wire
+
+/// The flushed registers at one moment, for any thread. Nothing that it refers to is freed while it lives.
+final class KeySnapshot: Sendable {
+    let trees: RunTrees
+    /// Holds the keys that have no row in the trees, until they are converted.
+    let legacy: LegacyRegisters?
+    /// The last memtable that it holds.
+    let generation: UInt64
+    let files: RunFiles
+    /// Of the trees alone.
+    let tally: Tally
+    /// The free space that merging the largest range may need.
+    let mergeBytesMax: Int
+
+    init(_ trees: RunTrees, legacy: LegacyRegisters?, generation: UInt64, files: RunFiles) {
+        (self.trees, self.legacy, self.generation, self.files) = (trees, legacy, generation, files)
+        tally = trees.keys.ranges.reduce(.zero) { $0 + $1.tally }
+        mergeBytesMax = trees.ranges.map(\.runBytes).max() ?? 0
+    }
+
+    /// False only when there is no row for the key. Reads nothing.
+    func mayContain(_ key: Key) -> Bool {
+        let runs = trees.keys.ranges[key.bytes.withUnsafeBytes(trees.keys.range)].runs
+        return legacy != nil || runs.indices.contains { runs[$0].mayContain(key.token) }
+    }
+
+    /// A key's state; nil when there is no row for it.
+    func state(_ key: Key, omitsValue: Bool = false) throws(StoreError) -> RegisterState? {
+        if let state = try stateInRuns(key, omitsValue: omitsValue) { return state }
+        return try legacy?.read { reader throws(StoreError) in try reader.state(key) }
+    }
+
+    /// The same without the unconverted keys.
+    func stateInRuns(_ key: Key, omitsValue: Bool) throws(StoreError) -> RegisterState? {
+        try key.bytes.span.bytes.withUnsafeBytes { bytes throws(StoreError) in
+            var lookup = RunLookup(trees.keys.ranges[trees.keys.range(of: bytes)].runs[...], files: files)
+            return try lookup.find(bytes) { row throws(StoreError) in
+                try files.state(of: row, key: key, omitsValue: omitsValue)
+            }
+        }
+    }
+
+    /// The rows for a page, and the one after them, which shows that the page is full.
+    func rows(_ query: RegisterQuery, skipsDamage: Bool) throws(StoreError) -> Rows {
+        guard let legacy else { return try rows(query, skipsDamage: skipsDamage, legacy: nil) }
+        return try legacy.read { reader throws(StoreError) in try rows(query, skipsDamage: skipsDamage, legacy: reader)
+        }
+    }
+
+    private func rows(_ query: RegisterQuery, skipsDamage: Bool, legacy: RegisterReader?) throws(StoreError) -> Rows {
+        let deadlineNs = query.readMsMax.map { StorageCounters.now() + $0 * 1_000_000 }
+        let options = WalkOptions(skipsDamage: skipsDamage, isScrub: query.isScrub)
+        var found = Rows()
+        var (listed, bytes) = (0, 0)
+        for span in query.walk.spans {
+            var cursor = try SnapshotCursor(self, span: span, legacy: legacy, options: options)
+            defer { cursor.end() }
+            while let key = cursor.key {
+                let isLate = deadlineNs.map { StorageCounters.now() >= $0 } ?? false
+                if listed > query.limit || bytes > query.bytesMax || isLate, !found.rows.isEmpty {
+                    found.hasMore = true
+                    return found
+                }
+                if !query.walk.hasPassed(key) {
+                    let result = Result { () throws(StoreError) in try cursor.state(omitsValue: query.omitsValues) }
+                    // A marker is returned only as the place at which a late walk goes on.
+                    if result != .success(.empty) || isLate {
+                        let state = (try? result.get()) ?? .empty
+                        listed += query.walk.lists(state) ? 1 : 0
+                        bytes += state.pageBytes(key: key)
+                        found.rows.append(Rows.Row(key: key, state: result))
+                    }
+                }
+                try cursor.advance()
+            }
+        }
+        return found
+    }
+}
+
+/// Hands the newest snapshot from the thread that writes runs to those that read.
+final class PublishedKeys: Sendable {
+    private let snapshot: Mutex<KeySnapshot>
+
+    init(_ first: KeySnapshot) { snapshot = Mutex(first) }
+
+    var current: KeySnapshot { snapshot.withLock { $0 } }
+
+    func publish(_ next: KeySnapshot) { snapshot.withLock { $0 = next } }
+}

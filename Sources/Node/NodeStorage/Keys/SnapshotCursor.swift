@@ -1,0 +1,74 @@
+import NodeCore
+import Wire
+
+/// A walk over one span of a snapshot: range by range through a tree, merged with the unconverted keys. `end` it.
+struct SnapshotCursor {
+    private let snapshot: KeySnapshot
+    private let span: WalkSpan
+    private let kind: TreeKind
+    private let options: WalkOptions
+    private var range: Int
+    private var rows: MergedRuns
+    private var keyInRuns: Key?
+    private var legacy: RegisterCursor?
+
+    init(_ snapshot: KeySnapshot, span: WalkSpan, legacy reader: RegisterReader?, options: WalkOptions)
+        throws(StoreError)
+    {
+        var options = options
+        let start: [UInt8]?
+        switch span {
+        case .keys(let lower, let upper, let isDescending):
+            (kind, start, options.isDescending) = (.keys, isDescending ? upper : lower, isDescending)
+        case .tokens(let places):
+            kind = .digests
+            start = withUnsafeBytes(of: TreeKind.digestPrefix(places.lowerBound).bigEndian) { Array($0) }
+        }
+        (self.snapshot, self.span, self.options) = (snapshot, span, options)
+        let tree = snapshot.trees[kind]
+        range = start?.withUnsafeBytes(tree.range) ?? tree.ranges.count - 1
+        rows = try MergedRuns(tree.ranges[range].runs, files: snapshot.files, from: start, options: options)
+        try findKeyInRuns()
+        legacy = try reader?.cursor(of: span)
+    }
+
+    /// Nil at the end.
+    var key: Key? {
+        guard let old = legacy?.current else { return keyInRuns }
+        return keyInRuns.map { span.precedes(old, $0) ? old : $0 } ?? old
+    }
+
+    /// The state of `key`; empty for a marker.
+    func state(omitsValue: Bool) throws(StoreError) -> RegisterState {
+        guard let key, key == keyInRuns, let row = rows.row else { return try legacy?.state() ?? .empty }
+        guard !rows.mayBeOutdated else { return .empty }
+        guard kind == .digests, row.hasValue, !omitsValue else {
+            return try snapshot.files.state(of: row, key: key, omitsValue: omitsValue)
+        }
+        guard let state = try snapshot.stateInRuns(key, omitsValue: false) else {
+            throw .corrupt("\(snapshot.files.folder): key \"\(key)\" has a digest and no row", key: key)
+        }
+        return state
+    }
+
+    mutating func advance() throws(StoreError) {
+        guard let key else { return }
+        if legacy?.current == key { try legacy?.advance() }
+        guard keyInRuns == key else { return }
+        try rows.advance()
+        try findKeyInRuns()
+    }
+
+    func end() { legacy?.end() }
+
+    private mutating func findKeyInRuns() throws(StoreError) {
+        let step = options.isDescending ? -1 : 1
+        while rows.row == nil, snapshot.trees[kind].ranges.indices.contains(range + step) {
+            range += step
+            rows = try MergedRuns(snapshot.trees[kind].ranges[range].runs, files: snapshot.files, options: options)
+        }
+        let prefixBytes = kind == .digests ? TreeKind.digestPrefixBytes : 0
+        let key = rows.row.map { Key(Array(UnsafeRawBufferPointer(rebasing: $0.key[prefixBytes...]))) }
+        keyInRuns = key.flatMap { span.contains($0) ? $0 : nil }
+    }
+}

@@ -1,0 +1,128 @@
+import NodeCore
+import Wire
+
+/// How runs are walked.
+struct WalkOptions {
+    var isDescending = false
+    /// For an offline salvage: a walk leaves out the keys that a damaged block may hold, instead of failing.
+    var skipsDamage = false
+    /// Whether a walk that reads a run's first block also verifies its stored index and filter.
+    var isScrub = false
+}
+
+/// A position among the rows of one run.
+struct RunCursor {
+    private static let readAheadBytesMax = 256 << 10
+
+    private let run: Run
+    private let files: RunFiles
+    private let options: WalkOptions
+    /// Nil when it is damaged and skipped.
+    private let index: BlockIndex?
+    private var block: RunBlock?
+    private var blockNumber = -1
+    private var rowNumber = 0
+    /// Stored bytes of the run from `windowStart` on. The window doubles while the cursor reads forward without a gap.
+    private var window: [UInt8] = []
+    private var windowStart = 0
+    private var skippedBlocks: Set<Int> = []
+    /// Nil before the first `seek` and at the end. Valid until the cursor moves.
+    private(set) var row: Row?
+
+    init(_ run: Run, files: RunFiles, options: WalkOptions = WalkOptions()) throws(StoreError) {
+        (self.run, self.files, self.options) = (run, files, options)
+        var index = run.index
+        do throws(StoreError) { if index == nil { index = try files.readIndex(of: run) } } catch {
+            guard options.skipsDamage, error.isDamage else { throw error }
+        }
+        self.index = index
+    }
+
+    /// Moves to the first row that is not before `bound`; when descending, to the last row before it. Nil is no bound.
+    mutating func seek(_ bound: [UInt8]?) throws(StoreError) {
+        guard let index else { return }
+        try load(bound?.withUnsafeBytes(index.block) ?? (options.isDescending ? index.count - 1 : 0))
+        rowNumber = bound?.withUnsafeBytes(firstRow) ?? (options.isDescending ? block?.count ?? 0 : 0)
+        if !options.isDescending { rowNumber -= 1 }
+        try advance()
+    }
+
+    /// Returns a key's row, and reads at most one block.
+    mutating func find(_ key: UnsafeRawBufferPointer) throws(StoreError) -> Row? {
+        guard let index else { return nil }
+        try load(index.block(for: key))
+        let number = firstRow(from: key)
+        guard let block, number < block.count, KeyOrder.compare(block[number].key, key) == 0 else { return nil }
+        return block[number]
+    }
+
+    mutating func advance() throws(StoreError) {
+        let step = options.isDescending ? -1 : 1
+        rowNumber += step
+        while rowNumber < 0 || rowNumber >= block?.count ?? 0 {
+            row = nil
+            guard (0..<(index?.count ?? 0)).contains(blockNumber + step) else { return }
+            try load(blockNumber + step)
+            rowNumber = options.isDescending ? (block?.count ?? 0) - 1 : 0
+        }
+        row = block?[rowNumber]
+    }
+
+    /// Whether a row of a key that the cursor has passed may have been in a damaged block.
+    func mayHaveSkipped(_ key: UnsafeRawBufferPointer) -> Bool {
+        (index.map { !skippedBlocks.isEmpty && skippedBlocks.contains($0.block(for: key)) } ?? true)
+            && run.mayContain(XXH64.hash(key))
+    }
+
+    private func firstRow(from key: UnsafeRawBufferPointer) -> Int {
+        block.map { block in (0..<block.count).firstInOrder { KeyOrder.compare(block[$0].key, key) >= 0 } } ?? 0
+    }
+
+    private mutating func load(_ number: Int) throws(StoreError) {
+        guard number != blockNumber, let place = index?.place(of: number) else { return }
+        if options.isScrub, number == 0 { _ = (try files.readIndex(of: run), try files.readFilter(of: run)) }
+        if place.lowerBound < windowStart || place.upperBound > windowStart + window.count {
+            let ahead = number == blockNumber + 1 ? min(2 * window.count, Self.readAheadBytesMax) : 0
+            let end = min(place.upperBound + ahead, run.indexPlace.lowerBound)
+            window = try files.read(place.lowerBound..<end, of: run.extent)
+            windowStart = place.lowerBound
+        }
+        let loaded = window.withUnsafeBytes { bytes in
+            let stored = bytes.dropFirst(place.lowerBound - windowStart).prefix(place.count)
+            return RunBlock(stored: .init(rebasing: stored), seed: run.extent.seed(at: place.lowerBound))
+        }
+        if loaded == nil {
+            // To go on would show an older version of a key as its newest.
+            let error = files.reportDamage("block", of: run, at: place.lowerBound)
+            guard options.skipsDamage else { throw error }
+            skippedBlocks.insert(number)
+        }
+        (block, blockNumber) = (loaded, number)
+    }
+}
+
+/// Finds the newest rows of keys among some runs. Keys that are asked for in order share their blocks.
+struct RunLookup {
+    private let runs: ArraySlice<Run>
+    private let files: RunFiles
+    private var cursors: [RunCursor?]
+
+    /// `runs` begins with the oldest.
+    init(_ runs: ArraySlice<Run>, files: RunFiles) {
+        (self.runs, self.files) = (runs, files)
+        cursors = Array(repeating: nil, count: runs.endIndex)
+    }
+
+    /// Returns what `read` makes of a key's newest row; nil when it has none.
+    mutating func find<T>(_ key: UnsafeRawBufferPointer, _ read: (Row) throws(StoreError) -> T) throws(StoreError) -> T?
+    {
+        let token = XXH64.hash(key)
+        for age in runs.indices.reversed() where runs[age].mayContain(token) {
+            if cursors[age] == nil { cursors[age] = try RunCursor(runs[age], files: files) }
+            guard let row = try cursors[age]?.find(key) else { continue }
+            defer { withExtendedLifetime(cursors) {} }
+            return try read(row)
+        }
+        return nil
+    }
+}
