@@ -95,6 +95,7 @@ local messages = {
     [21] = {number = 21, name = "peers", fields = {{name = "clock_ms", type = "clock"}, {name = "clock_drift_max_ms", type = "u64"}, {name = "peers", type = "peerFinding", list = 65536}}},
     [22] = {number = 22, name = "featuresRequest", answers = {"featureReport"}},
     [23] = {number = 23, name = "featureReport", fields = {{name = "processes", type = "processFeatures", list = 65536}}},
+    [24] = {number = 24, name = "compactRequest", answers = {"done"}},
     [32] = {number = 32, name = "readRequest", answers = {"readAnswer"}, fields = {{name = "key", type = "key"}, {name = "consistency", type = "consistency"}}},
     [33] = {number = 33, name = "readAnswer", fields = {{name = "cell", type = "cell", optional = true}}},
     [34] = {number = 34, name = "writeRequest", answers = {"writeAnswer"}, fields = {{name = "key", type = "key"}, {name = "consistency", type = "consistency"}, {name = "change", type = "change"}}},

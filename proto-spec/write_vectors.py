@@ -130,6 +130,7 @@ FRAMES = [
     ("statsRequest", "statsRequest", {}, {"request_id": 3}),
     ("stats", "stats", {"items": [{"name": "reads", "value": 0}, {"name": "writes", "value": MAX64}]}, {"flags": 1, "request_id": 3}),
     ("featuresRequest", "featuresRequest", {}, {"request_id": 3}),
+    ("compactRequest", "compactRequest", {}, {"request_id": 3}),
     ("featureReport", "featureReport", {"processes": [
         {"role": 2, "id": 0, "name": "g1", "host": "10.0.0.7", "features": 3}]}, {"flags": 1, "request_id": 3}),
     ("diskProbe", "diskProbe", {"round": 7, "withdrawn": True}, {}),

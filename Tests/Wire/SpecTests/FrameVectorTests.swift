@@ -77,6 +77,7 @@ struct FrameVector: Decodable {
                 .stats(NodeStatistics(items: [.init(name: "reads", value: 0), .init(name: "writes", value: .max)]))
             ),
             ("featuresRequest", .featuresRequest),
+            ("compactRequest", .compactRequest),
             (
                 "featureReport",
                 .featureReport(

@@ -56,7 +56,7 @@ import Wire
     @Test func numbersNeverMove() {
         let types = """
             1:hello 2:challenge 3:proof 4:welcome 5:error 16:clusterRequest 17:clusterState 18:statsRequest 19:stats \
-            20:peersRequest 21:peers 22:featuresRequest 23:featureReport \
+            20:peersRequest 21:peers 22:featuresRequest 23:featureReport 24:compactRequest \
             32:readRequest 33:readAnswer 34:writeRequest 35:writeAnswer 36:scanRequest 37:scanAnswer 38:watchRequest \
             39:watchAnswer 48:createTopic 49:describeTopics 50:topics 51:deleteTopic 52:deleted 53:produce 54:produced \
             55:fetch 56:fetched 57:offsetRequest 58:offsetAnswer 59:alterTopic 60:electPrimary 61:elected 63:forward 64:prepare 65:promise 66:accept 67:accepted 68:refused 69:replicaRead 70:replicaState \

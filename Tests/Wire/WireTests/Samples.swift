@@ -105,7 +105,7 @@ enum Samples {
         messages.append(.error(ErrorMessage(code: .invalid, detail: String(repeating: "è", count: 512))))
         messages += [.clusterRequest, .statsRequest, .peersRequest, .deleted]
         messages += [
-            .featuresRequest, .diskProbe(DiskProbe(round: 7, isWithdrawn: true)),
+            .featuresRequest, .compactRequest, .diskProbe(DiskProbe(round: 7, isWithdrawn: true)),
             .diskProbed(DiskProbed(round: 7, syncMs: 2)),
             .featureReport(
                 FeatureReport(processes: [.init(role: .agent, id: .none, name: "a", host: "h", features: 3)])),

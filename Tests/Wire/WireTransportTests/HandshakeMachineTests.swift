@@ -7,9 +7,9 @@ import WireTransport
 @Suite struct HandshakeMachineTests {
     typealias Terms = HandshakeMachine.Terms
 
-    // Both bodies carry `ProtocolFeatures.known`, here 0x1D97: a new feature changes the codes.
-    static let connectorMAC = "b7b6433332a4680f8b23474c05abf02b18ea7f6ecda67fe55e9d5ef61a0de4e4"
-    static let listenerMAC = "c5298a37f48ac86ab74dfbf3c68340f81426f99088eb196f1be2549f847ff174"
+    // Both bodies carry `ProtocolFeatures.known`, here 0x3D97: a new feature changes the codes.
+    static let connectorMAC = "5c152b1d0fdb38820407055b8f50a0d88bceb03e0eb135e0e5479a50153eaece"
+    static let listenerMAC = "7e21cbaa8d4aa445902fa48159c25f4060cc697500b65f39b2a5b33ea8487d47"
 
     func terms(_ name: String, id: UInt64, incarnation: UInt64, nonce: UInt8) -> Terms {
         Terms(

@@ -25,6 +25,12 @@ extension StormoClient {
         return status
     }
 
+    /// Starts a compaction of a node's keys. It runs until the statistic `storage_compaction_ranges_left` is 0.
+    package func startCompaction(at node: NodeID) async throws(ClientError) {
+        guard case .done = try await router.send(.compactRequest, to: .node(node), safety: .repeatable)
+        else { throw Router.unexpectedAnswer }
+    }
+
     /// How a node finds the others: whether its requests reach them, and what time it is there.
     public func peers(of node: NodeID) async throws(ClientError) -> PeerReport {
         guard case .peers(let report) = try await router.send(.peersRequest, to: .node(node), safety: .repeatable)

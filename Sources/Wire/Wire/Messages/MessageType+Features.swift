@@ -5,6 +5,7 @@ extension MessageType {
         case .batchQuery, .batchCopies: .batchRepair
         case .diskProbe, .diskProbed: .diskProbes
         case .featuresRequest, .featureReport: .featureReports
+        case .compactRequest: .storageCompaction
         default: isObservation ? .observation : []
         }
     }

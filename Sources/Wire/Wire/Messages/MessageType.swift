@@ -19,6 +19,7 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
     case peers = 21
     case featuresRequest = 22
     case featureReport = 23
+    case compactRequest = 24
 
     // Keys, between client and coordinator.
     case readRequest = 32
@@ -119,10 +120,11 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
     public var bodyBytesMax: Int {
         switch self {
         // generated: bodies
-        case .clusterRequest, .statsRequest, .peersRequest, .featuresRequest, .offsetRequest, .offsetAnswer,
-            .elected, .subscribed, .reconfigured, .logQuery, .logState, .batchQuery, .ringRequest,
-            .rangesTransferred, .done, .diskProbe, .diskProbed, .repairRequest, .repairStatus, .ping, .pong,
-            .reachRequest, .aboutRequest, .eventsRequest, .historyRequest, .countRequest, .traceRequest:
+        case .clusterRequest, .statsRequest, .peersRequest, .featuresRequest, .compactRequest, .offsetRequest,
+            .offsetAnswer, .elected, .subscribed, .reconfigured, .logQuery, .logState, .batchQuery,
+            .ringRequest, .rangesTransferred, .done, .diskProbe, .diskProbed, .repairRequest, .repairStatus,
+            .ping, .pong, .reachRequest, .aboutRequest, .eventsRequest, .historyRequest, .countRequest,
+            .traceRequest:
             64
         case .hello, .challenge, .proof, .welcome, .error, .watchRequest, .electPrimary, .subscribe, .changeRing,
             .forgetMember, .rangeRequest, .treeRequest, .marks, .tapRequest:

@@ -24,11 +24,13 @@ public struct ProtocolFeatures: OptionSet, Hashable, Sendable {
     public static let diskProbes = ProtocolFeatures(rawValue: 1 << 11)
     /// The messages `featuresRequest` and `featureReport` are known.
     public static let featureReports = ProtocolFeatures(rawValue: 1 << 12)
+    /// The message `compactRequest` is known.
+    public static let storageCompaction = ProtocolFeatures(rawValue: 1 << 13)
     // end of generated
 
     /// What this program knows.
     public static let known: ProtocolFeatures = [
         .traceContext, .observation, .rollback, .hosts, .forwarding, .batchRepair,
-        .boundedWrites, .diskProbes, .featureReports,
+        .boundedWrites, .diskProbes, .featureReports, .storageCompaction,
     ]
 }

@@ -133,6 +133,7 @@ extension ProtocolTable {
         {"number":21,"name":"peers","body":"full","fields":[{"name":"clock_ms","type":"clock"},{"name":"clock_drift_max_ms","type":"u64"},{"name":"peers","type":"peerFinding","list":65536}]},
         {"number":22,"name":"featuresRequest","from":"client","answers":["featureReport"],"body":"small"},
         {"number":23,"name":"featureReport","body":"full","fields":[{"name":"processes","type":"processFeatures","list":65536}]},
+        {"number":24,"name":"compactRequest","from":"client","answers":["done"],"body":"small"},
         {"number":32,"name":"readRequest","from":"client","answers":["readAnswer"],"body":"keyed","fields":[{"name":"key","type":"key"},{"name":"consistency","type":"consistency"}]},
         {"number":33,"name":"readAnswer","body":"full","fields":[{"name":"cell","type":"cell","optional":true}]},
         {"number":34,"name":"writeRequest","from":"client","answers":["writeAnswer"],"body":"full","fields":[{"name":"key","type":"key"},{"name":"consistency","type":"consistency"},{"name":"change","type":"change"}]},

@@ -29,6 +29,9 @@ public indirect enum Message: Hashable, Sendable {
     /// The features of the answering node, of the members that it has met since its start, and of its connected
     /// clients.
     case featureReport(FeatureReport)
+    /// Starts a compaction of the node's keys, which runs until the statistic `storage_compaction_ranges_left` is
+    /// 0.
+    case compactRequest
     /// Reads a key.
     case readRequest(ReadRequest)
     /// What a read found.
@@ -207,6 +210,7 @@ public indirect enum Message: Hashable, Sendable {
         case .peers: .peers
         case .featuresRequest: .featuresRequest
         case .featureReport: .featureReport
+        case .compactRequest: .compactRequest
         case .readRequest: .readRequest
         case .readAnswer: .readAnswer
         case .writeRequest: .writeRequest
@@ -304,6 +308,7 @@ public indirect enum Message: Hashable, Sendable {
         case .peers(let body): body.encode(into: &writer)
         case .featuresRequest: break
         case .featureReport(let body): body.encode(into: &writer)
+        case .compactRequest: break
         case .readRequest(let body): body.encode(into: &writer)
         case .readAnswer(let body): body.encode(into: &writer)
         case .writeRequest(let body): body.encode(into: &writer)
@@ -401,6 +406,7 @@ public indirect enum Message: Hashable, Sendable {
         case .peers: self = .peers(try PeerReport(from: &reader))
         case .featuresRequest: self = .featuresRequest
         case .featureReport: self = .featureReport(try FeatureReport(from: &reader))
+        case .compactRequest: self = .compactRequest
         case .readRequest: self = .readRequest(try ReadRequest(from: &reader))
         case .readAnswer: self = .readAnswer(try ReadAnswer(from: &reader))
         case .writeRequest: self = .writeRequest(try WriteRequest(from: &reader))
