@@ -23,9 +23,13 @@ package struct CoreLimits: Sendable {
     package var graceMs: UInt64 = 86_400_000
     /// Bytes that may wait for the journal before new writes are refused as overloaded.
     package var backlogBytesMax = 64 << 20
-    /// The backlog up to which a follower takes records. It is above the one at which primaries refuse publishes, so that a publish that has
+    /// The backlog up to which a follower takes records. It is above the one at which primaries delay publishes, so that a publish that has
     /// started can finish.
     var followerBacklogBytesMax: Int { backlogBytesMax / 2 * 3 }
+    /// The excess of a memtable at which the paced rate reaches zero, before replicas refuse writes that have started.
+    var pacingExcessBytesMax: Int { backlogBytesMax / 4 * 3 }
+    /// How long a write or a publish may wait for storage. The rest of the timeout is for replication, or for the client's retry.
+    var pacingWaitMsMax: UInt64 { operationTimeoutMs * 2 / 5 }
     /// How far the persisted ballot ceiling runs ahead of the clock, in milliseconds. A restarted node proposes nothing
     /// until its clock has passed the ceiling of the run before; a busy node writes one a half of this time.
     package var ballotCeilingLeadMs: UInt64 = 1_000

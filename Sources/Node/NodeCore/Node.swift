@@ -106,6 +106,7 @@ package struct Node {
             context.ceiling.durable(upTo: sequence)
             rollback.durable(upTo: sequence, &context)
             coordinator.resumeHeld(&context)
+            if partitions.hasPacedPublishes { partitions.resumePublishes(&context) }
         case .loaded(let id):
             for step in context.parked.release(id) {
                 resume(step)
@@ -493,6 +494,7 @@ extension Node {
     /// Whether requests are being worked on. Background work goes on after a restart.
     package var isBusy: Bool {
         coordinator.operations.count > coordinator.awaitingLate + repair.operationsInFlight || context.gate.count > 0
+            || partitions.hasPacedPublishes
     }
 
     /// What stands where at the moment, by name.

@@ -142,7 +142,7 @@ struct NodeContext {
 
     // MARK: Work for other parts
 
-    /// Why new writes are refused for a moment: the disk has not kept up with the others. Nil while they are taken.
+    /// Why new writes of keys are refused for a moment: the disk has not kept up with the others. Nil while they are taken.
     var overloadReason: String? {
         store.backlogBytes < limits.backlogBytesMax
             ? nil : "\(identity.name)'s journal is behind: try again after a pause"
@@ -154,6 +154,11 @@ struct NodeContext {
     /// Whether the disk takes writes that can wait. Half of the journal's backlog is reserved for clients.
     var hasRoomForBackgroundWrites: Bool {
         store.readOnlyReason == nil && store.backlogBytes < limits.backlogBytesMax / 2
+    }
+
+    /// Whether the disk takes changes of logs that can wait. Half of their backlog is reserved for publishers.
+    var hasRoomForBackgroundLogWrites: Bool {
+        store.readOnlyReason == nil && store.logBacklogBytes < limits.backlogBytesMax / 2
     }
 
     /// Files a register operation; its result comes back to the requester.

@@ -62,11 +62,17 @@ package protocol NodeStore: AnyObject {
     /// The last entry that was applied.
     var latest: JournalSequence { get }
 
-    /// Bytes that wait for the journal; the core refuses new work above its bound.
+    /// Bytes of keys that wait for the journal or a flush; replicas refuse writes above their bound.
     var backlogBytes: Int { get }
 
-    /// How far the store is behind its writers.
+    /// How far the store is behind the writers of keys.
     var writePressure: WritePressure { get }
+
+    /// Bytes of topics that wait for the journal or a flush. A late flush of keys must not add to them.
+    var logBacklogBytes: Int { get }
+
+    /// How far the store is behind the publishers.
+    var logPressure: WritePressure { get }
 
     /// Whether `ballot` is certainly above the promise and the accepted ballot last applied for a key since the start.
     /// Reads no disk.

@@ -146,7 +146,7 @@ import Wire
         let primary = try #require(scene.primary)
         // Who takes no time for it lags behind: its backlog is full.
         let late = primaryFirst ? [0, 1, 2].filter { $0 != primary } : [primary]
-        for node in late { scene.cluster.stores[node].backlogBytes = Self.limits.backlogBytesMax / 2 }
+        for node in late { scene.cluster.stores[node].logBacklogBytes = Self.limits.backlogBytesMax / 2 }
         for round in 1..<4 { try scene.publish(["a=\(round)"], keyed: true) }
         let early = [0, 1, 2].filter { !late.contains($0) }
         try until(scene, ["1:b=0", "4:a=3"], at: early)
@@ -158,7 +158,7 @@ import Wire
         #expect(try scene.publish(["c=0"], keyed: true) == 5)
         scene.cluster.restart(primary)
         scene.cluster.announce(primary, .alive)
-        for store in scene.cluster.stores { store.backlogBytes = 0 }
+        for store in scene.cluster.stores { store.logBacklogBytes = 0 }
         try until(scene, ["1:b=0", "4:a=3", "5:c=0"])
         #expect(scene.cluster.run(forMs: 10_000) { scene.partitions.first?.inSync.count == 3 })
         #expect(count(scene, \.partitions.logTruncations) == 0)
@@ -209,7 +209,7 @@ import Wire
     @Test func aBatchThatCannotBeReadIsLeftAloneWithAllOthers() throws {
         let scene = try scene()
         let store = scene.cluster.stores[1]
-        store.backlogBytes = Self.limits.backlogBytesMax / 2
+        store.logBacklogBytes = Self.limits.backlogBytesMax / 2
         for value in ["a=1", "a=2"] { try scene.publish([value], keyed: true) }
         try until(scene, ["1:a=2"], at: [0, 2])
         #expect(scene.cluster.run(forMs: 5_000) { store.allBatches(scene.partition).count == 2 })
@@ -226,7 +226,7 @@ import Wire
         #expect(before.contains { !$0.isIntact })
         for number in 3..<9 { try scene.publish(["a=\(number)"], keyed: true) }
         try until(scene, ["7:a=8"], at: [0, 2])
-        store.backlogBytes = 0
+        store.logBacklogBytes = 0
         #expect(scene.cluster.run(forMs: 5_000) { count(scene, \.partitions.compactionsFailed) == 1 })
         #expect(store.allBatches(scene.partition).prefix(2) == before[...])
         #expect(store.allBatches(scene.partition).count == 8)

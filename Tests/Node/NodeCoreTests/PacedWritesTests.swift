@@ -30,20 +30,6 @@ import Wire
         #expect(sent.contains(.replicaRead) && !sent.contains(.accept), "the read has its turn now")
     }
 
-    @Test func `a publish is refused by a primary with a full backlog, and not dropped by such a follower`() throws {
-        let scene = try TopicScene()
-        try scene.publish(["a"])
-        let primary = try #require(scene.primary)
-        for node in 0..<3 where node != primary { scene.cluster.stores[node].backlogBytes = 64 << 20 }
-        #expect(try scene.publish(["b"], at: primary)?.type == .produced)
-        #expect(scene.partitions.first?.inSync.count == 3)
-        scene.cluster.stores[primary].backlogBytes = 64 << 20
-        scene.cluster.stores[primary].writePressure = WritePressure(flushBytesPerSecond: 1, excessBytes: 64 << 20)
-        #expect(try scene.publish(["c"], at: primary)?.refusal == .overloaded)
-        #expect(try scene.fetched(from: 0)?.values == ["a", "b"])
-        #expect(scene.cluster.run(forMs: 2_000) { scene.cluster.notes.contains { $0.contains("slows its writers") } })
-    }
-
     @Test func `writes go on when storage has caught up, and the log says why they waited`() {
         let cluster = VirtualCluster(count: 3)
         #expect(cluster.run(forMs: 10_000) { cluster.nodes.allSatisfy { $0?.ring != nil } })

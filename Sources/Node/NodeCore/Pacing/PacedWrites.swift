@@ -9,8 +9,7 @@ extension RegisterCoordinator {
         guard case .client = operation.requester, operation.versions.isEmpty else { return true }
         var bytes = Self.writeOverheadBytes + operation.key.bytes.count
         if case .put(let value, _, _) = change { bytes += value.count }
-        // The rest of the timeout is for the write itself, or for the client's attempt at another node.
-        let refuseAtMs = operation.startedMs + context.limits.operationTimeoutMs * 2 / 5
+        let refuseAtMs = operation.startedMs + context.limits.pacingWaitMsMax
         switch pacer.admit(
             operation.id, bytes: bytes, refuseAtMs: refuseAtMs, context.store.writePressure, nowMs: context.nowMs)
         {

@@ -39,7 +39,7 @@ struct WritePacer<ID: Hashable> {
     /// Pacing stays below the backlog at which replicas refuse writes that have started.
     init(limits: CoreLimits) {
         waitingBytesMax = limits.backlogBytesMax
-        budget = WriteBudget(excessBytesMax: limits.backlogBytesMax / 4 * 3)
+        budget = WriteBudget(excessBytesMax: limits.pacingExcessBytesMax)
         window = WriteWindow(roundTimeoutMs: limits.coordinator.roundTimeoutMs)
     }
 
@@ -113,7 +113,7 @@ struct WritePacer<ID: Hashable> {
 
     private mutating func update(_ pressure: WritePressure, nowMs: UInt64) {
         budget.update(pressure, nowMs: nowMs)
-        // Publishes do not wait here, but a full backlog refuses them.
+        // Other coordinators' writes do not wait here, but a full backlog refuses them.
         let isFull = pressure.excessBytes > 0 && pressure.excessBytes + pressure.unsyncedBytes >= waitingBytesMax
         alarm.record(waitingFor ?? (isFull ? .flush : nil), forMs: nowMs - lastMs)
         lastMs = nowMs

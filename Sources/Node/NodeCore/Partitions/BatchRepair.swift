@@ -71,7 +71,9 @@ extension PartitionReplicas {
 
     /// A follower does not know the other replicas, and a former one may have the last good copy, so every node is asked.
     private func queryCopies(_ partition: Partition, _ repair: LogRepair, _ context: inout NodeContext) {
-        guard context.hasRoomForBackgroundWrites, let range = repair.takeDueQuery(nowMs: context.nowMs) else { return }
+        guard context.hasRoomForBackgroundLogWrites, let range = repair.takeDueQuery(nowMs: context.nowMs) else {
+            return
+        }
         let query = BatchQuery(
             partition: partition.id, offset: range.lowerBound, end: range.upperBound,
             wantsVerification: repair.isStalled(nowMs: context.nowMs))

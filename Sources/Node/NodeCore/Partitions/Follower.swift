@@ -67,7 +67,8 @@ extension PartitionReplicas {
                 "\(context.name(of: node)) shipped a damaged batch of partition \(label(id)) at offset \(damaged.baseOffset)"
             )
         }
-        guard context.store.accepts(append), context.store.backlogBytes < context.limits.followerBacklogBytesMax else {
+        guard context.store.accepts(append), context.store.logBacklogBytes < context.limits.followerBacklogBytesMax
+        else {
             return
         }
         take(append.producers, partition, context)

@@ -43,7 +43,7 @@ extension PartitionReplicas {
     mutating func tickCompaction(_ context: inout NodeContext) {
         compactor.budget.refill(nowMs: Int64(context.nowMs))
         // Clients' writes go first.
-        guard context.hasRoomForBackgroundWrites else { return }
+        guard context.hasRoomForBackgroundLogWrites else { return }
         if compactor.pass == nil { beginPass(context) }
         guard compactor.budget.hasTokens, let pass = compactor.pass else { return }
         guard let partition = partitions[pass.partition], partition.isCompacted, let log = partition.log,

@@ -15,6 +15,7 @@ struct PartitionReplicas {
     var topicReviews = TopicReviews()
     var catchUp: CatchUpThrottle
     var compactor: LogCompactor
+    var pacer: PublishPacer
     var repairs = BatchRepairs()
     var elections = OperatorElections()
     /// What operators will hear of.
@@ -25,6 +26,7 @@ struct PartitionReplicas {
         limits = context.limits.partitions
         catchUp = CatchUpThrottle(bytesPerSecond: limits.catchUpBytesPerSecond)
         compactor = LogCompactor(bytesPerSecond: limits.compactionBytesPerSecond)
+        pacer = PublishPacer(limits: context.limits)
         for recovered in context.store.recoveredLogs() {
             let partition = Partition(id: recovered.partition)
             partition.log = ReplicaLog(recovered)
@@ -134,6 +136,7 @@ struct PartitionReplicas {
 
     mutating func tick(_ context: inout NodeContext) {
         catchUp.refill(nowMs: context.nowMs)
+        resumePublishes(&context)
         visitPartitions(&context)
         while let (level, text) = news.next(nowMs: context.nowMs) { context.note(level, text) }
         tickCompaction(&context)
@@ -194,6 +197,7 @@ struct PartitionReplicas {
 
     /// Answers for a closed connection need not be made.
     mutating func forgetWaiters(of channel: ChannelID) {
+        pacer.dropPublishes(of: channel)
         for partition in partitions.all {
             partition.waiting.removeAll { $0.channel == channel }
             partition.primary?.fetches.removeAll { $0.channel == channel }
@@ -202,8 +206,10 @@ struct PartitionReplicas {
 
     // MARK: What the node sees
 
-    /// When the next tick is due, by the monotonic clock; 0 while a log is compacted or repaired.
-    var nextTickMs: UInt64 { compactor.isIdle && repairs.isIdle ? visits.dueMs : 0 }
+    /// When the next tick is due, by the monotonic clock; 0 while a log is compacted or repaired, or publishes are paced.
+    var nextTickMs: UInt64 { compactor.isIdle && repairs.isIdle && pacer.isIdle ? visits.dueMs : 0 }
+
+    var hasPacedPublishes: Bool { !pacer.isIdle }
 
     var partitionCount: Int { partitions.all.count }
 
@@ -222,6 +228,6 @@ struct PartitionReplicas {
             .init(name: "logs_in_conflict", value: count { $0.follower?.refusedEpoch != nil }),
             .init(name: "records_damaged", value: damagedRecords),
             .init(name: "logs_damaged", value: count(\.isDamaged)),
-        ]
+        ] + pacer.gauges
     }
 }

@@ -5,12 +5,35 @@ import Wire
 extension PartitionReplicas {
     /// Appends a batch; it is acknowledged when every set that may be in force has it on disk.
     mutating func produce(_ request: Produce, for channel: ChannelID, _ id: RequestID, _ context: inout NodeContext) {
-        guard let partition = partitions[request.partition], let primary = partition.primary,
-            let end = partition.log?.end
-        else {
+        guard let partition = partitions[request.partition], partition.isPrimary, partition.log != nil else {
             return waitForConfiguration(request.partition, channel, id, .produce(request), &context)
         }
         guard isSound(request.batch, channel, id, &context) else { return }
+        let publish = PublishPacer.Publish(produce: request, channel: channel, request: id, arrivedMs: context.nowMs)
+        append(publish, to: partition, admission: nil, &context)
+    }
+
+    /// Appends or refuses the publishes whose wait for storage is over.
+    mutating func resumePublishes(_ context: inout NodeContext) {
+        while let (publish, admission) = pacer.next(context.store, nowMs: context.nowMs) {
+            wake(.one(publish.produce.partition))
+            append(publish, to: partitions[publish.produce.partition], admission: admission, &context)
+        }
+        pacer.logAlarm(&context)
+    }
+
+    /// `admission` is nil for a new publish. One that has waited passes all checks again: the primary may have changed, or a
+    /// copy of its batch may have been appended.
+    private mutating func append(
+        _ publish: PublishPacer.Publish, to partition: Partition?, admission: PublishPacer.Admission?,
+        _ context: inout NodeContext
+    ) {
+        let (request, channel, id) = (publish.produce, publish.channel, publish.request)
+        guard let partition, let primary = partition.primary, let end = partition.log?.end else {
+            return context.refuse(
+                channel, id, .notPrimary,
+                "\(context.identity.name) is no longer primary of partition \(label(request.partition))")
+        }
         guard primary.isReady else {
             return context.refuse(
                 channel, id, .notReady,
@@ -23,7 +46,7 @@ extension PartitionReplicas {
         }
         var wait = WaitingProduce(
             base: end, end: end + Offset(request.batch.count), channel: channel, request: id,
-            untilMs: context.nowMs + context.limits.operationTimeoutMs)
+            untilMs: publish.arrivedMs + context.limits.operationTimeoutMs)
         switch partition.log?.producers.verdict(on: request.batch) {
         case .duplicate(let base, _)? where base < partition.log?.facts.firstOffset ?? 0:
             // It may have been another leadership's and never kept: below the first offset nothing is known any more.
@@ -35,6 +58,8 @@ extension PartitionReplicas {
             counters.duplicatesAnswered += 1
             (wait.base, wait.end) = (base, end)
             return acknowledge(wait, primary, &context)
+        // Its predecessor may be waiting. The pacer queues this one after it, and the sequence is checked then.
+        case .outOfOrder? where admission == nil && pacer.hasWaiting(for: partition.id): break
         case .outOfOrder(let expected)? where !Mutation.sequenceGapsTaken.isOn:
             counters.sequenceGaps += 1
             return context.refuse(
@@ -58,9 +83,14 @@ extension PartitionReplicas {
             return context.refuseAsOverloaded(
                 channel, id, "partition \(label(partition.id)) has \(primary.produces.count) publishes waiting")
         }
-        if let reason = context.overloadReason {
+        switch admission ?? pacer.admit(publish, context.store, nowMs: context.nowMs) {
+        case .start: break
+        case .wait: return
+        case .refuse(let cause):
             context.counters.overloaded += 1
-            return context.refuse(channel, id, .overloaded, reason)
+            return context.refuse(
+                channel, id, .overloaded,
+                "\(context.identity.name) did not append the batch: \(cause.text); try again after a pause")
         }
         var batch = request.batch
         batch.baseOffset = end

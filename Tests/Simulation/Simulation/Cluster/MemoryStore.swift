@@ -110,6 +110,10 @@ package final class MemoryStore: NodeStore {
     package var backlogBytes = 0
     /// How far it is behind its writers, when a test makes it so.
     package var writePressure = WritePressure()
+    /// The backlog of topics, when a test makes it so.
+    package var logBacklogBytes = 0
+    /// How far it is behind its publishers, when a test makes it so.
+    package var logPressure = WritePressure()
     /// The highest ballot applied for each key since the start.
     private var appliedBallots: [Key: Ballot] = [:]
 
@@ -217,8 +221,12 @@ package final class MemoryStore: NodeStore {
             query.readMsMax.map { max(1, Int($0) * 1_000 / registerReadUs) } ?? .max)
         let matching = keys(of: query.walk)
         try expectComplete(matching.prefix(limit))
-        let items = matching.prefix(limit).compactMap { key in
-            live.registers[key].map { RegisterPage.Item(key: key, state: $0) }
+        let items = matching.prefix(limit).compactMap { key -> RegisterPage.Item? in
+            guard var state = live.registers[key] else { return nil }
+            if query.omitsValues, case .value? = state.accepted?.cell.content {
+                state.accepted?.cell.content = .value([])
+            }
+            return RegisterPage.Item(key: key, state: state)
         }
         return RegisterPage(items: items, hasMore: matching.count > limit)
     }
