@@ -497,6 +497,9 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         case .featuresRequest:
             let report = census.report(of: transport.identity, connections: channels.values)
             connection.send(.featureReport(report), requestID: request, answer: true)
+        case .compactRequest:
+            storage.compact()
+            connection.send(observer.audited(.done), requestID: request, answer: true)
         case .forgetMember(let order):
             let response = order.carryOut(in: swim, ring: core.ring) { refusal(of: .forget($0)) }
             connection.send(observer.audited(response), requestID: request, answer: true)

@@ -6,7 +6,7 @@ import Telemetry
 import Wire
 import WireTransport
 
-/// `stormo node`: runs one node of a cluster, and prepares its stop.
+/// `stormo node`: runs one node of a cluster, compacts its keys, and prepares its stop.
 struct NodeCommand: AsyncParsableCommand {
     enum Scope: SettingScope {
         static let definitions = CommonSettings.process + [CommonSettings.metrics.definition] + NodeSettings.all
@@ -16,7 +16,7 @@ struct NodeCommand: AsyncParsableCommand {
         commandName: "node", abstract: "Run one node of a cluster.",
         discussion:
             "'stormo node --name n1 …' is short for 'stormo node run --name n1 …', whose --help lists all settings.",
-        subcommands: [Run.self, NodeDrainCommand.self], defaultSubcommand: Run.self)
+        subcommands: [Run.self, NodeDrainCommand.self, NodeCompactCommand.self], defaultSubcommand: Run.self)
 
     struct Run: AsyncParsableCommand {
         static let configuration = CommandConfiguration(

@@ -46,7 +46,7 @@ struct NodeDrainCommand: AsyncParsableCommand {
             defer { line.clear() }
             while true {
                 let answers = try await ClusterAnswers(from: client)
-                let obstacles = DrainCheck(try members(answers.cluster), answers).obstacles
+                let obstacles = DrainCheck(try answers.cluster.ringMembers(ofNodeOrHost: node), answers).obstacles
                 let isHopeless = !acceptPause && obstacles.contains { !$0.isTemporary }
                 guard let first = obstacles.first(where: \.isTemporary), !isHopeless, !dryRun,
                     ContinuousClock.now < deadline
@@ -77,15 +77,6 @@ struct NodeDrainCommand: AsyncParsableCommand {
             lines.append("no waiting helps against that; --accept-pause goes on, and they pause until the node is back")
         }
         return notes + lines
-    }
-
-    private func members(_ cluster: ClusterState) throws -> [RingMember] {
-        if let nodes = NodeName.nodes(onHost: node, among: cluster.ringMembers, name: \.name) { return nodes }
-        guard let found = cluster.ringMembers(called: node).first else {
-            let names = cluster.ringMembers.map(\.name).sorted().joined(separator: ", ")
-            throw ConfigurationError.refused("no node of the ring is called '\(node)': there are \(names)")
-        }
-        return [found]
     }
 
     private struct Report: Encodable, Sendable {
