@@ -38,6 +38,8 @@ struct BenchRunner: Sendable {
             warmUpMs: try settings.value(BenchSettings.warmUp),
             traces: BenchTraces(rawValue: try settings.value(BenchSettings.traces)) ?? .none,
             processes: processes + [UpState.Process(name: "bench", pid: getpid())])
+        var parameters = parameters
+        if try settings.value(BenchSettings.incompressible) { parameters["incompressible"] = 1 }
         self.parameters = parameters
         self.itemName = itemName
     }
@@ -55,6 +57,21 @@ struct BenchRunner: Sendable {
             throw BenchMismatch(description: "no operation was answered; `stormo status` may say why")
         }
         try Self.requireNoFailures(report.failures)
+    }
+
+    /// Writes each key once, and prints the report. Fails if the time is over first.
+    func fill(_ keys: BenchKeys, _ format: OutputOptions) async throws {
+        let result = try await measured { client, progress in
+            try await KeyFill(keys).run(
+                client, limitMs: plan.durationMs, meter: BenchMeter(processes: plan.processes), progress: progress)
+        }
+        let report = BenchReport(
+            workload: "kv fill", parameters: parameters, itemName: nil, processes: plan.processes, results: [result])
+        format.print(report, lines: report.lines)
+        guard result.tally.operations == keys.count else {
+            throw BenchMismatch(
+                description: "only \(result.tally.operations) of \(keys.count) keys were written: raise --duration")
+        }
     }
 
     /// The first gateway of the `stormo up` that the cluster was found by.

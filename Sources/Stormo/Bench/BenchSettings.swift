@@ -15,7 +15,14 @@ package enum BenchSettings {
         .bench, "keys", default: 10_000, in: 1...10_000_000, unit: "keys",
         "Number of keys that are written and read in turn.")
     static let valueBytes = Setting.integer(
-        .bench, "value-bytes", default: 100, in: 1...1_048_576, unit: "bytes", "Size of the values.")
+        .bench, "value-bytes", default: 100, in: 1...1_048_576, unit: "bytes",
+        "Size of the values, which are JSON with random numbers.")
+    static let incompressible = Setting.toggle(
+        .bench, "incompressible", "Write values and records of random characters, which LZ4 cannot shrink.")
+    static let fill = Setting.toggle(
+        .bench, "fill", default: true,
+        "Write every key before `bench kv get` or `bench kv scan` measures. Turn it off to read keys that are already stored."
+    )
     static let recordBytes = Setting.integer(
         .bench, "record-bytes", default: 200, in: 64...65_536, unit: "bytes", "Size of the records, which are JSON.")
     static let batch = Setting.integer(
@@ -49,8 +56,9 @@ package enum BenchSettings {
     /// In the order of the reference.
     package static let all: [SettingDefinition] = [
         concurrency.definition, duration.definition, warmUp.definition, keys.definition, valueBytes.definition,
-        recordBytes.definition, batch.definition, rate.definition, fetchBytes.definition, topic.definition,
-        traces.definition, pids.definition, gateway.definition, token.definition,
+        incompressible.definition, fill.definition, recordBytes.definition, batch.definition, rate.definition,
+        fetchBytes.definition, topic.definition, traces.definition, pids.definition, gateway.definition,
+        token.definition,
     ]
 }
 

@@ -34,45 +34,28 @@ struct BenchMismatch: Error, CustomStringConvertible {
 struct BenchKeys: Sendable {
     /// How many keys there are.
     let count: Int
-    /// The value, the same for all.
-    let value: [UInt8]
+    let values: BenchValues
+    /// Whether a workload that reads writes every key first.
+    let isFilledFirst: Bool
 
-    /// Keys with values of a size: letters and digits, which is what values are mostly made of.
-    init(count: Int, valueBytes: Int) {
-        self.count = count
-        let alphabet = Array("abcdefghijklmnopqrstuvwxyz0123456789".utf8)
-        value = (0..<valueBytes).map { alphabet[($0 * 7) % alphabet.count] }
-    }
+    static let prefix = "bench:"
 
     /// A key by its number.
-    func key(_ number: Int) -> Key { Key("bench:\(number % count)") }
+    func key(_ number: Int) -> Key { Key("\(Self.prefix)\(number % count)") }
 
-    /// Writes all keys, a thousand at a time.
-    func fill(_ client: StormoClient, progress: @Sendable (String) -> Void) async throws {
-        let inFlight = min(256, count)
-        try await withThrowingTaskGroup(of: Void.self) { group in
-            for lane in 0..<inFlight {
-                group.addTask {
-                    for number in stride(from: lane, to: count, by: inFlight) {
-                        try await client.put(key(number), value)
-                    }
-                }
-            }
-            progress("writing \(count) keys first")
-            try await group.waitForAll()
-        }
+    func prepareForReads(_ client: StormoClient, progress: @Sendable (String) -> Void) async throws {
+        if isFilledFirst { _ = try await KeyFill(self).run(client, progress: progress) }
     }
 }
 
-/// Numbers of keys, one as likely as another.
+/// A worker's random choices. They differ in every run, or a run would find the keys of the previous one in the caches.
 struct KeyWalk: Sendable {
-    private var generator: SplitMix64
+    private var generator = SplitMix64(seed: .random(in: 0 ... .max))
 
-    /// A walk of its own for every worker, the same every time.
-    init(worker: Int) { generator = SplitMix64(seed: UInt64(worker)) }
-
-    /// The next number, 0 or more.
+    /// The number of the next key, 0 or more, one as likely as another.
     mutating func take() -> Int { Int(generator.next() >> 33) }
+
+    mutating func nextValue(of values: BenchValues) -> [UInt8] { values.value(seed: generator.next()) }
 }
 
 /// Overwrites keys.
@@ -82,10 +65,10 @@ struct KeyPutWorkload: BenchWorkload {
 
     func prepare(_ client: StormoClient, progress: @Sendable (String) -> Void) async throws {}
 
-    func worker(_ number: Int) -> KeyWalk { KeyWalk(worker: number) }
+    func worker(_ number: Int) -> KeyWalk { KeyWalk() }
 
     func operate(_ client: StormoClient, _ worker: inout KeyWalk) async throws -> Int {
-        try await client.put(keys.key(worker.take()), keys.value)
+        try await client.put(keys.key(worker.take()), worker.nextValue(of: keys.values))
         return 1
     }
 }
@@ -96,16 +79,33 @@ struct KeyGetWorkload: BenchWorkload {
     let keys: BenchKeys
 
     func prepare(_ client: StormoClient, progress: @Sendable (String) -> Void) async throws {
-        try await keys.fill(client, progress: progress)
+        try await keys.prepareForReads(client, progress: progress)
     }
 
-    func worker(_ number: Int) -> KeyWalk { KeyWalk(worker: number) }
+    func worker(_ number: Int) -> KeyWalk { KeyWalk() }
 
     func operate(_ client: StormoClient, _ worker: inout KeyWalk) async throws -> Int {
         guard try await client.get(keys.key(worker.take())) != nil else {
             throw BenchMismatch(description: "a key is missing")
         }
         return 1
+    }
+}
+
+/// Lists the 100 keys after a random one, with their values.
+struct KeyScanWorkload: BenchWorkload {
+    let title = "kv scan"
+    let keys: BenchKeys
+
+    func prepare(_ client: StormoClient, progress: @Sendable (String) -> Void) async throws {
+        try await keys.prepareForReads(client, progress: progress)
+    }
+
+    func worker(_ number: Int) -> KeyWalk { KeyWalk() }
+
+    func operate(_ client: StormoClient, _ worker: inout KeyWalk) async throws -> Int {
+        let after = keys.key(worker.take()).bytes
+        return try await client.scan(prefix: Array(BenchKeys.prefix.utf8), after: after, limit: 100).items.count
     }
 }
 
@@ -122,12 +122,16 @@ struct KeyMixedWorkload: BenchWorkload {
 
     func prepare(_ client: StormoClient, progress: @Sendable (String) -> Void) async throws {}
 
-    func worker(_ number: Int) -> Worker { Worker(walk: KeyWalk(worker: number), isPut: number.isMultiple(of: 2)) }
+    func worker(_ number: Int) -> Worker { Worker(walk: KeyWalk(), isPut: number.isMultiple(of: 2)) }
 
     func operate(_ client: StormoClient, _ worker: inout Worker) async throws -> Int {
         let key = keys.key(worker.walk.take())
         defer { worker.isPut.toggle() }
-        if worker.isPut { try await client.put(key, keys.value) } else { _ = try await client.get(key) }
+        if worker.isPut {
+            try await client.put(key, worker.walk.nextValue(of: keys.values))
+        } else {
+            _ = try await client.get(key)
+        }
         return 1
     }
 }
@@ -138,6 +142,7 @@ struct KeyCompareAndSetWorkload: BenchWorkload {
     struct Worker: Sendable {
         let key: Key
         var version: Ballot?
+        var walk = KeyWalk()
     }
 
     let title = "kv cas"
@@ -152,7 +157,8 @@ struct KeyCompareAndSetWorkload: BenchWorkload {
         let known = worker.version
         // Whatever happens now, the version has to be asked for again unless the answer contains it.
         worker.version = nil
-        let answer = try await client.compareAndSet(worker.key, keys.value, if: known.map { .version($0) } ?? .absent)
+        let value = worker.walk.nextValue(of: keys.values)
+        let answer = try await client.compareAndSet(worker.key, value, if: known.map { .version($0) } ?? .absent)
         guard answer.applied else { throw BenchMismatch(description: "somebody else changed the key") }
         worker.version = answer.version
         return 1
@@ -246,58 +252,36 @@ final class TopicConsumeWorkload: BenchWorkload {
     }
 }
 
-/// The records of the topic benchmarks: JSON like a meter's reading, filled up to a size.
+/// The records of the topic benchmarks.
 struct BenchRecords: Sendable {
-    /// Size of each record's value, in bytes.
-    let bytes: Int
-    /// Values without their notes, made ahead: what is measured is publishing them.
-    private let templates: [Template]
+    private let values: BenchValues
+    /// The part of a numbered record that follows its number.
+    private let payloads: BenchValues
 
-    private struct Template: Sendable {
-        var value: [UInt8]
-        var note: Range<Int>
-    }
-
-    private static let templatesMade: UInt64 = 1_024
-    /// 64 of them: six bits choose one.
-    private static let letters = Array("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_".utf8)
-
-    /// Records with values of a size.
-    init(bytes: Int) {
-        self.bytes = bytes
-        templates = (0..<Self.templatesMade).map { Self.template($0, bytes: bytes) }
+    /// Records with values of exactly this size.
+    init(bytes: Int, isIncompressible: Bool = false) {
+        values = BenchValues(bytes: bytes, isIncompressible: isIncompressible)
+        payloads = BenchValues(bytes: bytes - Self.head.count - 1, isIncompressible: isIncompressible)
     }
 
     /// A record by its number.
-    func record(_ number: UInt64) -> Record {
-        Record(key: Array("\(number % 1_000)".utf8), value: value(number), timestampMs: SystemClock.wallMs)
-    }
-
-    /// The value of a record: no two have the same note, so that a batch shrinks by what JSON repeats and no more.
-    func value(_ number: UInt64) -> [UInt8] {
-        let template = templates[Int(number % Self.templatesMade)]
-        var value = template.value
-        var generator = SplitMix64(seed: number)
-        Self.letters.withUnsafeBufferPointer { letters in
-            value.withUnsafeMutableBufferPointer { value in
-                var bits: UInt64 = 0
-                for (step, place) in template.note.enumerated() {
-                    if step % 10 == 0 { bits = generator.next() }
-                    value[place] = letters[Int(bits & 63)]
-                    bits >>= 6
-                }
-            }
-        }
-        return value
-    }
+    func record(_ number: UInt64) -> Record { record(number, value: values.value(seed: number)) }
 
     /// A record that contains its number.
     func numbered(_ number: UInt64) -> Record {
-        var record = record(number)
+        var value: [UInt8] = []
+        value.reserveCapacity(values.bytes)
+        value += Self.head
+        value += payloads.value(seed: number)
+        value.append(UInt8(ascii: "}"))
         let digits = "\(number)".utf8.suffix(Self.digits)
         let end = Self.beforeNumber.count + Self.digits
-        record.value.replaceSubrange(end - digits.count..<end, with: digits)
-        return record
+        value.replaceSubrange(end - digits.count..<end, with: digits)
+        return record(number, value: value)
+    }
+
+    private func record(_ number: UInt64, value: [UInt8]) -> Record {
+        Record(key: Array("\(number % 1_000)".utf8), value: value, timestampMs: SystemClock.wallMs)
     }
 
     /// The number of a record made by `numbered`; nil for any other.
@@ -313,18 +297,5 @@ struct BenchRecords: Sendable {
 
     private static let beforeNumber = "{\"nr\":"
     private static let digits = 12
-
-    private static func template(_ number: UInt64, bytes: Int) -> Template {
-        let kw = 4 + Double(number % 977) / 200
-        let current = Text.fixed(kw * 2.7, digits: 2)
-        let text =
-            "\(beforeNumber)\(String(repeating: " ", count: digits - 1))0,\"piano\":\(number),"
-            + "\"sensore1_kwh\":\(1_000 + number * 97).\(number % 10),\"sensore2_kw\":\(kw),"
-            + "\"sensore3_corrente\":\(current),\"sensore3_tensione\":\(228 + number % 5).5,\"note\":\""
-        let end = Array("\"}".utf8)
-        let note = max(0, bytes - text.utf8.count - end.count)
-        return Template(
-            value: Array(text.utf8) + Array(repeating: UInt8(ascii: "-"), count: note) + end,
-            note: text.utf8.count..<text.utf8.count + note)
-    }
+    private static let head = Array("\(beforeNumber)\(String(repeating: " ", count: digits)),\"data\":".utf8)
 }

@@ -21,10 +21,14 @@ struct KeyBenchCommand: AsyncParsableCommand {
 
     /// What is done with keys.
     enum Operation: String, ExpressibleByArgument, CaseIterable {
-        case put, get, mixed, cas
+        case put, get, mixed, cas, scan, fill
     }
 
-    @Argument(help: "put, get, mixed (put and get by turns) or cas.") var operation: Operation
+    @Argument(
+        help:
+            "put, get, mixed (put and get by turns), cas, scan (100 keys), or fill (each key once, for at most --duration)."
+    )
+    var operation: Operation
     @OptionGroup var flags: SettingFlags<BenchScope>
     @OptionGroup var format: OutputOptions
 
@@ -32,14 +36,19 @@ struct KeyBenchCommand: AsyncParsableCommand {
         let context = try CommandContext(flags)
         let bytes = try context.settings.value(BenchSettings.valueBytes)
         let count = try context.settings.value(BenchSettings.keys)
-        let keys = BenchKeys(count: count, valueBytes: bytes)
+        let values = BenchValues(
+            bytes: bytes, isIncompressible: try context.settings.value(BenchSettings.incompressible))
+        let keys = BenchKeys(
+            count: count, values: values, isFilledFirst: try context.settings.value(BenchSettings.fill))
         let parameters = ["value bytes": bytes, "keys": count]
-        let runner = try BenchRunner(context, parameters: parameters, itemName: nil)
+        let runner = try BenchRunner(context, parameters: parameters, itemName: operation == .scan ? "keys" : nil)
         switch operation {
         case .put: try await runner.run(KeyPutWorkload(keys: keys), format)
         case .get: try await runner.run(KeyGetWorkload(keys: keys), format)
         case .mixed: try await runner.run(KeyMixedWorkload(keys: keys), format)
         case .cas: try await runner.run(KeyCompareAndSetWorkload(keys: keys), format)
+        case .scan: try await runner.run(KeyScanWorkload(keys: keys), format)
+        case .fill: try await runner.fill(keys, format)
         }
     }
 }
@@ -63,7 +72,8 @@ struct TopicBenchCommand: AsyncParsableCommand {
         let bytes = try context.settings.value(BenchSettings.recordBytes)
         let topic = try context.settings.value(BenchSettings.topic)
         let batch = try context.settings.value(BenchSettings.batch)
-        let records = BenchRecords(bytes: bytes)
+        let records = BenchRecords(
+            bytes: bytes, isIncompressible: try context.settings.value(BenchSettings.incompressible))
         switch operation {
         case .publish:
             let runner = try BenchRunner(

@@ -30,7 +30,8 @@ struct HTTPBenchCommand: AsyncParsableCommand {
         let gateway =
             try settings.optional(BenchSettings.gateway) ?? runner.gateway ?? HostPort(host: "127.0.0.1", port: 8_080)
         let calls = KeyCalls(
-            gateway: gateway, token: try settings.optional(BenchSettings.token), valueBytes: bytes)
+            gateway: gateway, token: try settings.optional(BenchSettings.token),
+            values: BenchValues(bytes: bytes, isIncompressible: try settings.value(BenchSettings.incompressible)))
         try await runner.http(calls, isWriting: operation == .put, format)
     }
 }
@@ -39,20 +40,32 @@ struct HTTPBenchCommand: AsyncParsableCommand {
 struct KeyCalls: Sendable {
     let gateway: HostPort
     let token: String?
-    let valueBytes: Int
+    let values: BenchValues
 
     /// Reads the key.
-    var get: [UInt8] { request("GET", body: "") }
-
-    /// Writes the key.
-    var put: [UInt8] {
-        request("PUT", body: "{\"value\":\"\(String(repeating: "v", count: max(0, valueBytes - 2)))\"}")
+    var get: HTTPLoad.Requests {
+        let request = Array(head("GET", []).utf8)
+        return { _ in request }
     }
 
-    private func request(_ method: String, body: String) -> [UInt8] {
+    /// Writes the key, with another value each time.
+    var put: HTTPLoad.Requests {
+        let opening = "{\"value\":"
+        let headers = ["Content-Type: application/json", "Content-Length: \(opening.utf8.count + values.bytes + 1)"]
+        let start = Array((head("PUT", headers) + opening).utf8)
+        return { [values] number in
+            var request: [UInt8] = []
+            request.reserveCapacity(start.count + values.bytes + 1)
+            request += start
+            request += values.value(seed: number)
+            request.append(UInt8(ascii: "}"))
+            return request
+        }
+    }
+
+    private func head(_ method: String, _ headers: [String]) -> String {
         var lines = ["\(method) /kv/bench-http HTTP/1.1", "Host: \(gateway)"]
         if let token { lines.append("Authorization: Bearer \(token)") }
-        if !body.isEmpty { lines += ["Content-Type: application/json", "Content-Length: \(body.utf8.count)"] }
-        return Array((lines.joined(separator: "\r\n") + "\r\n\r\n" + body).utf8)
+        return (lines + headers).joined(separator: "\r\n") + "\r\n\r\n"
     }
 }

@@ -7,9 +7,12 @@ import WireTransport
     import Musl
 #endif
 
-/// Sends one request over and over on some connections, each time when the last answer is there. One thread waits for all of them:
+/// Sends requests on some connections, each time when the last answer is there. One thread waits for all of them:
 /// what measures must cost less than what is measured.
 struct HTTPLoad {
+    /// Returns the bytes of a request by its number.
+    typealias Requests = @Sendable (UInt64) -> [UInt8]
+
     /// Why it could not begin.
     struct Failure: Error, CustomStringConvertible {
         let description: String
@@ -26,14 +29,17 @@ struct HTTPLoad {
     /// The longest wait for any answer, in ms, before it looks at the clock.
     private static let pollMs: Int32 = 100
 
-    private let request: [UInt8]
+    private let requests: Requests
+    private var sent: UInt64 = 0
     private let recorder: LatencyRecorder
     private var connections: [Connection] = []
     private var buffer = [UInt8](repeating: 0, count: 1 << 16)
 
     /// Connects.
-    init(_ address: HostPort, request: [UInt8], connections count: Int, recorder: LatencyRecorder) throws(Failure) {
-        self.request = request
+    init(_ address: HostPort, requests: @escaping Requests, connections count: Int, recorder: LatencyRecorder)
+        throws(Failure)
+    {
+        self.requests = requests
         self.recorder = recorder
         for _ in 0..<count { connections.append(Connection(descriptor: try Self.connect(address))) }
     }
@@ -75,6 +81,8 @@ struct HTTPLoad {
     }
 
     private mutating func send(_ index: Int) {
+        let request = requests(sent)
+        sent += 1
         connections[index].sentNs = SystemClock.monotonicNs
         connections[index].answer.removeAll(keepingCapacity: true)
         connections[index].length = nil

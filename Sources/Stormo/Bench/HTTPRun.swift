@@ -30,10 +30,11 @@ struct HTTPRun: Sendable {
     }
 
     private func load(
-        _ request: [UInt8], connections: Int, warmUpMs: UInt64, durationMs: UInt64, _ client: StormoClient
+        _ requests: @escaping HTTPLoad.Requests, connections: Int, warmUpMs: UInt64, durationMs: UInt64,
+        _ client: StormoClient
     ) async throws -> BenchResult {
         let recorder = LatencyRecorder()
-        let load = try HTTPLoad(calls.gateway, request: request, connections: connections, recorder: recorder)
+        let load = try HTTPLoad(calls.gateway, requests: requests, connections: connections, recorder: recorder)
         let phase = Phases()
         async let ended: Void = withCheckedContinuation { continuation in
             DispatchQueue.global().async {

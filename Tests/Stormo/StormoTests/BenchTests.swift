@@ -71,11 +71,11 @@ import Wire
 
     @Test func `records have the size that was asked for and are JSON`() throws {
         for number in [UInt64(0), 7, 99_999_999_999] {
-            let value = BenchRecords(bytes: 200).value(number)
+            let value = BenchRecords(bytes: 200).record(number).value
             #expect(value.count == 200)
             #expect(value.first == UInt8(ascii: "{") && value.last == UInt8(ascii: "}"))
         }
-        #expect(BenchRecords(bytes: 200).value(1) != BenchRecords(bytes: 200).value(2))
+        #expect(BenchRecords(bytes: 200).record(1).value != BenchRecords(bytes: 200).record(2).value)
     }
 
     @Test func `a numbered record is JSON of the same size and carries its number`() throws {
@@ -115,7 +115,7 @@ import Wire
     }
 
     @Test func `a walk reaches all keys`() {
-        var walk = KeyWalk(worker: 3)
+        var walk = KeyWalk()
         var seen: Set<Int> = []
         for _ in 0..<4_000 { seen.insert(walk.take() % 100) }
         #expect(seen.count == 100)
