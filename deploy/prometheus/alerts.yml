@@ -62,6 +62,14 @@ groups:
           summary: The disk of {{ $labels.node }} takes {{ $value | humanizeDuration }} for a sync, which every write waits for.
           action: Move other work away from this disk.
 
+      - alert: StormoMergesFail
+        expr: max by (node) (increase(stormo_node_storage_merge_failures_total[10m])) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: Merges keep failing on {{ $labels.node }}, which will stop its writes of keys.
+          action: Run `stormo doctor`, and check the node's disk for free space and errors.
+
       - alert: StormoDiskFullSoon
         expr: predict_linear(stormo_node_storage_disk_free_bytes[6h], 2 * 86400) < 0
         for: 30m

@@ -39,6 +39,7 @@ package struct ClusterDiagnosis {
             StoredDamage(answers, labels).problems,
             ConnectionMatrix(answers, labels).problems, PartitionHealth(cluster).problems(answers, labels),
             Delays(answers).problems, EarlySigns(answers, labels).problems, QueueHealth(answers).problems,
+            KeyStorageHealth(answers).problems,
         ]
         return Array(groups.joined())
     }
@@ -241,6 +242,7 @@ package struct ClusterDiagnosis {
         var notes = Redundancy(answers).notes + Delays(answers).notes + QueueHealth(answers).notes
         notes += UnfinishedUpgrade(answers).notes
         notes += StoredDamage(answers, labels).notes
+        notes += KeyStorageHealth(answers).notes
         for member in members {
             func statistic(_ name: String) -> UInt64 { self.statistic(name, of: member.id) }
             let label = labels[member.id]

@@ -67,6 +67,11 @@ package struct Delays {
                 "large values arrive faster than the replicas acknowledge them",
                 "send fewer large values at a time, or check the network and the disks of the other nodes"
             )
+        } else if statistics["publishes_slowed"] == 1 {
+            cause = (
+                "records are published faster than its disk can store them",
+                "publish less, add nodes (stormo ring add), or give \(node) a faster disk"
+            )
         } else {
             return nil
         }

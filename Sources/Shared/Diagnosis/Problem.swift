@@ -38,6 +38,9 @@ package struct Problem: Encodable, Sendable, Hashable {
         case logConflict = "log_conflict"
         case queueWithoutTopic = "queue_without_topic"
         case queueLosesRecords = "queue_loses_records"
+        case mergesBehind = "merges_behind"
+        case deadSpace = "dead_space"
+        case conversionNeedsSpace = "conversion_needs_space"
 
         /// How bad it is.
         package var severity: Severity {

@@ -135,6 +135,43 @@ import Wire
         #expect(DoctorReport(scene.answers, [:]).lines.contains("problem  latency       \(text)"))
     }
 
+    @Test func `a node that slows its publishers is reported`() {
+        var scene = Scene()
+        scene.statistics[2] = ["publishes_slowed": 1]
+        #expect(scene.report.problems.map(\.kind) == [.writesSlowed])
+    }
+
+    @Test func `a conversion is a note, and a problem only while it waits for space`() {
+        var scene = Scene()
+        scene.statistics[1] = ["storage_runs": 1, "storage_converting": 0, "storage_conversion_percent": 0]
+        scene.statistics[2] = [
+            "storage_runs": 20, "storage_range_runs_max": 20, "storage_converting": 1, "storage_conversion_percent": 40,
+        ]
+        #expect(scene.report.problems.isEmpty)
+        #expect(scene.report.notes == ["n2 is converting its keys to the new storage format: 40 % done"])
+        #expect(scene.report.nodes.map(\.conversionPercent) == [nil, 40, nil])
+        scene.statistics[2]?["storage_conversion_missing_bytes"] = 1 << 30
+        #expect(scene.report.problems.map(\.kind) == [.conversionNeedsSpace])
+    }
+
+    @Test func `doctor sums up the runs, and warns of late merges and much dead space`() {
+        var scene = Scene()
+        func storage() -> DoctorReport.Check? { DoctorReport(scene.answers, [:]).checks.first { $0.name == "storage" } }
+        #expect(storage()?.severity == "unknown")
+        scene.statistics[1] = ["storage_runs": 2, "storage_run_bytes": 1_000, "storage_dead_bytes": 999]
+        scene.statistics[2] = [
+            "storage_runs": 40, "storage_range_runs_max": 12, "storage_run_bytes": 10 << 30,
+            "storage_dead_bytes": 4 << 30,
+        ]
+        #expect(storage()?.severity == "ok" && storage()?.text.contains("in 42 runs") == true)
+        scene.statistics[2]?["storage_range_runs_max"] = 20
+        scene.statistics[2]?["storage_dead_bytes"] = 7 << 30
+        #expect(storage()?.problems.map(\.kind) == [.mergesBehind, .deadSpace])
+        #expect(storage()?.problems.last?.fix.contains("stormo node compact n2") == true)
+        scene.statistics[2]?["storage_compaction_ranges_left"] = 5
+        #expect(storage()?.problems.map(\.kind) == [.mergesBehind])
+    }
+
     @Test(arguments: delays)
     func `a delay is a problem while it goes on, and then a note`(
         _ statistics: [String: UInt64], _ age: String, _ kind: Problem.Kind, _ text: String

@@ -98,6 +98,7 @@ struct DoctorReport: Encodable, Sendable {
                     : .unknown(": others had no answer from \(silent.joined(separator: ", ")) within 1 s")),
             check("clocks", [.wrongClock], together("they agree")),
             check("disks", [.readOnly, .diskFull, .slowDisk, .dataDirectoryLost, .damagedData], free),
+            check("storage", [.mergesBehind, .deadSpace, .conversionNeedsSpace], Self.storage(answers)),
             check(
                 "topics", [.noData, .noPrimary, .notWritable, .underReplicated, .topicsUnknown],
                 .well(
@@ -116,6 +117,12 @@ struct DoctorReport: Encodable, Sendable {
             check("settings", [.differentSettings], together("those that must agree do")),
         ]
         severity = .worst(problems)
+    }
+
+    private static func storage(_ answers: ClusterAnswers) -> Finding {
+        let health = KeyStorageHealth(answers)
+        guard let summary = health.summary else { return .unknown(": no node reports it") }
+        return health.notes.isEmpty ? .well(summary) : .noted(health.notes + [summary])
     }
 
     private static func queues(_ answers: ClusterAnswers) -> Finding {

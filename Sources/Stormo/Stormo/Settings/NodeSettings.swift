@@ -72,12 +72,13 @@ enum NodeSettings {
     )
     static let memtableBytes = Setting.bytes(
         .node, "memtable-bytes", default: "64MiB", in: (64 << 10)...(16 << 30),
-        "Memory for the newest writes, before they are moved to the database. Unless given, at most a sixteenth of "
+        "Memory for the newest writes, before they are flushed to data files. Unless given, at most a sixteenth of "
             + "node.memory.")
 
     static let backlogBytes = Setting.bytes(
         .node, "backlog-bytes", default: "64MiB", in: (1 << 20)...(16 << 30),
-        "Writes that may wait for the disk. Beyond that, new writes are refused as overloaded. Unless given, at most a "
+        "Writes that may wait for the disk, for keys and for topics each. Writers are slowed near this limit, "
+            + "and refused as overloaded if they wait too long. Unless given, at most a "
             + "sixteenth of node.memory.")
 
     // MARK: Work at once

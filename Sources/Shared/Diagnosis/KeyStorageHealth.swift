@@ -1,0 +1,79 @@
+import Settings
+import StormoClient
+import Wire
+
+/// The state of the sorted runs that hold the nodes' keys. Nodes of older versions report none.
+package struct KeyStorageHealth {
+    /// Up to 12 runs in a key range are normal, and at 24 flushes wait for merges.
+    private static let rangeRunsMax: UInt64 = 18
+    /// Up to 40 % are normal under load.
+    private static let deadPercentMax = 60.0
+    /// Less dead space is not worth an operator's time, whatever its share.
+    private static let deadBytesMin: UInt64 = 1 << 30
+
+    private(set) var problems: [Problem] = []
+    /// Conversions and compactions in progress, which need no action.
+    package private(set) var notes: [String] = []
+    /// The totals of all nodes that report runs; nil if none does.
+    package private(set) var summary: String?
+
+    /// Evaluates the statistics of the nodes that responded.
+    package init(_ answers: ClusterAnswers) {
+        let labels = NodeLabels(answers.cluster.ringMembers)
+        let nodes = answers.statistics.compactMap { report in
+            (try? report.statistics.get()).map { (member: report.member, statistics: $0) }
+        }.filter { $0.statistics["storage_runs"] != nil }.sorted { $0.member.name < $1.member.name }
+        guard !nodes.isEmpty else { return }
+        for (member, statistics) in nodes {
+            if statistics["storage_converting"] == 1 {
+                checkConversion(at: labels[member.id], statistics)
+            } else {
+                checkMerges(at: labels[member.id], statistics)
+                checkDeadSpace(of: member, label: labels[member.id], statistics)
+            }
+        }
+        func total(_ name: String) -> UInt64 { nodes.reduce(0) { $0 + ($1.statistics[name] ?? 0) } }
+        let runs = total("storage_runs")
+        let count = answers.statistics.count
+        summary =
+            "\(Text.size(bytes: total("storage_run_bytes"))) in \(Text.grouped(Double(runs))) \(runs == 1 ? "run" : "runs"), "
+            + "\(Text.size(bytes: total("storage_merge_debt_bytes"))) of merge debt, "
+            + "\(Text.size(bytes: total("storage_dead_bytes"))) of dead space"
+            + (nodes.count < count ? ", as far as \(nodes.count) of \(count) nodes report" : "")
+    }
+
+    private mutating func checkConversion(at node: String, _ statistics: NodeStatistics) {
+        let percent = statistics["storage_conversion_percent"] ?? 0
+        guard let missing = statistics["storage_conversion_missing_bytes"], missing > 0 else {
+            return notes.append("\(node) is converting its keys to the new storage format: \(percent) % done")
+        }
+        problems.append(
+            Problem(
+                .conversionNeedsSpace, "the conversion of \(node)'s keys waits for disk space at \(percent) %",
+                fix: "free \(Text.size(bytes: missing)) on its disk; the conversion then resumes by itself"))
+    }
+
+    private mutating func checkMerges(at node: String, _ statistics: NodeStatistics) {
+        guard let runs = statistics["storage_range_runs_max"], runs > Self.rangeRunsMax else { return }
+        let debt = Text.size(bytes: statistics["storage_merge_debt_bytes"] ?? 0)
+        problems.append(
+            Problem(
+                .mergesBehind, "merges on \(node) are behind by \(debt), and a key range has \(runs) runs",
+                fix: "check its free disk space; then write less, add nodes (stormo ring add), or give it a faster disk"
+            ))
+    }
+
+    private mutating func checkDeadSpace(of member: RingMember, label: String, _ statistics: NodeStatistics) {
+        if let left = statistics["storage_compaction_ranges_left"], left > 0 {
+            return notes.append("\(label) is compacting its keys; key ranges left: \(left)")
+        }
+        guard let dead = statistics["storage_dead_bytes"], dead >= Self.deadBytesMin,
+            let size = statistics["storage_run_bytes"], 100 * Double(dead) > Self.deadPercentMax * Double(size)
+        else { return }
+        problems.append(
+            Problem(
+                .deadSpace,
+                "overwritten and deleted keys take about \(Text.size(bytes: dead)) of \(Text.size(bytes: size)) on \(label)",
+                fix: "run 'stormo node compact \(member.name)' to free that space now"))
+    }
+}
