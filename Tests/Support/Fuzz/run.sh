@@ -43,7 +43,7 @@ compile Settings Wire Sources/Shared/Settings
 energy=Sources/Agents/EnergyGuard
 compile EnergyGuardRules "Wire JSON TimeZones" $energy/Rules
 # Of these two modules only the parsers are compiled, because the rest needs SwiftNIO.
-compile ApplicationKit TimeZones Sources/Agents/ApplicationKit/ZoneFile.swift
+compile ApplicationKit "TimeZones JSON" Sources/Agents/ApplicationKit/{ZoneFile,FieldError+Description}.swift
 compile EnergyGuard "Tables Settings EnergyGuardRules ApplicationKit" $energy/Import $energy/Store/EnergyTime.swift \
   $energy/Calendar/{CalendarEvent,CalendarFile,DateList,ICalendar,Recurrence}.swift \
   $energy/Devices/{Payloads,DeviceState.swift,DeviceValues.swift,MeterCapture.swift,MeterMessage.swift}
