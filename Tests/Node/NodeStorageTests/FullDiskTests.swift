@@ -18,13 +18,13 @@ struct FullDiskTests {
     @Test func withoutRoomForTheDatabaseNothingAcknowledgedIsLost() throws {
         let disk = try #require(SmallDisk(bytes: 4 << 20))
         let test = try open(disk)
-        let value = String(repeating: "v", count: 500)
-        // Short values, so that their successors fit neither into the database nor into a write-ahead log that starts again.
+        let values = (0..<200).map { noise(500, seed: $0) }
+        // Short values, so that their successors do not fit into the space that they leave.
         for number in 0..<200 { test.apply(.register(Key("k\(number)"), state(1, "old"))) }
         test.drain()
         try disk.fill()
         // The journal has its room already.
-        for number in 0..<200 { test.apply(.register(Key("k\(number)"), state(2, "new" + value))) }
+        for number in 0..<200 { test.apply(.register(Key("k\(number)"), state(2, values[number]))) }
         test.apply(.fact(.peers, [7]))
         test.settle()
         test.engine.flush()
@@ -33,16 +33,16 @@ struct FullDiskTests {
         test.until { test.engine.statistics[storage: "flush_failures_total"] > failures + 2 }
         #expect(try #require(test.engine.readOnlyReason).contains("full"))
         #expect(test.engine.damage == nil)
-        #expect(try test.value("k7") == "new" + value)
+        #expect(try test.value("k7") == values[7])
         // A crash now loses nothing.
         let crashed = try TestEngine(try disk.directory.copy())
-        #expect(try crashed.value("k7") == "new" + value)
+        #expect(try crashed.value("k7") == values[7])
         try crashed.engine.close()
         disk.empty()
         test.until { test.engine.readOnlyReason == nil && !test.engine.isFlushing }
         try test.engine.close()
         let again = try open(disk)
-        for number in 0..<200 { #expect(try again.value("k\(number)") == "new" + value) }
+        for number in 0..<200 { #expect(try again.value("k\(number)") == values[number]) }
         #expect(again.engine.fact(.peers) == [7])
         try again.engine.close()
     }

@@ -187,11 +187,12 @@ final class LogWorker: Sendable {
                 return .checkpoint
             }
             if !mailbox.flushes.isEmpty { return .flush(mailbox.flushes.removeFirst()) }
+            if mailbox.preview?.sequence ?? 0 > mailbox.previewedSequence { return .preview }
             if mailbox.needsShrink {
                 mailbox.needsShrink = false
                 return .shrink
             }
-            return mailbox.preview?.sequence ?? 0 > mailbox.previewedSequence ? .preview : nil
+            return nil
         }
     }
 
