@@ -40,7 +40,7 @@ final class TemporaryDirectory {
         }
     }
 
-    private static func copy(_ from: String, to: String) throws {
+    static func copy(_ from: String, to: String) throws {
         // Files that are being made are not copied: they may be gone in a moment.
         for name in try PosixDirectory.names(from) where !name.hasSuffix(".new") {
             if isDirectory(from + "/" + name) {

@@ -26,23 +26,34 @@ extension ProcessTests {
                 TestLength.isLong ? allCases : [.truncated, .bitInValue, .bitsInWriteAheadLog]
             }
 
-            /// The file that is struck, of the database at `path`.
-            func file(of path: String) -> String { self == .bitsInWriteAheadLog ? path + "-wal" : path }
-
             /// Whether something is lost in any case. What a write-ahead log had may be in the journal still.
             var isLossCertain: Bool { self != .bitsInWriteAheadLog }
 
-            /// Does it to the database at `path`. `value` is what is stored somewhere in it.
-            func strike(_ path: String, value: [UInt8]) throws {
-                let path = file(of: path)
+            /// Does it to a data directory. `value` is what is stored somewhere in it.
+            func strike(directory: String, value: [UInt8]) throws {
+                guard self == .bitInValue else {
+                    return try strike(directory + (isLossCertain ? "/state.sqlite" : "/state.sqlite-wal"))
+                }
+                var copies = 0
+                for name in try FileManager.default.contentsOfDirectory(atPath: directory + "/runs") {
+                    let url = URL(fileURLWithPath: "\(directory)/runs/\(name)")
+                    var file = try Data(contentsOf: url)
+                    // LZ4 may have joined the ends of the value with what stands around it.
+                    guard let place = file.range(of: Data(value[100..<132])) else { continue }
+                    file[place.lowerBound] ^= 1
+                    try file.write(to: url)
+                    copies += 1
+                }
+                try #require(copies > 0, "the value is in no run of \(directory)")
+            }
+
+            private func strike(_ path: String) throws {
                 var file = try Data(contentsOf: URL(fileURLWithPath: path))
-                try #require(file.count > 8 * Self.pageBytes)
+                try #require(file.count > Self.pageBytes)
                 switch self {
                 case .truncated: file.removeLast(file.count / 2)
                 case .emptied: file.removeAll()
-                case .bitInValue:
-                    let place = try #require(file.range(of: Data(value)), "the value is not in \(path)")
-                    file[place.lowerBound + value.count / 2] ^= 1
+                case .bitInValue: return
                 case .bitInEveryPage, .bitsInWriteAheadLog:
                     for start in stride(from: 0, to: file.count, by: Self.pageBytes) {
                         file[Int.random(in: start..<min(file.count, start + Self.pageBytes))] ^=
@@ -71,7 +82,8 @@ extension ProcessTests {
         private static let keys = 600
         private static func key(_ number: Int) -> Key { Key("kept/\(number)") }
         private static func value(_ number: Int) -> [UInt8] {
-            Array("the value of \(number); ".utf8) + [UInt8](repeating: 0x4B, count: 1_000)
+            var random = SplitMix64(seed: UInt64(number))
+            return (0..<125).flatMap { _ in withUnsafeBytes(of: random.next()) { Array($0) } }
         }
 
         @Test func `a node whose database is damaged says so and becomes whole again`() async throws {
@@ -101,7 +113,7 @@ extension ProcessTests {
             try await cluster[index].killNow()
             let logBefore = cluster[index].log.utf8.count
             scene.load.history.resetGaps()
-            try damage.strike("\(cluster.data(index))/state.sqlite", value: Self.value(Self.keys / 2))
+            try damage.strike(directory: cluster.data(index), value: Self.value(Self.keys / 2))
             try cluster.start(index)
             try await scene.expectRecovery(after: "the restart of n\(index + 1) with a database \(damage.rawValue)")
             try await expectCopies(at: index, scene)

@@ -200,14 +200,16 @@ import Wire
         #expect(throws: (any Error).self) { try salvage([quarantine]) }
     }
 
-    @Test func `a damaged database page is reported, and its keys come from another replica`() async throws {
-        let keys = (1_000..<1_400).map { put("k\($0)", "value of \($0) " + String(repeating: "x", count: 200)) }
+    @Test func `a damaged block is reported, and its keys come from another replica`() async throws {
+        let keys = (1_000..<1_400).map {
+            put("k\($0)", $0 == 1_300 ? "THE VICTIM" : String(repeating: "x", count: 200))
+        }
         try await nodes.write(1, keys, isFlushed: true)
         try await nodes.write(2, keys)
-        #expect(try nodes.damage("value of 1300", of: 1, inFilesEndingIn: "state.sqlite"))
+        #expect(try nodes.damage("THE VICTIM", of: 1, inFilesEndingIn: ".run"))
         #expect(try salvage(1, 2).keys().count == 400)
         let alone = try salvage(1)
-        #expect(try alone.keys()["k1200"] != nil && alone.keys()["k1300"] == nil)
+        #expect(try alone.keys()["k1200"] != nil && alone.keys()["k1300"] == nil && alone.keys()["k1399"] != nil)
         #expect(alone.warnings.last?.contains("keys of n1 are unreadable") == true)
     }
 
