@@ -81,6 +81,7 @@ help:
 	@echo "make bench   measure the cluster that runs by 'make up'"
 	@echo "make figures  measure the tables of docs/benchmarks, in about ten minutes; ARGS=--update writes them into the page"
 	@echo "make bench-peers  measure Stormo beside NATS, Valkey, etcd and nginx, and write the result into docs/benchmarks"
+	@echo "make bench-peers ARGS=--large  compare the stores with ten million keys and with values of 64 KiB, in about an hour"
 	@echo "make measure how long clients wait when nodes are killed (REPETITIONS times each) or added to MEASURE_KEYS keys"
 	@echo "make lint    lint the Swift, Python, shell and JavaScript files added since the first release"
 	@echo "make verify  check format and rules; writes nothing"

@@ -1,5 +1,6 @@
 """What the scripts that write docs/benchmarks share: commands, tables, and a local cluster."""
 
+import argparse
 import contextlib
 import http.client
 import json
@@ -27,6 +28,30 @@ def output(*command):
     if result.returncode != 0:
         raise SystemExit(f"{' '.join(words)} exited with {result.returncode}:\n{result.stdout}{result.stderr}")
     return result.stdout
+
+
+class NoReport(Exception):
+    """A command of Stormo ended without a result."""
+
+
+def report(*command):
+    """Returns the JSON result of a command of Stormo, even if its exit code says that a part of the work failed."""
+    words = [*map(str, command), "-o", "json"]
+    result = subprocess.run(words, capture_output=True, text=True, check=False)
+    try:
+        return json.loads(result.stdout)
+    except ValueError:
+        raise NoReport(f"{' '.join(words[1:4])} exited with {result.returncode}: {result.stderr.strip()[-300:]}") from None
+
+
+def positive(text):
+    if (value := int(text)) < 1:
+        raise argparse.ArgumentTypeError(f"expected 1 or more, found {text}")
+    return value
+
+
+def absolute(text):
+    return pathlib.Path(text).absolute()
 
 
 def groups(pattern, text):

@@ -122,14 +122,18 @@ class GrpcSession(Session):
     END_STREAM, ACK, END_HEADERS = 1, 1, 4
     # The length's 24 bits with the type's 8, the flags, and the stream.
     FRAME = struct.Struct(">IBI")
+    SETTING, INITIAL_WINDOW_SIZE = struct.Struct(">HI"), 4
     FIRST_WINDOW = 65_535
+    FRAME_BYTES_MAX = 16_384
     MESSAGE_PREFIX = struct.Struct(">BI")
 
     def __init__(self, port):
         super().__init__(port)
         self.next_stream = 1
-        self.send_window = self.receive_window = self.FIRST_WINDOW
+        self.send_window = self.receive_window = self.initial_window = self.FIRST_WINDOW
         self.backlog = collections.deque()
+        # The unsent bytes and the send window of each stream whose request is larger than a frame.
+        self.unsent, self.stream_windows = {}, {}
         self.clients, self.messages = {}, {}
         self.socket.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + self.frame(self.SETTINGS, 0, 0, b""))
 
@@ -146,15 +150,37 @@ class GrpcSession(Session):
         while self.backlog:
             client, (headers, message) = self.backlog[0]
             data = self.MESSAGE_PREFIX.pack(0, len(message)) + message
-            if len(data) > self.send_window:
+            is_large = len(data) > self.FRAME_BYTES_MAX
+            if not is_large and len(data) > self.send_window:
                 break
             self.backlog.popleft()
-            self.send_window -= len(data)
             self.clients[self.next_stream] = client
             frames.append(self.frame(self.HEADERS, self.END_HEADERS, self.next_stream, headers))
-            frames.append(self.frame(self.DATA, self.END_STREAM, self.next_stream, data))
+            if is_large:
+                self.unsent[self.next_stream], self.stream_windows[self.next_stream] = memoryview(data), self.initial_window
+            else:
+                self.send_window -= len(data)
+                frames.append(self.frame(self.DATA, self.END_STREAM, self.next_stream, data))
             self.next_stream += 2
+        frames += self.frames_of_large_requests()
         self.socket.sendall(b"".join(frames))
+
+    def frames_of_large_requests(self):
+        for stream in list(self.unsent):
+            data = self.unsent[stream]
+            while (size := min(len(data), self.FRAME_BYTES_MAX, self.send_window, self.stream_windows[stream])) > 0:
+                yield self.frame(self.DATA, self.END_STREAM if size == len(data) else 0, stream, data[:size])
+                self.unsent[stream] = data = data[size:]
+                self.send_window -= size
+                self.stream_windows[stream] -= size
+            if not data:
+                del self.unsent[stream], self.stream_windows[stream]
+
+    def apply_settings(self, payload):
+        window = dict(self.SETTING.iter_unpack(payload)).get(self.INITIAL_WINDOW_SIZE, self.initial_window)
+        for stream in self.stream_windows:
+            self.stream_windows[stream] += window - self.initial_window
+        self.initial_window = window
 
     def receive(self):
         data, offset, responses = self.read(), 0, []
@@ -172,7 +198,11 @@ class GrpcSession(Session):
                 responses.append((self.clients.pop(stream), self.messages.pop(stream)[self.MESSAGE_PREFIX.size :]))
             elif kind == self.WINDOW_UPDATE and stream == 0:
                 self.send_window += int.from_bytes(payload, "big")
+            elif kind == self.WINDOW_UPDATE and stream in self.stream_windows:
+                self.stream_windows[stream] += int.from_bytes(payload, "big")
             elif kind in (self.SETTINGS, self.PING) and not flags & self.ACK:
+                if kind == self.SETTINGS:
+                    self.apply_settings(payload)
                 self.socket.sendall(self.frame(kind, self.ACK, 0, payload if kind == self.PING else b""))
             elif kind == self.GOAWAY or (kind == self.RST_STREAM and stream in self.clients):
                 raise PeerError(f"the server aborted stream {stream}: {payload!r}")

@@ -9,11 +9,12 @@ import itertools
 import json
 import os
 import random
+import signal
 import socket
 import subprocess
 import time
 
-from figures_kit import HERE, groups, local_cluster, output
+from figures_kit import HERE, groups, local_cluster, output, report
 from peer_clients import (
     GrpcSession,
     NatsSession,
@@ -22,13 +23,15 @@ from peer_clients import (
     fields,
     grpc_headers,
 )
+from peer_values import endless_values
 
-VALUE = b"v" * 100
-RECORD = b'{"note":"%b"}' % (b"r" * 189)
+VALUE_BYTES = 100
+RECORD_BYTES = 200
 HTTP_KEYS = 10_000
 WARM_UP_SECONDS = 1
 START_SECONDS_MAX = 60
 FILL_CLIENTS = 256
+FILL_BYTES_IN_FLIGHT = 2 << 20
 
 
 def free_ports(count):
@@ -36,11 +39,22 @@ def free_ports(count):
         return [stack.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1] for _ in range(count)]
 
 
-class System:
-    """`start` launches the servers and stores the keys. Closing `stack` stops the servers."""
+def kill_group(server):
+    """Kills a server with its children: nginx's workers, or the process that rewrites Valkey's log."""
+    with contextlib.suppress(ProcessLookupError):
+        os.killpg(server.pid, signal.SIGKILL)
 
-    def __init__(self, options, folder, stack):
+
+class System:
+    """`start` launches the servers, and closing `stack` stops them.
+
+    `fill` stores the keys in the order of their numbers. If its time is over first, it lowers `keys` to the number stored."""
+
+    def __init__(self, options, folder, stack, keys, value_bytes=VALUE_BYTES):
         self.options, self.stack = options, stack
+        self.keys, self.value_bytes = keys, value_bytes
+        self.values, self.records = endless_values(value_bytes), endless_values(RECORD_BYTES)
+        self.fill_clients = min(FILL_CLIENTS, FILL_BYTES_IN_FLIGHT // value_bytes, keys)
         self.folder = folder / self.name
         self.folder.mkdir()
         self.pids = []
@@ -50,9 +64,9 @@ class System:
 
     def launch(self, *command):
         with (self.folder / "servers.log").open("a") as log:
-            server = subprocess.Popen([str(word) for word in command], cwd=self.folder, stdout=log, stderr=log)
+            server = subprocess.Popen([str(word) for word in command], cwd=self.folder, stdout=log, stderr=log, start_new_session=True)
         self.stack.callback(server.wait)
-        self.stack.callback(server.kill)
+        self.stack.callback(kill_group, server)
         self.pids.append(server.pid)
         return server
 
@@ -69,9 +83,12 @@ class System:
         raise SystemExit(f"{self.name} is not ready ({failure}):\n{(self.folder / 'servers.log').read_text()[-4000:]}")
 
     def wrk(self, url, method, connections):
+        values = self.folder / "values.jsonl"
+        values.write_bytes(b"\n".join(itertools.islice(self.values, min(HTTP_KEYS, self.keys))))
+
         def run(seconds):
             flags = ["-t", 1, "-c", connections, "-d", seconds, "--timeout", 30, "-s", HERE / "peers-wrk.lua"]
-            text = output(self.tool("wrk"), *flags, url, "--", method, min(HTTP_KEYS, self.options.keys))
+            text = output(self.tool("wrk"), *flags, url, "--", method, values)
             if "Non-2xx" in text or "Socket errors" in text:
                 raise SystemExit(f"requests to {self.name} failed:\n{text}")
             return float(*groups(r"Requests/sec:\s+([\d.]+)", text))
@@ -88,18 +105,22 @@ class Stormo(System):
         self.version = output(self.options.program, "--version").strip()
         self.cluster = self.stack.enter_context(local_cluster(self.options.program, "--apps", "none"))
         self.pids = [process["pid"] for process in self.cluster.state["processes"]]
-        # This workload first writes every key.
-        self.cluster.bench("kv get", "--keys", self.options.keys, "--concurrency", 1, "--duration", "100ms", "--warm-up", "100ms")
-        keys = range(min(HTTP_KEYS, self.options.keys))
+
+    def fill(self):
+        flags = ["--keys", self.keys, "--value-bytes", self.value_bytes, "--duration", f"{self.options.load_seconds}s"]
+        (run,) = report(self.options.program, "bench", "kv", "fill", "--data", self.cluster.data, *flags)["runs"]
+        self.keys = run["operations"]
+        if self.options.large:
+            return
+        keys = range(min(HTTP_KEYS, self.keys))
         with concurrent.futures.ThreadPoolExecutor(32) as pool:
             list(pool.map(self.write_over_http, (keys[first::32] for first in range(32))))
 
     def write_over_http(self, keys):
         """Stores the keys of peers-wrk.lua."""
-        body = json.dumps({"value": VALUE[2:].decode()})
         with contextlib.closing(self.cluster.connect()) as connection:
             for key in keys:
-                connection.request("PUT", f"/kv/http:{key}", body, {"Content-Type": "application/json"})
+                connection.request("PUT", f"/kv/http:{key}", b'{"value":%b}' % next(self.values), {"Content-Type": "application/json"})
                 response = connection.getresponse()
                 text = response.read().decode()
                 if response.status != 200:
@@ -107,20 +128,23 @@ class Stormo(System):
 
     def bench(self, workload, in_flight, *flags):
         times = ["--duration", f"{self.options.seconds}s", "--warm-up", f"{WARM_UP_SECONDS}s"]
-        (run,) = self.cluster.bench(workload, "--concurrency", in_flight, "--keys", self.options.keys, *times, *flags)
+        data = ["--data", self.cluster.data, "--keys", self.keys, "--value-bytes", self.value_bytes, "--no-fill"]
+        (run,) = report(self.options.program, "bench", *workload.split(), "--concurrency", in_flight, *data, *times, *flags)["runs"]
+        if run["errors"]:
+            raise PeerError(f"operations failed: {run['errors']}")
         return run["per_second"]
 
     def put(self, in_flight):
-        return self.bench("kv put", in_flight, "--value-bytes", len(VALUE))
+        return self.bench("kv put", in_flight)
 
     def cas(self, in_flight):
-        return self.bench("kv cas", in_flight, "--value-bytes", len(VALUE))
+        return self.bench("kv cas", in_flight)
 
     def get(self, in_flight):
-        return self.bench("kv get", in_flight, "--value-bytes", len(VALUE))
+        return self.bench("kv get", in_flight)
 
     def publish(self, in_flight):
-        return self.bench("topic publish", in_flight, "--record-bytes", len(RECORD), "--batch", 1)
+        return self.bench("topic publish", in_flight, "--record-bytes", RECORD_BYTES, "--batch", 1)
 
     def http_get(self, connections):
         return self.wrk(self.cluster.url, "GET", connections)
@@ -135,14 +159,19 @@ class DrivenSystem(System):
     cas_keys = (b"cas.%d" % number for number in itertools.count())
 
     def fill(self):
-        keys = [b"key.%d" % number for number in range(self.options.keys)]
+        def keys():
+            for number in range(self.keys):
+                if number >= self.fill_clients and time.monotonic() > deadline:
+                    return
+                yield b"key.%d" % number
+
         with self.connect() as session:
-            for _ in session.run([self.writer(keys[first::FILL_CLIENTS]) for first in range(min(FILL_CLIENTS, len(keys)))]):
-                pass
+            shared, deadline = keys(), time.monotonic() + self.options.load_seconds
+            self.keys = sum(session.run([self.writer(shared) for _ in range(self.fill_clients)]))
 
     def random_keys(self):
         while True:
-            yield b"key.%d" % (random.random() * self.options.keys)
+            yield b"key.%d" % (random.random() * self.keys)
 
     def rate(self, session, clients):
         with session:
@@ -179,7 +208,6 @@ class Nats(DrivenSystem):
         # A key-value bucket is a stream that keeps the last message of each subject.
         self.create("KV_bench", subjects=["$KV.bench.>"], max_msgs_per_subject=1, discard="new", allow_rollup_hdrs=True, deny_delete=True)
         self.create("records", subjects=["records"])
-        self.fill()
 
     def manage(self, action, stream, body=b""):
         with NatsSession(self.ports["n0"]) as session:
@@ -196,12 +224,12 @@ class Nats(DrivenSystem):
 
     def writer(self, keys):
         for key in keys:
-            yield b"$KV.bench." + key, b"", VALUE
+            yield b"$KV.bench." + key, b"", next(self.values)
 
     def swapper(self, key):
         sequence = b"0"
         while True:
-            response = yield b"$KV.bench." + key, b"NATS/1.0\r\nNats-Expected-Last-Subject-Sequence: %b\r\n\r\n" % sequence, VALUE
+            response = yield b"$KV.bench." + key, b"NATS/1.0\r\nNats-Expected-Last-Subject-Sequence: %b\r\n\r\n" % sequence, next(self.values)
             sequence = response.partition(b'"seq":')[2].rstrip(b"}")
 
     def reader(self, keys):
@@ -211,7 +239,7 @@ class Nats(DrivenSystem):
 
     def publisher(self):
         while True:
-            yield b"records", b"", RECORD
+            yield b"records", b"", next(self.records)
 
     def publish(self, in_flight):
         return self.rate(self.connect("records"), [self.publisher() for _ in range(in_flight)])
@@ -236,8 +264,11 @@ class Etcd(DrivenSystem):
                 *("--listen-client-urls", url, "--advertise-client-urls", url),
                 *("--listen-peer-urls", peer_url, "--initial-advertise-peer-urls", peer_url),
                 *("--initial-cluster", ",".join(map("=".join, members.items()))),
+                # Every revision is kept, and the default quota is 2 GiB.
+                *(("--quota-backend-bytes", 16 << 30) if self.options.large else ()),
             )
-        self.fill()
+        # The first election is not part of the time to load.
+        self.connect().socket.close()
 
     def is_leader(self, port):
         with GrpcSession(port) as session:
@@ -249,14 +280,13 @@ class Etcd(DrivenSystem):
         return GrpcSession(self.wait_for(lambda: next(filter(self.is_leader, self.ports), None)))
 
     def writer(self, keys):
-        value = field(2, VALUE)
         for key in keys:
-            yield self.PUT, field(1, key) + value
+            yield self.PUT, field(1, key) + field(2, next(self.values))
 
     def swapper(self, key):
-        comparison, put = field(2, 2) + field(3, key), field(2, field(2, field(1, key) + field(2, VALUE)))
-        revision = 0
+        comparison, revision = field(2, 2) + field(3, key), 0
         while True:
+            put = field(2, field(2, field(1, key) + field(2, next(self.values))))
             response = fields((yield self.TXN, field(1, comparison + field(6, revision)) + put))
             if not response.get(2):
                 raise PeerError(f"the comparison of {key} failed")
@@ -264,7 +294,7 @@ class Etcd(DrivenSystem):
 
     def reader(self, keys):
         for key in keys:
-            if VALUE not in (yield self.RANGE, field(1, key)):
+            if b'"note":' not in (yield self.RANGE, field(1, key)):
                 raise PeerError(f"{key} is missing")
 
 
@@ -284,14 +314,24 @@ class Valkey(System):
             )
         command = [self.tool("valkey-cli"), "-p", str(self.port), "info", "replication"]
         self.wait_for(lambda: subprocess.run(command, capture_output=True, check=False).stdout.count(b"state=online") == 2)
-        self.benchmark("-n", self.options.keys, "--sequential", "-P", 32, "SET", "key:__rand_int__", "__data__")
 
-    def benchmark(self, *arguments):
-        return output(self.tool("valkey-benchmark"), "-p", self.port, "-r", self.options.keys, "-d", len(VALUE), "--csv", *arguments)
+    def benchmark(self, *flags):
+        """Returns the command that sends SET. The tool can vary only the value's id; Valkey never compresses values together."""
+        value = next(self.values).decode()
+        value = value.replace(json.loads(value)["id"], "__rand_1st__", 1)
+        return [*map(str, (self.tool("valkey-benchmark"), "-p", self.port, "-r", self.keys, "--csv", *flags)), "SET", "key:__rand_int__", value]
+
+    def fill(self):
+        command = self.benchmark("-n", self.keys, "--sequential", "-c", 1, "-P", self.fill_clients)
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            result = subprocess.run(command, capture_output=True, text=True, timeout=self.options.load_seconds, check=False)
+            if result.returncode != 0:
+                raise PeerError(result.stderr.strip()[-200:])
+        self.keys = int(output(self.tool("valkey-cli"), "-p", self.port, "dbsize"))
 
     def put(self, in_flight):
         times = ["--warmup", WARM_UP_SECONDS, "--duration", self.options.seconds]
-        text = self.benchmark("-c", in_flight, *times, "SET", "key:__rand_int__", "__data__", ";", "WAIT", 1, 0)
+        text = output(*self.benchmark("-c", in_flight, *times), ";", "WAIT", 1, 0)
         # The tool counts both commands.
         return float(*groups(r'WAIT[^"]*","([\d.]+)"', text)) / 2
 
@@ -305,7 +345,7 @@ class Nginx(System):
         (self.version,) = groups(r"nginx/(\S+)", subprocess.run([program, "-v"], capture_output=True, text=True, check=True).stderr)
         (port,) = free_ports(1)
         self.url = f"http://127.0.0.1:{port}"
-        (self.folder / "value").write_bytes(RECORD)
+        (self.folder / "value").write_bytes(next(self.records))
         paths = "".join(f"{kind}_temp_path {kind};" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
         (self.folder / "nginx.conf").write_text(f"""
             daemon off; worker_processes auto; pid nginx.pid; {"user root;" if os.getuid() == 0 else ""}
@@ -314,11 +354,11 @@ class Nginx(System):
                 access_log off; keepalive_requests 1000000000; open_file_cache max=10; default_type application/json; {paths}
                 server {{ listen 127.0.0.1:{port}; location ~ ^/kv/ {{ alias value; }} }}
             }}""")
-        master = self.launch(program, "-p", self.folder, "-c", "nginx.conf", "-e", "stderr")
-        # A killed master would leave its workers running.
-        self.stack.callback(master.wait)
-        self.stack.callback(master.terminate)
+        self.launch(program, "-p", self.folder, "-c", "nginx.conf", "-e", "stderr")
         self.wait_for(lambda: socket.create_connection(("127.0.0.1", port)).close() is None)
+
+    def fill(self):
+        """It serves one file for all keys."""
 
     def http_get(self, connections):
         return self.wrk(self.url, "GET", connections)

@@ -1,14 +1,15 @@
--- A script for wrk that reads or writes keys at random. Its arguments are the method and the number of keys.
+-- A script for wrk that reads or writes keys at random. Its arguments are the method, and a file with one line for each key: its value.
 local requests = {}
 
 function init(arguments)
-  local method, headers, body = arguments[1], {}, nil
-  if method == "PUT" then
-    headers["Content-Type"] = "application/json"
-    body = '{"value":"' .. string.rep("v", 98) .. '"}'
-  end
-  for key = 1, tonumber(arguments[2]) do
-    requests[key] = wrk.format(method, "/kv/http:" .. (key - 1), headers, body)
+  local method = arguments[1]
+  for value in io.lines(arguments[2]) do
+    local headers, body = {}, nil
+    if method == "PUT" then
+      headers["Content-Type"] = "application/json"
+      body = '{"value":' .. value .. '}'
+    end
+    table.insert(requests, wrk.format(method, "/kv/http:" .. #requests, headers, body))
   end
 end
 

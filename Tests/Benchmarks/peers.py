@@ -4,7 +4,11 @@
     Tests/Benchmarks/peers.py .build/release/stormo
 
 The first run installs the peers in a folder of their own, with pip and with micromamba, mamba or conda. All systems then run on
-loopback and take turns at each workload. This takes about ten minutes, in which the machine should be otherwise idle."""
+loopback and take turns at each workload. This takes about ten minutes, in which the machine should be otherwise idle.
+
+With --large, it measures ten million keys and values of 64 KiB instead, one store at a time, and only prints the table. A store that
+cannot load all keys within --load-seconds is measured with those that it has, and the table says so. Allow an hour, 16 GiB of memory
+and 50 GB in $TMPDIR."""
 
 import argparse
 import collections
@@ -19,9 +23,20 @@ import sys
 import tempfile
 import time
 
-from figures_kit import HERE, PAGE, groups, markdown, number, output, progress
+from figures_kit import (
+    HERE,
+    PAGE,
+    NoReport,
+    absolute,
+    groups,
+    markdown,
+    number,
+    output,
+    positive,
+    progress,
+)
 from peer_clients import PeerError
-from peer_systems import Etcd, Nats, Nginx, Stormo, Valkey
+from peer_systems import VALUE_BYTES, Etcd, Nats, Nginx, Stormo, Valkey
 from queue_kit import cpu_seconds, prepare_process
 
 CONDA_PACKAGES = ["valkey-server=9.1.0", "etcd=3.4.16", "nginx=1.31.1", "wrk=4.2.0"]
@@ -38,6 +53,9 @@ WORKLOADS = [
     ("HTTP GET, 64 connections", "http_get", 64),
     ("HTTP PUT, 64 connections", "http_put", 64),
 ]
+MANY_KEYS_WORKLOADS = [("put, 256 in flight", "put", 256), ("consistent get, 256 in flight", "get", 256)]
+LARGE_VALUE_WORKLOADS = [("put, 16 in flight", "put", 16)]
+FAILURES = (OSError, PeerError, NoReport)
 BLOCK = re.compile(r"(?s)(?<=<!-- bench-peers begin -->\n).*?(?=<!-- bench-peers end -->)")
 CHART = "peers.svg"
 # A turn begins when all servers together use less than this share of a core, or after the longest wait.
@@ -79,17 +97,50 @@ def measure(systems, rounds):
                 wait_until_idle(systems)
                 try:
                     rate = getattr(system, method)(in_flight)
-                except (OSError, PeerError) as error:
+                except FAILURES as error:
                     raise SystemExit(f"{system.name} failed at {title}: {error}") from error
                 rates[title][system].append(rate)
                 progress(f"round {turn + 1} of {rounds}, {title}: {system.name} {number(rate)}")
     return rates
 
 
-def table(systems, rates):
-    def cell(runs):
-        return f"{number(statistics.median(runs))} ({number(min(runs))}–{number(max(runs))})" if runs else ""
+def cell(runs):
+    return f"{number(statistics.median(runs))} ({number(min(runs))}–{number(max(runs))})" if runs else ""
 
+
+def measure_alone(system, workloads, rounds):
+    """Yields a cell for the load and for each workload. A failure is the system's last cell."""
+    wanted = system.keys
+    try:
+        system.start()
+        start = time.monotonic()
+        system.fill()
+        yield f"{system.keys:,} keys in {number(time.monotonic() - start)} s{' (time limit)' if system.keys < wanted else ''}"
+        caveat = f", over only {system.keys:,} keys" if system.keys < wanted else ""
+        for _, method, in_flight in workloads:
+            wait_until_idle([system])
+            yield cell([getattr(system, method)(in_flight) for _ in range(rounds)]) + caveat if hasattr(system, method) else ""
+    except FAILURES as error:
+        yield f"failed: {error}"
+
+
+def large_table(options):
+    """The stores run one after another, because their data would not fit into memory together."""
+    kinds, rows = (Stormo, Nats, Valkey, Etcd), collections.defaultdict(dict)
+    for keys, value_bytes, workloads in ((options.keys, VALUE_BYTES, MANY_KEYS_WORKLOADS), (options.value_keys, 64 << 10, LARGE_VALUE_WORKLOADS)):
+        titles = [f"{keys:,} × {value_bytes:,} bytes: {title}" for title, *_ in [("load",), *workloads]]
+        for kind in kinds:
+            with tempfile.TemporaryDirectory(prefix="stormo-peers-") as folder, contextlib.ExitStack() as stack:
+                progress(f"loading {keys:,} keys into {kind.name}")
+                system = kind(options, pathlib.Path(folder), stack, keys, value_bytes)
+                for title, text in zip(titles, measure_alone(system, workloads, options.rounds), strict=False):
+                    rows[title][kind] = text
+                    progress(f"{title}: {kind.name} {text}")
+    head = ["operations per second", *(kind.name for kind in kinds)]
+    return markdown([head, *([title, *(cells.get(kind, "") for kind in kinds)] for title, cells in rows.items())])
+
+
+def table(systems, rates):
     rows = [["operations per second", *(f"{system.name} {system.version}" for system in systems), "Stormo ÷ best peer"]]
     rows.append(["an acknowledged write is", *(system.durability for system in systems), ""])
     for title, by_system in rates.items():
@@ -128,27 +179,24 @@ def conditions(options):
     model = re.search(r"model name\s*: (.*)", pathlib.Path("/proc/cpuinfo").read_text())
     (kib,) = groups(r"MemTotal:\s+(\d+)", pathlib.Path("/proc/meminfo").read_text())
     machine = f"{len(os.sched_getaffinity(0))} CPUs ({model[1] if model else 'unknown model'}) and {int(kib) >> 20} GiB of memory"
-    return f"Median (slowest–fastest) of {options.rounds} × {options.seconds} s over {options.keys:,} keys, on {machine}.\n"
-
-
-def positive(text):
-    if (value := int(text)) < 1:
-        raise argparse.ArgumentTypeError(f"expected 1 or more, found {text}")
-    return value
+    data = f"after at most {options.load_seconds} s of loading" if options.large else f"over {options.keys:,} keys"
+    return f"Median (slowest–fastest) of {options.rounds} × {options.seconds} s {data}, on {machine}.\n"
 
 
 def parse_options():
-    def path(text):
-        return pathlib.Path(text).absolute()
-
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("program", type=path)
+    parser.add_argument("program", type=absolute)
     parser.add_argument("--rounds", type=positive, default=3, help="runs of each system at each workload (default: 3)")
-    parser.add_argument("--seconds", type=positive, default=4, help="length of a run, after a second of warm-up (default: 4)")
-    parser.add_argument("--keys", type=positive, default=100_000, help="keys in each store (default: 100000)")
-    parser.add_argument("--page", type=path, default=PAGE, help="the page to update; the chart is written beside it")
-    parser.set_defaults(tools=HERE.parents[1] / ".build/peers")
+    parser.add_argument("--seconds", type=positive, help="length of a run, after a second of warm-up (default: 4; with --large, 20)")
+    parser.add_argument("--keys", type=positive, help="keys in each store (default: 100000; with --large, 10000000)")
+    parser.add_argument("--large", action="store_true", help="measure many keys and large values")
+    parser.add_argument("--value-keys", type=positive, default=20_000, help="keys with values of 64 KiB, for --large (default: 20000)")
+    parser.add_argument("--load-seconds", type=positive, default=600, help="time limit for loading one store, at most 3600 (default: 600)")
+    parser.add_argument("--page", type=absolute, default=PAGE, help="the page to update; the chart is written beside it")
+    parser.add_argument("--tools", type=absolute, default=HERE.parents[1] / ".build/peers", help="where the peers are installed (default: .build/peers)")
     options = parser.parse_args()
+    options.keys = options.keys or (10_000_000 if options.large else 100_000)
+    options.seconds = options.seconds or (20 if options.large else 4)
     if not os.access(options.program, os.X_OK):
         parser.error(f"{options.program} is not a program")
     if not options.page.is_file() or not BLOCK.search(options.page.read_text()):
@@ -160,11 +208,17 @@ def main():
     options = parse_options()
     prepare_process()
     install(options.tools)
+    if options.large:
+        print(f"{conditions(options)}\n{large_table(options)}")
+        return
     with tempfile.TemporaryDirectory(prefix="stormo-peers-") as folder, contextlib.ExitStack() as stack:
-        systems = [kind(options, pathlib.Path(folder), stack) for kind in COLOURS]
+        systems = [kind(options, pathlib.Path(folder), stack, options.keys) for kind in COLOURS]
         for system in systems:
             progress(f"starting {system.name}")
             system.start()
+            system.fill()
+            if system.keys < options.keys:
+                raise SystemExit(f"{system.name} stored only {system.keys:,} keys: raise --load-seconds")
         rates = measure(systems, options.rounds)
     result = f"{conditions(options)}\n{table(systems, rates)}"
     print(result)
