@@ -113,8 +113,9 @@ struct KeyScheduler {
     private mutating func freeGarbage() {
         guard store.space.hasGarbage, retries.free.isDue else { return }
         do throws(StoreError) {
-            // More than one flush can make, so that garbage cannot pile up.
-            try store.freeGarbage(bytesMax: 2 * configuration.memtableBytesMax)
+            // A hole can take as long as a write, so steps are short until garbage piles up. Then they outpace the flushes.
+            let isUrgent = policy.isFull || store.space.diskBytes > store.space.liveBytes / 4 * 5
+            try store.freeGarbage(bytesMax: configuration.memtableBytesMax * 2 / (isUrgent ? 1 : 16))
             retries.free = Retry()
         } catch {
             context.counters.mergeFailures.add(1)

@@ -14,16 +14,27 @@ final class KeySnapshot: Sendable {
     let tally: Tally
     /// The free space that merging the largest range may need.
     let mergeBytesMax: Int
+    /// The ranges of keys once more, laid out for `mayContain`, which the event loop calls for most writes.
+    private let lowers: PackedKeys
+    private let baseFilters: [KeyFilter?]
 
     init(_ trees: RunTrees, legacy: LegacyRegisters?, generation: UInt64, files: RunFiles) {
         (self.trees, self.legacy, self.generation, self.files) = (trees, legacy, generation, files)
         tally = trees.keys.ranges.reduce(.zero) { $0 + $1.tally }
         mergeBytesMax = trees.ranges.map(\.runBytes).max() ?? 0
+        lowers = trees.keys.ranges.reduce(into: PackedKeys()) { $0.append($1.lower) }
+        baseFilters = trees.keys.ranges.map { $0.runs.first?.filter }
     }
 
     /// False only when there is no row for the key. Reads nothing.
     func mayContain(_ key: Key) -> Bool {
-        let runs = trees.keys.ranges[key.bytes.withUnsafeBytes(trees.keys.range)].runs
+        let range = lowers.withView { lowers in
+            key.bytes.withUnsafeBytes { key in
+                (1..<baseFilters.count).firstInOrder { KeyOrder.compare(lowers[$0], key) > 0 } - 1
+            }
+        }
+        if baseFilters[range]?.mayContain(key.token) == true { return true }
+        let runs = trees.keys.ranges[range].runs
         return legacy != nil || runs.indices.contains { runs[$0].mayContain(key.token) }
     }
 

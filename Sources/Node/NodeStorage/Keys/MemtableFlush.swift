@@ -31,9 +31,10 @@ struct MemtableFlush: ~Copyable {
         throws(StoreError)
     {
         let tree = edit.trees.keys
-        var cursor = memtable.cursor()
-        while let entry = cursor.current {
-            cursor.advance()
+        let order = memtable.runs.merged()
+        for (place, number) in order.enumerated() {
+            if place.isMultiple(of: 16) { memtable.prefetch(entriesOf: order[place...].prefix(16)) { Int($0) } }
+            let entry = memtable.entries[Int(number)]
             key.removeAll()
             key.append(entry.key.bytes)
             if !tree.begins(range + 1, after: key.bytes) {

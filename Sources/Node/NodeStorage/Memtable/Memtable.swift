@@ -17,7 +17,7 @@ struct Memtable: LaneMemtable {
     let generation: UInt64
     /// The registers, in the order in which they came.
     private(set) var entries: [Entry] = []
-    private(set) var runs = SortedRuns()
+    private(set) var runs = SortedKeys()
     private(set) var tokens = TokenBuckets()
     /// By how much it changes the number of keys with a value, but for `AssumedValues`; nil after a replay.
     var valueChange: Int? = 0
@@ -50,15 +50,21 @@ struct Memtable: LaneMemtable {
     /// for memory at each of these steps in turn, while the loads of one step for many keys overlap.
     func prefetch(_ tokens: [UInt64]) {
         for token in tokens { index.prefetch(token) }
+        prefetch(entriesOf: tokens[...]) { index.find($0) { _ in true } }
+    }
+
+    /// The same for entries whose numbers are known.
+    @inline(__always)
+    func prefetch<Item>(entriesOf items: ArraySlice<Item>, number: (Item) -> Int?) {
         entries.withUnsafeBufferPointer { entries in
             guard let first = entries.baseAddress else { return }
-            for token in tokens {
-                guard let number = index.find(token, { _ in true }) else { continue }
+            for item in items {
+                guard let number = number(item) else { continue }
                 stormo_prefetch(first + number)
                 stormo_prefetch(UnsafeRawPointer(first + number + 1) - 1)
             }
-            for token in tokens {
-                guard let number = index.find(token, { _ in true }) else { continue }
+            for item in items {
+                guard let number = number(item) else { continue }
                 // Reading the arrays as arrays would count references, which waits for the very memory that is wanted.
                 for offset in Self.storageOffsets {
                     stormo_prefetch(
@@ -83,16 +89,14 @@ struct Memtable: LaneMemtable {
         let number = entries.count
         entries.append(Entry(key: key, state: state))
         index.insert(key.token, number)
-        bytes += Self.entryBytes + key.bytes.count + state.contentBytes
+        bytes += Self.entryBytes + 2 * key.bytes.count + state.contentBytes
         registerBytes += RegisterState.rowBytes + key.bytes.count + state.contentBytes
-        runs.append(number) { [entries] in KeyOrder.precedes(entries[$0].key.bytes, entries[$1].key.bytes) }
+        runs.append(key.bytes)
         return nil
     }
 
     /// Sorts what is not yet, so that a cursor can walk the keys.
-    mutating func sort() {
-        runs.seal { [entries] in KeyOrder.precedes(entries[$0].key.bytes, entries[$1].key.bytes) }
-    }
+    mutating func sort() { runs.seal() }
 
     /// Finds the places in the order of tokens of what has none yet, so that a cursor can walk them.
     mutating func fileTokens() { tokens.file(entries) }
@@ -113,7 +117,7 @@ struct Memtable: LaneMemtable {
     ]
 
     // The entry, its cell in the index, in a run and in a bucket, and the headers of the arrays for key and value.
-    private static let entryBytes = MemoryLayout<Entry>.stride + KeyIndex.bytesPerKey + 16 + 64
+    private static let entryBytes = MemoryLayout<Entry>.stride + KeyIndex.bytesPerKey + 24 + 64
 }
 
 extension RegisterState {
