@@ -65,18 +65,26 @@ extension Files {
         defer { close(source) }
         let target = try openNew(copy)
         defer { close(target) }
-        var buffer = [UInt8](repeating: 0, count: 1 << 20)
-        while true {
+        // Runs can have holes of many times their data. These are SEEK_DATA and SEEK_HOLE, which Swift's Glibc module lacks.
+        let (nextData, nextHole): (Int32, Int32) = (3, 4)
+        var position: off_t = 0
+        while case let start = lseek(source, position, nextData), start >= 0 || errno != ENXIO {
+            let end = start < 0 ? start : lseek(source, start, nextHole)
+            guard end > start, lseek(source, start, SEEK_SET) == start else { throw .system(path) }
+            var buffer = [UInt8](repeating: 0, count: min(Int(end - start), 1 << 20))
             let count: Int
             do throws(SystemError) { count = try Descriptor.readSome(source, into: &buffer) } catch {
                 throw FileError(path: path, reason: "\(error)")
             }
-            guard count > 0 else { return }
+            guard count > 0 else { break }
+            guard lseek(target, start, SEEK_SET) == start else { throw .system(copy) }
             do throws(SystemError) { try Descriptor.writeAll(Array(buffer[..<count]), to: target) } catch {
                 throw FileError(path: copy, reason: "\(error)")
             }
             onCopied(count)
+            position = start + off_t(count)
         }
+        guard ftruncate(target, lseek(source, 0, SEEK_END)) == 0 else { throw .system(copy) }
     }
 
     private static func parent(of absolutePath: String) -> String {

@@ -169,6 +169,27 @@ import Wire
         #expect(try test.keys().count == 400 && test.offsets(from: 0) == Array(0..<9))
     }
 
+    @Test func `a compaction is given up when its flush fails`() throws {
+        let disk = try CrashingFileSystem(directory)
+        defer { disk.unmount() }
+        let test = try open()
+        disk.faults.withLock { $0.brokenSuffix = ".run" }
+        test.apply(.register(key(0), value(0, 0)))
+        test.compact()
+        #expect(test.engine.statistics[storage: "merge_failures_total"] == 1)
+    }
+
+    @Test func `unconverted keys are salvaged beside a damaged index of topics`() throws {
+        try open().engine.close()
+        try directory.makeLegacy((0..<100).map { (key($0), value($0, 0)) })
+        let database = try SQLiteDatabase(path: directory.path + "/state.sqlite", cacheBytes: 1 << 20)
+        let page = try #require(try database.number("SELECT rootpage FROM sqlite_schema WHERE name = 'batches'"))
+        database.close()
+        try flip(database.path, at: Int(page) * PageChecks.pageBytes - 100)
+        #expect(throws: StorageOpenError.self) { try open() }
+        #expect(try open { $0.isOffline = true }.keys().count == 100)
+    }
+
     @Test func `a conversion waits for room while the node serves`() throws {
         try open().engine.close()
         try directory.makeLegacy((0..<3_000).map { (key($0), value($0, 0, bytes: 1_000)) })

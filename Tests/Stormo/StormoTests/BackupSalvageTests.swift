@@ -213,6 +213,19 @@ import Wire
         #expect(alone.warnings.last?.contains("keys of n1 are unreadable") == true)
     }
 
+    @Test func `a scratch copy keeps the holes of a file`() throws {
+        try Files.makePrivateDirectory(nodes.path)
+        let (path, copy) = (URL(filePath: nodes.path + "/sparse"), URL(filePath: nodes.path + "/copy"))
+        try Data([1]).write(to: path)
+        let file = try FileHandle(forWritingTo: path)
+        try file.seek(toOffset: 8 << 20)
+        try file.write(contentsOf: Data(repeating: 2, count: 3 << 19))
+        try file.truncate(atOffset: 16 << 20)
+        var copied = 0
+        try Files.copyTree(path.path, to: copy.path) { copied += $0 }
+        #expect(try Data(contentsOf: copy) == Data(contentsOf: path) && copied < 8 << 20)
+    }
+
     @Test func `running nodes, other clusters and a destination inside a directory are refused`() async throws {
         let other = StoredNodes(cluster: 2)
         try await nodes.write(1, [])

@@ -28,14 +28,17 @@ final class LegacyRegisters: Sendable {
     static func path(in directory: String) -> String { directory + "/" + fileName }
 
     init(_ configuration: StorageConfiguration, damage: DatabaseDamage) throws(StorageOpenError) {
-        path = Self.path(in: configuration.directory)
+        let aside = Self.path(in: configuration.directory)
+        // See `SchemaMigration.prepareReadingInPlace`.
+        let isInPlace = configuration.isOffline && (try? PosixDirectory.exists(aside)) == false
+        path = isInPlace ? configuration.directory + "/state.sqlite" : aside
         cacheBytes = configuration.sqliteCacheBytes / 8
         self.damage = damage
         try DatabaseFiles.check(path, isInUse: true)
         do throws(SQLiteError) {
             let database = try SQLiteDatabase(path: path, cacheBytes: cacheBytes, damage: damage, access: .immutable)
             bytes = try DatabaseSize(of: database).bytes
-            lastRow = try database.number("SELECT max(id) FROM registers") ?? 0
+            lastRow = configuration.isOffline ? 0 : try database.number("SELECT max(id) FROM registers") ?? 0
         } catch { throw error.openError }
     }
 

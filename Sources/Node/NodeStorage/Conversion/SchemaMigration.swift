@@ -37,6 +37,15 @@ enum SchemaMigration {
         }
     }
 
+    /// For a salvage, which must get past the damaged pages at which a copy would fail.
+    static func prepareReadingInPlace(_ database: SQLiteDatabase, files: RunFiles) throws(StorageOpenError) {
+        let use = try StorageOpenError.fromSQLite { () throws(SQLiteError) in
+            try database.truncateLog()
+            return try StorageSchema.journalUse(of: database)
+        }
+        try RunCatalog.create(for: files, progress: RunCatalog.Progress(journalUse: use, convertedRow: 0))
+    }
+
     /// Makes the second renaming if it is missing.
     static func finish(in directory: String) throws(DiskError) {
         let (path, staged) = (directory + "/state.sqlite", stagedPath(in: directory))

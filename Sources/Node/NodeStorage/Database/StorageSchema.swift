@@ -23,6 +23,9 @@ enum StorageSchema {
         let files = RunFiles(directory: directory, damage: damage)
         switch try StorageOpenError.fromSQLite({ () throws(SQLiteError) in try check(database) }) {
         case version: return database
+        case SchemaMigration.legacyVersion where configuration.isOffline:
+            try SchemaMigration.prepareReadingInPlace(database, files: files)
+            return database
         case SchemaMigration.legacyVersion:
             try SchemaMigration.run(database, files: files, directory: directory)
             return try open(configuration, seed: seed, isInUse: isInUse, damage: damage)

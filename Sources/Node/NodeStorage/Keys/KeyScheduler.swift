@@ -144,6 +144,11 @@ struct KeyScheduler {
             context.counters.flushFailures.add(1)
             context.health.report(.keys, StorageHealth.Fault(reason: error.description, isFull: error.isFull))
             retries.flush.fail(configuration)
+            // A compaction that waits for this flush has failed with it.
+            if orders.compactsAfter != nil {
+                context.counters.mergeFailures.add(1)
+                worker.mailbox.withLock { $0.orders.compactsAfter = nil }
+            }
             return true
         }
         worker.mailbox.withLock { mailbox in
