@@ -1,4 +1,5 @@
 import Glibc
+import Synchronization
 import Testing
 
 @testable import NodeStorage
@@ -15,6 +16,19 @@ import Testing
             merges += history.merges
         }
         #expect(merges > Self.seeds)
+    }
+
+    @Test func `a first start that loses power can be repeated`() throws {
+        for seed in 0..<UInt64(1_000) {
+            let directory = TemporaryDirectory()
+            let disk = try CrashingFileSystem(directory, seed: seed)
+            defer { disk.unmount() }
+            disk.faults.withLock { $0.callsToCrash = Int(seed % 125) }
+            try? TestEngine(directory).engine.close()
+            try disk.losePower()
+            disk.faults.withLock { $0.callsToCrash = .max }
+            #expect(throws: Never.self, "seed \(seed)") { try TestEngine(directory).engine.close() }
+        }
     }
 
     @Test(arguments: [

@@ -37,6 +37,8 @@ enum DatabaseFiles {
             guard !isInUse else { throw .corrupt("\(path) is missing or empty, although it was in use") }
             return
         }
+        // A loss of power tore the very first page, which SQLite rolls back.
+        if !isInUse, (try? PosixDirectory.exists(path + "-journal")) == true { return }
         guard header.count == PageChecks.headerBytes, header.starts(with: Array("SQLite format 3\0".utf8)),
             header[PageChecks.reservedOffset] == UInt8(PageChecks.reservedBytes)
         else { throw .corrupt("\(path) is not a database of stormo") }
