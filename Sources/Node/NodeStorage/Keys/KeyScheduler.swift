@@ -311,10 +311,14 @@ struct KeyScheduler {
             let bytesMax = configuration.memtableBytesMax / (conversionMissingBytes > 0 ? 64 : 2)
             let batch = try legacy.batch(afterRow: row, bytesMax: bytesMax, missingFrom: snapshot)
             let batches = batch.lastRow.map { Double(legacy.lastRow - row) / Double($0 - row) } ?? 1
-            let needed = min(legacy.bytes, Int(Double(batch.memtable.registerBytes) * batches))
-            let spareBytes = max(0, (context.reserve.freeBytes ?? .max) - 2 * context.reserve.bytes)
-            conversionMissingBytes = max(0, needed - spareBytes - context.reserve.bytes / 4)
-            if conversionMissingBytes == 0 {
+            let batchBytes = batch.memtable.registerBytes
+            // The estimate decides, but it changes with every batch. An operator is told the bound, which is enough to finish.
+            let boundBytes = max(batchBytes, legacy.bytes - worker.results.diskBytes)
+            let estimatedBytes = min(boundBytes, Int(Double(batchBytes) * batches))
+            let spareBytes = (context.reserve.freeBytes ?? .max) - 2 * context.reserve.bytes
+            let hasRoom = estimatedBytes - context.reserve.bytes / 4 <= max(0, spareBytes)
+            conversionMissingBytes = hasRoom ? 0 : boundBytes - spareBytes
+            if hasRoom {
                 try write(batch.memtable) { $0.convertedRow = batch.lastRow }
                 retries.conversion = Retry()
                 return true
