@@ -313,7 +313,7 @@ struct KeyScheduler {
             let batches = batch.lastRow.map { Double(legacy.lastRow - row) / Double($0 - row) } ?? 1
             let batchBytes = batch.memtable.registerBytes
             // The estimate decides, but it changes with every batch. An operator is told the bound, which is enough to finish.
-            let boundBytes = max(batchBytes, legacy.bytes - worker.results.diskBytes)
+            let boundBytes = max(batchBytes, legacy.bytes - store.space.diskBytes)
             let estimatedBytes = min(boundBytes, Int(Double(batchBytes) * batches))
             let spareBytes = (context.reserve.freeBytes ?? .max) - 2 * context.reserve.bytes
             let hasRoom = estimatedBytes - context.reserve.bytes / 4 <= max(0, spareBytes)
