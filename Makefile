@@ -36,14 +36,17 @@ CXX_HEADERS := $(shell realpath -m .build)/cxx-headers
 COMPILE := LD_PRELOAD=$$(compgen -G /usr/lib/$$(uname -m)-linux-gnu/libjemalloc.so.2) MALLOC_CONF=thp:always,metadata_thp:always,dirty_decay_ms:-1 \
   swift build $(OPTIMISED)
 BUILD := PKG_CONFIG_PATH=$(STATIC) $(COMPILE) -Xcxx -gline-tables-only -Xcxx -include-pch -Xcxx $(CXX_HEADERS).pch
-# Package.swift reads it. Every target sets it, so that the program and its tests share one build.
+# Package.swift reads these. Every target sets them, so that the program and its tests share one build.
 export STORMO_TESTABLE := 1
+export STORMO_UNCHECKED_CORE := 1
 # Tests are compiled with what users run, and once: a second build with other options would take as long again.
 TEST := Tests/run swift test -c release --skip-build
 # Suites without connections, processes and waiting.
 DECISIONS := '^(WireTests|QueueCoreTests|SpecTests|MembershipTests|NodeCoreTests|SimulationTests|SampleDataTests|TidyTests)\.'
 
-MUTANTS := .build/mutants/release/stormo-sim mutants
+# This build keeps the checks of exclusive access, and can break rules.
+SIMULATOR := .build/mutants/release/stormo-sim
+MUTANTS := $(SIMULATOR) mutants
 RECORDED := Tests/Simulation/SimulationTests/Fixtures/mutants.csv
 # The simulator's sources, and their checksum at the last run on this machine that caught every mutant.
 CORE := Sources/Wire/Wire Sources/Wire/QueueCore Sources/Node/Membership Sources/Node/NodeCore Tests/Simulation/Simulation
@@ -173,12 +176,11 @@ http-clients:
 	.build/python/bin/schemathesis --version > /dev/null 2>&1 || { rm -rf .build/python && python3 -m venv .build/python; }
 	.build/python/bin/pip install --quiet --disable-pip-version-check $(PYTHON_PACKAGES)
 
-sim: packages static-libraries
-	$(BUILD) --product stormo-sim
-	.build/release/stormo-sim run --seeds $(SEEDS) $(ARGS)
-	.build/release/stormo-sim run --logs --seeds $(SEEDS) $(ARGS)
-	.build/release/stormo-sim run --groups --seeds $(SEEDS) $(ARGS)
-	.build/release/stormo-sim run --queues --seeds $(SEEDS) $(ARGS)
+sim: stormo-sim-with-mutants
+	$(SIMULATOR) run --seeds $(SEEDS) $(ARGS)
+	$(SIMULATOR) run --logs --seeds $(SEEDS) $(ARGS)
+	$(SIMULATOR) run --groups --seeds $(SEEDS) $(ARGS)
+	$(SIMULATOR) run --queues --seeds $(SEEDS) $(ARGS)
 
 sim-mutants: stormo-sim-with-mutants
 	$(MUTANTS) $(ARGS)
@@ -191,7 +193,7 @@ sim-mutants-recorded: swift
 	$(MAKE) stormo-sim-with-mutants && $(MUTANTS) --recorded $(RECORDED) && echo "$$sum" > $(CAUGHT)
 
 stormo-sim-with-mutants: packages
-	unset SWIFTPM_BUILD_DIR; $(COMPILE) --scratch-path .build/mutants -Xswiftc -DMUTANTS --product stormo-sim
+	unset SWIFTPM_BUILD_DIR STORMO_UNCHECKED_CORE; $(COMPILE) --scratch-path .build/mutants -Xswiftc -DMUTANTS --product stormo-sim
 
 sim-long: packages
 	$(MAKE) sim SEEDS=100000

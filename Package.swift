@@ -15,6 +15,12 @@ let testable: [SwiftSetting] =
     ? [] : [.unsafeFlags(["-enable-testing"], .when(configuration: .release))]
 let settings = features + testable
 
+/// For the cluster's state machines, which nothing re-enters: the program skips their run-time checks of exclusive access. The
+/// simulator runs the same code in a build that keeps them.
+let deterministic: [SwiftSetting] =
+    Context.environment["STORMO_UNCHECKED_CORE"] == nil
+    ? settings : settings + [.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))]
+
 /// For tests, and for code that only parses flags, composes the program or prints a report: it compiles in a fifth of the time.
 /// Whatever moves data stays optimised.
 let unoptimised = settings + [.unsafeFlags(["-Onone"], .when(configuration: .release))]
@@ -126,7 +132,7 @@ let package = Package(
     targets: (applications + examples).flatMap(targets(of:)) + [
         // Wire: bytes in, values out.
         .systemLibrary(name: "CLZ4", path: "Sources/Wire/CLZ4", pkgConfig: "liblz4", providers: [.apt(["liblz4-dev"])]),
-        library("Wire", "Wire/Wire", ["CLZ4"]),
+        library("Wire", "Wire/Wire", ["CLZ4"], settings: deterministic),
         .systemLibrary(
             name: "COpenSSL", path: "Sources/Wire/COpenSSL", pkgConfig: "libcrypto", providers: [.apt(["libssl-dev"])]),
         library("Certificates", "Wire/Certificates", ["Wire", "COpenSSL"]),
@@ -134,7 +140,7 @@ let package = Package(
             "WireTransport", "Wire/WireTransport",
             ["Wire", "Certificates", "COpenSSL", nioCore, nioPosix, nioSSL, logging, deque]),
         library("WireProbe", "Wire/WireProbe", ["Wire", "WireTransport", "JSON", nioCore, nioPosix]),
-        library("QueueCore", "Wire/QueueCore", ["Wire"]),
+        library("QueueCore", "Wire/QueueCore", ["Wire"], settings: deterministic),
         library(
             "ClusterAccess", "Wire/ClusterAccess", ["Settings", "Wire", "Certificates", "WireTransport", logging]),
         library(
@@ -147,8 +153,8 @@ let package = Package(
         // Node: what a cluster member decides, keeps and does.
         .systemLibrary(
             name: "CSQLite", path: "Sources/Node/CSQLite", pkgConfig: "sqlite3", providers: [.apt(["libsqlite3-dev"])]),
-        library("Membership", "Node/Membership", ["Wire"]),
-        library("NodeCore", "Node/NodeCore", ["Wire", "Membership", deque]),
+        library("Membership", "Node/Membership", ["Wire"], settings: deterministic),
+        library("NodeCore", "Node/NodeCore", ["Wire", "Membership", deque], settings: deterministic),
         library("NodeStorage", "Node/NodeStorage", ["Wire", "NodeCore", "CLZ4", "CSQLite", deque]),
         library(
             "NodeShell", "Node/NodeShell",

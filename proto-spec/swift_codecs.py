@@ -205,7 +205,9 @@ class Codecs:
                 payload, write, read = "", ": break", ""
             elif is_raw(message):
                 payload, write, read = "([UInt8])", "(let bytes): writer.raw(bytes)", "(reader.rest())"
-            cases += [*comment(message["about"].split(". ")[0]), f"case {name}{payload}"]
+            # A boxed payload keeps the enum at one word. Flags alone fit beside the case, and save the allocation.
+            is_boxed = any(field["type"] != "bool" or "list" in field for field in message.get("fields", []))
+            cases += [*comment(message["about"].split(". ")[0]), f"{'indirect ' * is_boxed}case {name}{payload}"]
             types.append(f"case .{name}: .{name}")
             writes.append(f"case .{name}{write}")
             reads.append(f"case .{name}: self = .{name}{read}")
@@ -218,7 +220,7 @@ class Codecs:
                 ["switch type {", *reads, "}"],
             ),
         )
-        return ["/// The content of a frame.", *block("public indirect enum Message: Hashable, Sendable", members)]
+        return ["/// The content of a frame.", *block("public enum Message: Hashable, Sendable", members)]
 
 
 def is_raw(message: Entry) -> bool:

@@ -1,6 +1,7 @@
 """What the scripts that write docs/benchmarks share: commands, tables, and a local cluster."""
 
 import argparse
+import concurrent.futures
 import contextlib
 import http.client
 import json
@@ -98,6 +99,21 @@ class Cluster:
 
     def connect(self):
         return http.client.HTTPConnection(self.url.removeprefix("http://"), timeout=30)
+
+    def put_over_http(self, values):
+        """Stores the keys of peers-wrk.lua."""
+
+        def write(first):
+            with contextlib.closing(self.connect()) as connection:
+                for key in range(first, len(values), 32):
+                    connection.request("PUT", f"/kv/http:{key}", b'{"value":%b}' % values[key], {"Content-Type": "application/json"})
+                    response = connection.getresponse()
+                    text = response.read().decode()
+                    if response.status != 200:
+                        raise SystemExit(f"the gateway refused a PUT: {text}")
+
+        with concurrent.futures.ThreadPoolExecutor(32) as pool:
+            list(pool.map(write, range(32)))
 
     def run(self, *arguments):
         return output(self.program, *arguments, "--data", self.data)

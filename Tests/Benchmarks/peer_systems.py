@@ -3,7 +3,6 @@
 A system has a method for each kind of work that it supports. The method takes the number of operations in flight and returns
 operations per second."""
 
-import concurrent.futures
 import contextlib
 import itertools
 import json
@@ -110,21 +109,8 @@ class Stormo(System):
         flags = ["--keys", self.keys, "--value-bytes", self.value_bytes, "--duration", f"{self.options.load_seconds}s"]
         (run,) = report(self.options.program, "bench", "kv", "fill", "--data", self.cluster.data, *flags)["runs"]
         self.keys = run["operations"]
-        if self.options.large:
-            return
-        keys = range(min(HTTP_KEYS, self.keys))
-        with concurrent.futures.ThreadPoolExecutor(32) as pool:
-            list(pool.map(self.write_over_http, (keys[first::32] for first in range(32))))
-
-    def write_over_http(self, keys):
-        """Stores the keys of peers-wrk.lua."""
-        with contextlib.closing(self.cluster.connect()) as connection:
-            for key in keys:
-                connection.request("PUT", f"/kv/http:{key}", b'{"value":%b}' % next(self.values), {"Content-Type": "application/json"})
-                response = connection.getresponse()
-                text = response.read().decode()
-                if response.status != 200:
-                    raise SystemExit(f"the gateway refused a PUT: {text}")
+        if not self.options.large:
+            self.cluster.put_over_http(list(itertools.islice(self.values, min(HTTP_KEYS, self.keys))))
 
     def bench(self, workload, in_flight, *flags):
         times = ["--duration", f"{self.options.seconds}s", "--warm-up", f"{WARM_UP_SECONDS}s"]

@@ -38,19 +38,20 @@ final class SharedReads<Question: Hashable & Sendable, Answer: Sendable>: Sendab
             waiting.values[index].append(caller)
             return false
         }
-        if isFirst { ask(question, for: [caller]) }
+        if isFirst { ask(question, for: caller, and: []) }
     }
 
-    private func ask(_ question: Question, for callers: [Caller]) {
-        if callers.count > 1 { countShared(callers.count - 1) }
-        read(question, callers.first?.trace) { answer in
+    private func ask(_ question: Question, for first: Caller, and others: [Caller]) {
+        if !others.isEmpty { countShared(others.count) }
+        read(question, first.trace) { answer in
             let next = self.waiting.withLock { waiting in
                 let next = waiting.removeValue(forKey: question) ?? []
                 if !next.isEmpty { waiting[question] = [] }
                 return next
             }
-            if !next.isEmpty { self.ask(question, for: next) }
-            for caller in callers { caller.done(answer) }
+            if let caller = next.first { self.ask(question, for: caller, and: Array(next.dropFirst())) }
+            first.done(answer)
+            for caller in others { caller.done(answer) }
         }
     }
 }

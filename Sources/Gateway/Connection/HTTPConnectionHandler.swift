@@ -18,6 +18,7 @@ final class HTTPConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
     private var timer: (task: Scheduled<Void>, atMs: UInt64)?
     /// Ends the wait of the present request's handler; see ``LongWait``.
     private var interrupt: ((_ hasClientLeft: Bool) -> Void)?
+    private var spareBuffer: ByteBuffer?
     private var isReadHeld = false
     private var isAdvancing = false
 
@@ -145,7 +146,7 @@ final class HTTPConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
         // While draining, close keep-alive connections, so that shutdown does not interrupt their next request.
         let framing = connection.beginResponse(isStream: response.stream != nil, isLast: pipeline.draining.isSet)
         let writer = ResponseWriter(channel: channel, framing: framing)
-        writer.write(response, commonHeaders: pipeline.commonHeaders)
+        writer.write(response, commonHeaders: pipeline.commonHeaders, reusing: &spareBuffer)
         guard let body = response.stream else {
             return connection.endResponse(isComplete: true, nowMs: SystemClock.monotonicMs)
         }

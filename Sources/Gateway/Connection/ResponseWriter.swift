@@ -1,6 +1,7 @@
 import HTTPTypes
 import NIOCore
 import NIOHTTP1
+import Wire
 
 /// How a response must be written for the request that it answers.
 struct ResponseFraming: Equatable {
@@ -35,34 +36,44 @@ struct ResponseWriter: Sendable {
     }
 
     /// Sends the head and the body in one write; of a stream, only the head. `HTTPField` has removed line breaks from the values.
-    func write(_ response: Response, commonHeaders: [UInt8]) {
+    /// - Parameter spare: the buffer of the connection's previous short response, whose storage is free once that is sent.
+    func write(_ response: Response, commonHeaders: [UInt8], reusing spare: inout ByteBuffer?) {
         let status = HTTPResponseStatus(statusCode: response.status.code)
-        // Capacities are rounded up to a power of two: with a short body this is 1 KiB.
-        var bytes = channel.allocator.buffer(capacity: 768 + response.body.count)
-        bytes.writeStaticString(framing.isHTTP10 ? "HTTP/1.0 " : "HTTP/1.1 ")
-        bytes.writeString(response.status.code == 200 ? "200 OK\r\n" : "\(status.code) \(status.reasonPhrase)\r\n")
-        bytes.writeBytes(commonHeaders)
-        for field in response.headers { bytes.writeHeader(field.name.rawName, field.value) }
-        if let stamp = response.stamp {
-            bytes.writeHeader("Date", stamp.date)
-            bytes.writeHeader("X-Request-Id", stamp.requestID)
-            bytes.writeHeader("Traceparent", stamp.traceparent)
+        var count =
+            Self.fixedBytesMax + commonHeaders.count + (response.stamp?.requestID.utf8.count ?? 0) + response.body.count
+        if case .fields(let fields) = response.head {
+            for field in fields { count += field.name.rawName.utf8.count + field.value.utf8.count + 4 }
         }
-        if framing.isLast {
-            bytes.writeHeader("Connection", "close")
-        } else if framing.isHTTP10 {
-            bytes.writeHeader("Connection", "keep-alive")
+        var bytes = spare.take() ?? ByteBuffer()
+        bytes.clear(minimumCapacity: count)
+        bytes.writeWithUnsafeMutableBytes(minimumWritableBytes: count) { room in
+            var out = ByteCursor(room)
+            out.literal(framing.isHTTP10 ? "HTTP/1.0 " : "HTTP/1.1 ")
+            out.utf8(response.status.code == 200 ? "200 OK\r\n" : "\(status.code) \(status.reasonPhrase)\r\n")
+            out.raw(commonHeaders)
+            out.headers(of: response)
+            if framing.isLast {
+                out.literal("Connection: close\r\n")
+            } else if framing.isHTTP10 {
+                out.literal("Connection: keep-alive\r\n")
+            }
+            if response.stream != nil {
+                if !framing.isHTTP10 { out.literal("Transfer-Encoding: chunked\r\n") }
+            } else if status.mayHaveResponseBody {
+                out.header("Content-Length", String(response.body.count))
+            }
+            out.literal("\r\n")
+            if status.mayHaveResponseBody, !framing.omitsBody { out.raw(response.body) }
+            return out.bytes.count
         }
-        if response.stream != nil {
-            if !framing.isHTTP10 { bytes.writeHeader("Transfer-Encoding", "chunked") }
-        } else if status.mayHaveResponseBody {
-            bytes.writeHeader("Content-Length", String(response.body.count))
-        }
-        bytes.writeStaticString("\r\n")
-        if status.mayHaveResponseBody, !framing.omitsBody { bytes.writeBytes(response.body) }
+        if bytes.capacity <= Self.spareBytesMax, response.stream == nil { spare = bytes }
         guard let memory = response.memory else { return channel.writeAndFlush(bytes, promise: nil) }
         channel.writeAndFlush(bytes).whenComplete { _ in memory.release() }
     }
+
+    /// The status line and all headers of a bounded length take 340 bytes at most.
+    private static let fixedBytesMax = 400
+    private static let spareBytesMax = 2 << 10
 
     // MARK: Streams
 
@@ -95,23 +106,31 @@ struct ResponseWriter: Sendable {
     private static let chunkEnd = ByteBuffer(staticString: "\r\n")
 }
 
-extension ByteBuffer {
-    /// Writes a header line in one step: each write to a buffer checks its capacity and ownership anew.
-    fileprivate mutating func writeHeader(_ name: String, _ value: String) {
-        writeWithUnsafeMutableBytes(minimumWritableBytes: name.utf8.count + value.utf8.count + 4) { line in
-            var count = 0
-            func append(_ text: String) {
-                var text = text
-                count += text.withUTF8 {
-                    UnsafeMutableRawBufferPointer(rebasing: line[count...]).copyMemory(from: UnsafeRawBufferPointer($0))
-                    return $0.count
-                }
+extension ByteCursor {
+    fileprivate mutating func header(_ name: String, _ value: String) {
+        utf8(name)
+        literal(": ")
+        utf8(value)
+        literal("\r\n")
+    }
+
+    fileprivate mutating func headers(of response: borrowing Response) {
+        switch response.head {
+        case .fields(let fields): for field in fields { header(field.name.rawName, field.value) }
+        case .json(let version):
+            if let version {
+                literal("ETag: \"")
+                hex(version.time.rawValue)
+                hex(version.node.rawValue)
+                literal("\"\r\n")
             }
-            append(name)
-            append(": ")
-            append(value)
-            append("\r\n")
-            return count
+            literal("Content-Type: application/json\r\nCache-Control: no-store\r\n")
         }
+        guard let stamp = response.stamp else { return }
+        header("Date", stamp.date)
+        header("X-Request-Id", stamp.requestID)
+        literal("Traceparent: ")
+        stamp.trace.writeTraceparent(to: &self)
+        literal("\r\n")
     }
 }

@@ -204,7 +204,7 @@ package struct Operation: Sendable {
     /// Refuses parameters of the query that mean nothing here: a misspelt one would silently not be in force.
     func check(_ query: Query) throws(Problem) {
         guard !query.isEmpty else { return }
-        let known = parameters.filter { $0.place == .query }.map(\.name)
+        let known = queryNames
         let unknown = query.names.filter { !known.contains($0) }
         guard !unknown.isEmpty else {
             // Which one was meant is for the caller to say.
@@ -214,6 +214,8 @@ package struct Operation: Sendable {
         let expected = known.isEmpty ? "this call has no parameters" : "expected \(known.joined(separator: ", "))"
         throw .invalidParameters(unknown.prefix(16).map { FieldError(field: $0, detail: "is not known; \(expected)") })
     }
+
+    var queryNames: [String] { parameters.filter { $0.place == .query }.map(\.name) }
 }
 
 // What several calls have.

@@ -65,7 +65,7 @@ final class Exchange {
         }
         try limitRate(of: caller.known, route)
         let query = try Query(record.query)
-        try route.operation?.check(query)
+        try route.check(query)
         if route.isAdministrative { audited = identity }
         let call = Call(
             head: head, parameters: parameters, query: query, identity: identity, record: record, channel: channel)

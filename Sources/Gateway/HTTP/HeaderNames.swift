@@ -8,6 +8,8 @@ extension HTTPField.Name {
     package static let idempotencyKey = known("Idempotency-Key")
     /// Marks an answer that was given before.
     package static let idempotencyReplayed = known("Idempotency-Replayed")
+    /// See ``DeferredAnswers``.
+    static let idempotencyScope = known("Idempotency-Scope")
     static let lastEventID = known("Last-Event-ID")
     static let rateLimit = known("RateLimit")
     static let rateLimitPolicy = known("RateLimit-Policy")

@@ -26,6 +26,8 @@ struct IdempotentAnswers: Sendable {
     let client: StormoClient
     /// What may be done when nobody knows what became of the request.
     let kind: Operation.IdempotencyKey
+    /// Nil if the answer must be stored before the client gets it.
+    var deferred: DeferredAnswers?
 
     /// Carries a request out, or gives the answer that it got before.
     func answer(
@@ -151,10 +153,12 @@ struct IdempotentAnswers: Sendable {
                 body: response.body)
             var kept = claim
             kept.answer = answer
-            if response.body.count <= Self.bodyBytesMax {
+            if response.body.count <= Self.bodyBytesMax, case let record = kept.bytes,
+                deferred?.add(record, to: register, if: condition) != true
+            {
                 // When this fails, others learn that the outcome is not known; this client knows it.
                 _ = try? await client.replace(
-                    register, with: kept.bytes, if: condition, ttlMs: IdempotencyClaim.lifetimeMs)
+                    register, with: record, if: condition, ttlMs: IdempotencyClaim.lifetimeMs)
             }
             return response
         } catch {

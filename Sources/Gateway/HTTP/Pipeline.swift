@@ -17,6 +17,7 @@ final class Pipeline: Sendable {
     let logger: Logger
     /// Takes in what the gateway has to add to traces.
     private let client: StormoClient
+    private let deferredAnswers: DeferredAnswers
     /// Whether calls need no token as long as the cluster has no users.
     private let isOpen: Bool
     private let date = DateHeader()
@@ -42,6 +43,7 @@ final class Pipeline: Sendable {
         self.rates = rates ?? RateLimiter(all: configuration.rateLimit, caller: configuration.callerRateLimit)
         logger = services.logger
         client = services.client
+        deferredAnswers = DeferredAnswers(store: client)
         hosts = HostCheck(configuration)
         largeBodies = services.largeBodies
         memory = services.context.memory
@@ -195,7 +197,9 @@ final class Pipeline: Sendable {
         guard let key = call.head.headers.idempotencyKey, route.idempotencyKey != .ignored else {
             return try route.handler(call)
         }
-        let answers = IdempotentAnswers(client: client, kind: route.idempotencyKey)
+        let answers = IdempotentAnswers(
+            client: client, kind: route.idempotencyKey,
+            deferred: call.header(.idempotencyScope) == "retries" && !draining.isSet ? deferredAnswers : nil)
         return .task { [call] in try await answers.answer(call, key: key) { try await route.handler($0).response() } }
     }
 
@@ -238,7 +242,7 @@ final class Pipeline: Sendable {
 
     /// Adds the headers that every answer has, and each its own.
     func decorate(_ response: inout Response, _ request: RequestHeaders, _ record: RequestRecord) {
-        response.stamp = .init(date: date.now, requestID: record.id, traceparent: record.trace.context.traceparent)
+        response.stamp = .init(date: date.now, requestID: record.id, trace: record.trace.context)
         if !crossOrigin.origins.isEmpty {
             response.headers.append(contentsOf: crossOrigin.headers(for: request.fields[.origin]))
         }

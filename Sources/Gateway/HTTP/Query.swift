@@ -6,12 +6,16 @@ package struct Query: Sendable {
     private let pairs: [(name: String, value: String)]
 
     /// Reads a query without its question mark.
-    package init(_ text: some StringProtocol) throws(Problem) {
-        var pairs: [(String, String)] = []
-        for part in text.split(separator: "&") {
-            let halves = part.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
-            guard let name = PercentCoding.decoded(halves[0], plusIsSpace: true),
-                let value = PercentCoding.decoded(halves.count > 1 ? halves[1] : "", plusIsSpace: true)
+    package init(_ text: Substring) throws(Problem) {
+        var pairs: [(name: String, value: String)] = []
+        var rest = text.utf8
+        while !rest.isEmpty {
+            let part = rest.prefix { $0 != UInt8(ascii: "&") }
+            rest = rest[part.endIndex...].dropFirst()
+            if part.isEmpty { continue }
+            let end = part.firstIndex(of: UInt8(ascii: "=")) ?? part.endIndex
+            guard let name = PercentCoding.decoded(Substring(part[..<end]), plusIsSpace: true),
+                let value = PercentCoding.decoded(Substring(part[end...].dropFirst()), plusIsSpace: true)
             else {
                 throw Problem(
                     .badRequest, "malformed_query", "The query is not well formed",
@@ -24,6 +28,9 @@ package struct Query: Sendable {
 
     /// Whether there are no parameters, as in most calls.
     var isEmpty: Bool { pairs.isEmpty }
+
+    /// Whether every parameter has one of these names.
+    func hasOnly(_ names: [String]) -> Bool { pairs.allSatisfy { names.contains($0.name) } }
 
     /// A parameter that is given more than once; nil when there is none.
     var repeated: String? {

@@ -30,7 +30,7 @@ struct RequestRecord: Sendable {
         let target = head.target
         let end = target.utf8.firstIndex(of: UInt8(ascii: "?"))
         path = target[..<(end ?? target.endIndex)]
-        query = end.map { target[$0...].dropFirst() } ?? ""
+        query = end.map { target[target.utf8.index(after: $0)...] } ?? ""
         gatewayLogger = logger
     }
 

@@ -1,5 +1,6 @@
 package import HTTPTypes
 package import JSON
+import Wire
 
 /// The response to a request.
 package struct Response: Sendable {
@@ -10,7 +11,27 @@ package struct Response: Sendable {
     /// The status.
     package var status: HTTPResponse.Status
     /// The headers, without those that frame the body.
-    package var headers: HTTPFields
+    package var headers: HTTPFields {
+        get {
+            switch head {
+            case .fields(let fields): fields
+            case .json(let version):
+                HTTPFields(
+                    (version.map { [HTTPField(name: .eTag, value: EntityTag.quoted($0.description))] } ?? [])
+                        + [Self.jsonType, Self.noStore])
+            }
+        }
+        set { head = .fields(newValue) }
+    }
+
+    /// The headers of the most frequent responses are written without being built.
+    enum Head {
+        /// JSON that must not be cached, with a version as its `ETag`.
+        case json(version: Ballot?)
+        case fields(HTTPFields)
+    }
+
+    private(set) var head: Head
     /// The body; empty for a stream.
     package var body: [UInt8]
     var stream: Stream?
@@ -23,14 +44,21 @@ package struct Response: Sendable {
     struct Stamp: Sendable {
         let date: String
         let requestID: String
-        let traceparent: String
+        let trace: TraceContext
     }
 
     /// A response whose body is complete.
     package init(status: HTTPResponse.Status, headers: HTTPFields = [:], body: [UInt8] = []) {
         self.status = status
-        self.headers = headers
+        head = .fields(headers)
         self.body = body
+    }
+
+    /// A JSON object about a version of a key.
+    init(version: Ballot?, capacity: Int = 256, _ members: (inout JSONWriter) -> Void) {
+        var writer = JSONWriter(capacity: capacity)
+        writer.object(members)
+        (status, head, body) = (.ok, .json(version: version), writer.bytes)
     }
 
     /// A response of JSON that is already encoded.

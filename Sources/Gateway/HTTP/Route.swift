@@ -48,8 +48,12 @@ package final class Route: Sendable {
     let handler: @Sendable (Call) throws -> Reply
 
     /// Whether it changes something that only operators or administrators may; programs that use keys and locks change data.
-    var isAdministrative: Bool {
-        role >= .operator && method != .get && method != .head && operation?.group != .keys
+    let isAdministrative: Bool
+    private let queryNames: [String]
+
+    /// See ``Operation/check(_:)``. A valid query allocates nothing.
+    func check(_ query: Query) throws(Problem) {
+        if !query.hasOnly(queryNames) || query.repeated != nil { try operation?.check(query) }
     }
 
     /// What `Idempotency-Key` does here. Every route that changes something honours it, unless it is open to everybody: an anonymous
@@ -81,6 +85,8 @@ package final class Route: Sendable {
         self.role = role
         self.resources = resources
         self.operation = operation
+        isAdministrative = role >= .operator && method != .get && method != .head && operation?.group != .keys
+        queryNames = operation?.queryNames ?? []
         self.body = operation?.fileBytesMax != nil ? .file : operation?.body == nil ? body : .json
         self.isStream = isStream || operation?.isStream == true
         guard let operation, operation.body != nil, !operation.isCheckedByHandler else {

@@ -64,15 +64,16 @@ struct KeyRoutes {
             known = call.header(.ifNoneMatch)
         }
 
+        func _rawHashValue(seed: Int) -> Int { key._rawHashValue(seed: seed ^ (known?.hashValue ?? 0)) }
+
         /// The answer, given what is stored.
         func answer(_ found: VersionedValue?) throws(Problem) -> Response {
             guard let stored = found else { throw .notFound("key", "there is no key \(key)") }
             let version = stored.version.description
-            let headers: HTTPFields = [.eTag: EntityTag.quoted(version)]
             if let known, EntityTag.isNamed(version, in: known) {
-                return Response(status: .notModified, headers: headers)
+                return Response(status: .notModified, headers: [.eTag: EntityTag.quoted(version)])
             }
-            return .object(headers: headers, capacity: stored.value.count + 256) {
+            return Response(version: stored.version, capacity: stored.value.count + 256) {
                 $0.member("key", key.description)
                 $0.storedValue(stored.value)
                 $0.member("version", version)
@@ -234,10 +235,9 @@ struct KeyRoutes {
 
         /// The answer, given what the cluster has answered.
         func answer(_ written: WriteAnswer) -> Response {
-            let version = written.version?.description
-            return .object(headers: version.map { [.eTag: EntityTag.quoted($0)] } ?? [:]) {
+            Response(version: written.version) {
                 $0.member("key", key.description)
-                $0.member("version", version)
+                $0.member("version", written.version?.description)
                 if let expiry = written.expiryMs { $0.member("expires_at", Timestamp.rfc3339(milliseconds: expiry)) }
             }
         }
@@ -325,10 +325,9 @@ struct KeyRoutes {
             client: services.client, attemptsMax: services.configuration.limits.casAttemptsMax)
         switch try await comparison.set(key, to: value, if: expected, ttlMs: ttlMs) {
         case .applied(let answer):
-            let version = answer.version?.description
-            return Response.object(headers: version.map { [.eTag: EntityTag.quoted($0)] } ?? [:]) {
+            return Response(version: answer.version) {
                 $0.member("ok", true)
-                $0.member("version", version)
+                $0.member("version", answer.version?.description)
                 if let expiry = answer.expiryMs { $0.member("expires_at", Timestamp.rfc3339(milliseconds: expiry)) }
             }
         case .different(let current):

@@ -63,7 +63,23 @@ extension NodeContext {
     }
 }
 
+extension Frame {
+    /// Whether every check of the header has the result that it had for `admitted`.
+    func sharesAdmission(with admitted: FrameHeader?) -> Bool {
+        guard let admitted else { return false }
+        return header.type == admitted.type
+            && (header.time == admitted.time && header.epoch == admitted.epoch
+                || Mutation.batchChecksFirstFrameOnly.isOn)
+    }
+}
+
 extension Message {
+    /// Whether its content makes its admission differ from that of others of its type.
+    var needsOwnAdmission: Bool {
+        if case .readRequest(let read) = self, read.consistency == .local { return true }
+        return clientKey?.isLocal == true
+    }
+
     /// Whether it is only taken by a node of its sender's ring epoch.
     fileprivate var needsSameEpoch: Bool {
         switch self {

@@ -15,24 +15,33 @@ struct DurabilityGate {
         case hinted(OperationID)
     }
 
+    private struct Token: Hashable {
+        let bits: UInt64
+
+        init(of key: Key) { bits = key.token }
+
+        func _rawHashValue(seed: Int) -> Int { WordHash.mix(bits, seed: seed) }
+    }
+
     private var waiting: Deque<Release> = []
     /// What each of `waiting` waits for, in ascending order. They stand apart so that a look at one copies no message.
     private var sequences: Deque<JournalSequence> = []
     /// By token, which needs no reference counting. Keys that share a token wait for the later of their entries, which is safe.
-    private var lastWrite: [UInt64: JournalSequence] = [:]
-    private var writes: Deque<(sequence: JournalSequence, token: UInt64)> = []
+    private var lastWrite: [Token: JournalSequence] = [:]
+    private var writes: Deque<(sequence: JournalSequence, token: Token)> = []
     private(set) var durable = JournalSequence.start
     private var answersNeed = JournalSequence.start
 
     /// Remembers that a key's state comes from an entry that may not be durable yet.
     mutating func wrote(_ key: Key, _ sequence: JournalSequence) {
-        lastWrite[key.token] = sequence
-        writes.append((sequence, key.token))
+        lastWrite[Token(of: key)] = sequence
+        writes.append((sequence, Token(of: key)))
     }
 
     /// The entry that a key's present state needs; nil when it is durable.
+    @inline(__always)
     func needed(for key: Key) -> JournalSequence? {
-        guard let sequence = lastWrite[key.token], sequence > durable else { return nil }
+        guard let sequence = lastWrite[Token(of: key)], sequence > durable else { return nil }
         return sequence
     }
 
@@ -44,6 +53,7 @@ struct DurabilityGate {
 
     /// The entry that must be durable before a replica's answer leaves, given the one that its own content needs; nil when
     /// it may leave at once.
+    @inline(__always)
     func needed(by answer: Message, _ sequence: JournalSequence?) -> JournalSequence? {
         if Mutation.answerBeforeDurable.isOn { return nil }
         if Mutation.readBeforeDurable.isOn, case .replicaState = answer { return nil }
@@ -52,7 +62,7 @@ struct DurabilityGate {
     }
 
     /// Holds `release` until `sequence` is durable. The caller has checked that it is not yet.
-    mutating func hold(_ release: Release, until sequence: JournalSequence) {
+    mutating func hold(_ release: consuming Release, until sequence: JournalSequence) {
         let index = sequences.lastIndex { $0 <= sequence }.map { $0 + 1 } ?? 0
         if index == sequences.endIndex {
             sequences.append(sequence)

@@ -39,6 +39,7 @@ extension NodeStore {
 extension RegisterCoordinator {
     /// Why a client's write is refused at once; nil when it may run. Full replicas promise, for the sake of deletions, and then
     /// refuse the value, which would leave the client with an unknown outcome.
+    @inline(__always)
     func fullDiskRefusal(of goal: Operation.Goal, key: Key, for requester: Requester, _ context: NodeContext)
         -> OperationResult?
     {

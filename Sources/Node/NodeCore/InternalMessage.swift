@@ -1,12 +1,12 @@
 import Wire
 
 /// What one part of a node has for another. `Node` hands them on one after the other, in the order in which they were
-/// posted, so that no part is ever called while it is at work.
+/// posted, so that no part is ever called while it is at work. Large cases are boxed, because every operation on a key passes here.
 enum InternalMessage {
     /// A part needs a register operation.
-    case start(Operation.Goal, Key, Requester)
+    indirect case start(Operation.Goal, Key, Requester)
     /// What an operation came to, for the part that asked for it. Expiry is judged by the stamp.
-    case result(OperationResult, Requester, stampMs: UInt64)
+    indirect case result(OperationResult, Requester, stampMs: UInt64)
     /// The coordinator asks this node's own replica.
     case ask(RequestID, Message)
     /// The own replica's answer.
@@ -19,20 +19,20 @@ enum InternalMessage {
     case message(Message)
 
     /// A replica has missed an accept.
-    case missed(NodeID, Accept)
+    indirect case missed(NodeID, Accept)
     /// Durable hints for these nodes are to stand for the copies of a put.
-    case keepHints(OperationID, [NodeID], Accept)
+    indirect case keepHints(OperationID, [NodeID], Accept)
     /// They could not be kept.
     case hintsRefused(OperationID)
     /// The store found a damaged register; without a key where that cannot be read either.
-    case damaged(Key?, StoreError)
+    indirect case damaged(Key?, StoreError)
 
     /// The scrub found damaged batches at these offsets; the text says where they are stored.
-    case damagedBatches(PartitionID, Range<Offset>, String)
+    indirect case damagedBatches(PartitionID, Range<Offset>, String)
     /// A partition may need another primary.
-    case callForPrimary(PartitionID, PartitionConfiguration)
+    indirect case callForPrimary(PartitionID, PartitionConfiguration)
     /// An operator wants this node to lead a partition.
-    case elect(ElectPrimary, TopicRegister, ChannelID, RequestID)
+    indirect case elect(ElectPrimary, TopicRegister, ChannelID, RequestID)
     /// The description of topics lacks what only primaries know.
-    case describe([TopicInfo], ChannelID, RequestID)
+    indirect case describe([TopicInfo], ChannelID, RequestID)
 }

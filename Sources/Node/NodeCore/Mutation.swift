@@ -90,6 +90,8 @@ package enum Mutation: String, CaseIterable, Sendable {
     case parkedRequestIgnoresEpoch
     /// A request that waited for the disk is served although it has become too old meanwhile.
     case parkedRequestIgnoresAge
+    /// The frames of a batch are served by the epoch and the time of the first one.
+    case batchChecksFirstFrameOnly
     /// A replica lists an expired value as gone although it has promised a change that may have found the value alive.
     case expiryListedDespitePromise
     /// A node ignores a peer's mark that its disk has not reached.

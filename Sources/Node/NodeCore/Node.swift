@@ -71,17 +71,15 @@ package struct Node {
         switch input {
         case .request(let channel, let peer, let header, let message):
             receive(message, header, from: peer, on: channel)
+        case .requests(let channel, let peer, let frames): receive(frames, from: peer, on: channel)
         case .answer(let node, let header, let message):
-            guard context.witness(header.time) else {
-                context.counters.clockDriftRefused += 1
-                break
-            }
-            rings.compareEpochs(header, with: node, &context)
+            guard admitAnswer(header, from: node) else { break }
             if case .marks(let marks) = message {
                 check(marks, from: node)
             } else if rollback.hasChecked(node) {
                 coordinator.answered(header.requestID, by: node, message, sentMs: header.time.milliseconds, &context)
             }
+        case .answers(let node, let frames): receive(answers: frames, from: node)
         case .peerUp(let node):
             context.peers.connect(node)
             rollback.requestMarks(of: node, &context)
@@ -183,7 +181,7 @@ package struct Node {
     /// Recovery needs the cluster's time, which is known by the first tick or contact. Nothing votes before those.
     private mutating func actOnOrigin(before input: NodeInput) {
         switch input {
-        case .tick, .request, .answer:
+        case .tick, .request, .requests, .answer, .answers:
             isOriginPending = false
             recoverFromRollback(reportedBy: "its operator says so", era: 0)
         default: break
@@ -343,15 +341,59 @@ package struct Node {
     // MARK: Messages of others
 
     private mutating func receive(_ message: Message, _ header: FrameHeader, from peer: NodeID, on channel: ChannelID) {
-        let request = header.requestID
         if peer == .none { repair.noteClientRequest() }
-        if let refusal = context.refusal(of: message, header, from: peer) {
-            return context.refuse(channel, request, refusal.code, refusal.detail)
+        if admit(message, header, from: peer, on: channel) { serve(message, header, from: peer, on: channel) }
+    }
+
+    /// Only `settle` can change the ring or the node's standing, so frames that were sent together share one admission.
+    private mutating func receive(_ frames: [Frame], from peer: NodeID, on channel: ChannelID) {
+        var admitted: FrameHeader?
+        for frame in frames {
+            if peer == .none { repair.noteClientRequest() }
+            if !frame.sharesAdmission(with: admitted) || frame.message.needsOwnAdmission {
+                guard admit(frame.message, frame.header, from: peer, on: channel) else { continue }
+                admitted = frame.message.needsOwnAdmission ? nil : frame.header
+            }
+            serve(frame.message, frame.header, from: peer, on: channel)
         }
-        rings.compareEpochs(header, with: peer, &context)
-        if let refusal = context.presentRefusal(of: message, header, from: peer, rollback) {
-            return context.refuse(channel, request, refusal.code, refusal.detail)
+    }
+
+    private mutating func receive(answers frames: [Frame], from node: NodeID) {
+        let isChecked = rollback.hasChecked(node)
+        var admitted: FrameHeader?
+        for frame in frames {
+            let header = frame.header
+            guard frame.sharesAdmission(with: admitted) || admitAnswer(header, from: node), isChecked else { continue }
+            admitted = header
+            coordinator.answered(header.requestID, by: node, frame.message, sentMs: header.time.milliseconds, &context)
         }
+    }
+
+    private mutating func admitAnswer(_ header: FrameHeader, from node: NodeID) -> Bool {
+        guard context.witness(header.time) else {
+            context.counters.clockDriftRefused += 1
+            return false
+        }
+        rings.compareEpochs(header, with: node, &context)
+        return true
+    }
+
+    /// Returns false after refusing the request.
+    private mutating func admit(_ message: Message, _ header: FrameHeader, from peer: NodeID, on channel: ChannelID)
+        -> Bool
+    {
+        var refusal = context.refusal(of: message, header, from: peer)
+        if refusal == nil {
+            rings.compareEpochs(header, with: peer, &context)
+            refusal = context.presentRefusal(of: message, header, from: peer, rollback)
+        }
+        guard let refusal else { return true }
+        context.refuse(channel, header.requestID, refusal.code, refusal.detail)
+        return false
+    }
+
+    private mutating func serve(_ message: Message, _ header: FrameHeader, from peer: NodeID, on channel: ChannelID) {
+        let request = header.requestID
         switch message {
         // Keys
         case .readRequest(let read):

@@ -117,6 +117,7 @@ struct NodeContext {
     }
 
     /// The nodes that decide about a key under the ring in force. The ring's own registers have the acceptors that it names.
+    @inline(__always)
     func replicaSet(of key: Key) -> ReplicaSet {
         guard let ring else { return .empty }
         if RingRegister.isOne(key) { return ReplicaSet(ring.acceptors, quorum: ring.acceptors.count / 2 + 1) }
@@ -143,6 +144,7 @@ struct NodeContext {
     // MARK: Work for other parts
 
     /// Why new writes of keys are refused for a moment: the disk has not kept up with the others. Nil while they are taken.
+    @inline(__always)
     var overloadReason: String? {
         store.backlogBytes < limits.backlogBytesMax
             ? nil : "\(identity.name)'s journal is behind: try again after a pause"

@@ -19,6 +19,8 @@ package struct ChannelID: Hashable, Sendable {
     package let rawValue: UInt64
 
     package init(_ rawValue: UInt64) { self.rawValue = rawValue }
+
+    package func _rawHashValue(seed: Int) -> Int { WordHash.mix(rawValue, seed: seed) }
 }
 
 /// What happens to a node.
@@ -27,6 +29,10 @@ package enum NodeInput: Sendable {
     case request(ChannelID, peer: NodeID, FrameHeader, Message)
     /// A frame that answers a request of this node arrived.
     case answer(from: NodeID, FrameHeader, Message)
+    /// Requests that came together, all of types that are `isBatched`.
+    case requests(ChannelID, peer: NodeID, [Frame])
+    /// The same for answers.
+    case answers(from: NodeID, [Frame])
     /// A node can be sent to.
     case peerUp(NodeID)
     /// A connection shows which features of the protocol a node shares with this one. Precedes its `peerUp` and its frames.

@@ -11,35 +11,36 @@ import WireTransport
 final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     let eventLoop: any EventLoop
     private let logger: Logger
-    private let observer: NodeObserver
-    private let storage: StorageEngine
-    private let transport: TransportConfiguration
+    let observer: NodeObserver
+    let storage: StorageEngine
+    let transport: TransportConfiguration
     private let directory: String
     private var identity: NodeIdentity
-    private var core: Node
-    private var clock: NodeClock
-    private var swim: Swim
+    private(set) var core: Node
+    private(set) var clock: NodeClock
+    private(set) var swim: Swim
     private var wake: Scheduled<Void>?
     private var ticker: Ticker?
     private var nextMaintenanceMs: UInt64 = 0
     /// From then on a node that everyone has refused gives up.
     private let refusedAfterMs: UInt64
-    private var traffic = Traffic()
-    private var unread: UnreadAnswers
-    private var clocks = PeerClocks()
+    private(set) var traffic = Traffic()
+    private(set) var unread: UnreadAnswers
+    private(set) var clocks = PeerClocks()
     private var memberNews = MemberNews()
-    private var census = FeatureCensus()
+    private(set) var census = FeatureCensus()
     private var isDraining = false
     private var isStopped = false
+    private var isTurnEndDue = false
 
     // Incoming connections by number.
-    private var channels: [ChannelID: Connection] = [:]
+    private(set) var channels: [ChannelID: Connection] = [:]
     private var channelIDs: [ObjectIdentifier: ChannelID] = [:]
     private var nextChannel: UInt64 = 0
 
     // Outgoing connections: bulk by node, control by address.
-    private var bulkLinks: [NodeID: PeerLink] = [:]
-    private var bulk: [NodeID: Connection] = [:]
+    private(set) var bulkLinks: [NodeID: PeerLink] = [:]
+    private(set) var bulk: [NodeID: Connection] = [:]
     private var controlLinks: [String: PeerLink] = [:]
     private var hasJoined = false
     /// Who answers at the seeds, as the core knows it; of no interest any more once there is a ring.
@@ -233,6 +234,10 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
             outputs.removeAll(keepingCapacity: true)
             core.takeOutputs(into: &outputs)
             guard !outputs.isEmpty else { break }
+            observer.beginOutputs()
+            lazy var stamp = self.stamp()
+            // A round sends the same accept to each replica, under one request id.
+            var round: (request: RequestID, body: FrameEncoder.CompressedBody)?
             for output in outputs {
                 switch output {
                 case .send(let node, let request, let message):
@@ -240,13 +245,16 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
                     else { continue }
                     let client = request == .oneWay ? nil : core.client(of: request)
                     let trace = observer.sending(message, to: node, request, for: client)
-                    connection.send(message, requestID: request, answer: false, trace: trace)
+                    let body = connection.send(
+                        message, requestID: request, answer: false, trace: trace, stamp: stamp,
+                        compressed: round?.request == request ? round?.body : nil)
+                    if let body, request != .oneWay, message.type == .accept { round = (request, body) }
                     flushLater(connection)
                 case .reply(let channel, let request, let answer):
                     let message = unread.admit(answer, to: channel, among: channels)
                     observer.replying(message, to: channel, request) { name(of: $0) }
                     guard let connection = channels[channel] else { continue }
-                    connection.send(message, requestID: request, answer: true)
+                    connection.send(message, requestID: request, answer: true, stamp: stamp)
                     flushLater(connection)
                 case .load(let id, let reads): storage.load(id, reads)
                 case .ring(let ring): join(ring)
@@ -258,7 +266,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     }
 
     private func flushLater(_ connection: Connection) {
-        if !unflushed.contains(where: { $0 === connection }) { unflushed.append(connection) }
+        if !exchange(&connection.awaitsFlush, with: true) { unflushed.append(connection) }
     }
 
     /// A node's name for people.
@@ -268,10 +276,10 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
 
     /// The end of a turn of the loop: one journal job and one write for each connection, whatever has accumulated.
     private func finishTurn() {
+        isTurnEndDue = false
         storage.commit()
         storage.submitLoads()
-        for connection in unflushed { connection.flush() }
-        unflushed.removeAll(keepingCapacity: true)
+        while let connection = unflushed.popLast() { connection.flush() }
         planTick()
     }
 
@@ -305,7 +313,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     private func gossip(_ input: Swim.Input) { _ = refusal(of: input) }
 
     /// Gives an input to the membership and does what it says. Returns why a member is not forgotten, when that was asked.
-    private func refusal(of input: Swim.Input) -> ForgetRefusal? {
+    func refusal(of input: Swim.Input) -> ForgetRefusal? {
         guard !isStopped else { return nil }
         var found: ForgetRefusal?
         for output in swim.handle(input, nowMs: SystemClock.monotonicMs) {
@@ -453,7 +461,26 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         }
     }
 
-    func willReceive(_ frames: [Frame]) { prefetcher.prefetch(for: frames, from: storage) }
+    /// A batch is one step of the core, at one reading of the clocks.
+    func connection(_ connection: Connection, receivedBatch frames: [Frame]) {
+        guard let last = frames.last?.header, !isStopped, !isDraining, connection.purpose != .control else {
+            for frame in frames where connection.isOpen { self.connection(connection, received: frame) }
+            return
+        }
+        let (peer, host, written) = (connection.peer.id, SystemClock.now, storage.latest)
+        if connection.purpose == .bulk { clock.heardTime(last.time, of: peer, at: host) }
+        if last.flags.contains(.answer) {
+            observer.begin(answers: frames, of: peer, &core)
+            core.handle(.answers(from: peer, frames), at: time(at: host))
+        } else if let channel = channelIDs[ObjectIdentifier(connection)] {
+            prefetcher.prefetch(for: frames, from: storage)
+            observer.begin(requests: frames, on: channel, from: connection)
+            core.handle(.requests(channel, peer: peer, frames), at: time(at: host))
+        }
+        if storage.latest != written { observer.wrote(upTo: storage.latest) }
+        perform()
+        observer.end()
+    }
 
     func connection(_ connection: Connection, received frame: Frame) {
         guard !isStopped else { return }
@@ -489,39 +516,16 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         observer.end()
     }
 
-    /// Answers what is not asked of the core. False when it is.
-    private func answer(_ frame: Frame, on connection: Connection) -> Bool {
-        let request = frame.header.requestID
-        switch frame.message {
-        case .peersRequest: connection.send(.peers(peerReport), requestID: request, answer: true)
-        case .featuresRequest:
-            let report = census.report(of: transport.identity, connections: channels.values)
-            connection.send(.featureReport(report), requestID: request, answer: true)
-        case .compactRequest:
-            storage.compact()
-            connection.send(observer.audited(.done), requestID: request, answer: true)
-        case .forgetMember(let order):
-            let response = order.carryOut(in: swim, ring: core.ring) { refusal(of: .forget($0)) }
-            connection.send(observer.audited(response), requestID: request, answer: true)
-        case .reachRequest(let order):
-            let reached = bulk.filter { $0.value.features.contains(.observation) }
-            let others = bulkLinks.filter { reached[$0.key] == nil }.map { node, link in
-                let reason =
-                    bulk[node] == nil ? link.lastFailure?.reason ?? "it is being connected" : "it runs an older version"
-                return Reach.Peer(node: node, roundTripUs: nil, failure: reason)
-            }
-            observer.ping(reached, unreached: others, waitMs: order.waitMs) { reach in
-                connection.send(.reach(reach), requestID: request, answer: true)
-                connection.flush()
-            }
-        default: return observer.answer(frame, on: connection) { statistics }
-        }
-        return true
-    }
-
     var frameObserver: (any FrameObserver)? { observer.taps.next() }
 
-    func connectionReadCompleted(_ connection: Connection) { finishTurn() }
+    var defersFlushes: Bool { true }
+
+    /// The loop runs its tasks after reading every socket that was ready, so those reads share one commit and one write per peer.
+    func connectionReadCompleted(_ connection: Connection) {
+        flushLater(connection)
+        guard !exchange(&isTurnEndDue, with: true) else { return }
+        eventLoop.execute { [self] in if isTurnEndDue, !isStopped { finishTurn() } }
+    }
 
     func connectionClosed(_ connection: Connection, reason: CloseReason) {
         traffic.closed(connection)
@@ -559,37 +563,5 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     private var refusal: String? {
         guard !hasJoined, let first = refusals.sorted(by: { $0.key < $1.key }).first else { return nil }
         return "\(first.key) refused this node: \(first.value.detail)"
-    }
-
-    // MARK: Statistics
-
-    /// How this node finds the others.
-    private var peerReport: PeerReport {
-        let now = SystemClock.now
-        let peers = bulkLinks.sorted { $0.key < $1.key }.map { node, link in
-            let failure = bulk[node] == nil ? link.lastFailure?.reason ?? "it is being connected" : nil
-            return clocks.report(on: node, failure: failure, at: now)
-        }
-        return PeerReport(clockMs: now.wallMs, clockDriftMaxMs: core.limits.clockDriftMaxMs, peers: peers)
-    }
-
-    /// All statistics of the node, by name.
-    var statistics: NodeStatistics {
-        var items = core.counters.items
-        items += core.gauges
-        items += storage.statistics.items
-        items += [
-            .init(name: "connections_in", value: UInt64(channels.count)),
-            .init(name: "peers_connected", value: UInt64(bulk.count)),
-            .init(name: "members_alive", value: UInt64(swim.members.count { $0.state == .alive })),
-            .init(name: "clock_correction_ms", value: clock.correctionMs),
-        ]
-        items += listener?.statistics ?? []
-        items += observer.statistics
-        items += traffic.items + unread.statistics
-        items += swim.statistics.items
-        items += transport.credentials.statistics
-        items += ProcessStatistics.items
-        return NodeStatistics(items: items)
     }
 }

@@ -38,8 +38,9 @@ final class Monitor<State>: @unchecked Sendable {
     func change<R: Sendable>(_ body: (inout State) -> R) -> R {
         pthread_mutex_lock(mutex)
         defer {
-            pthread_cond_broadcast(condition)
+            // A thread that is woken before the unlock would sleep again on the mutex.
             pthread_mutex_unlock(mutex)
+            pthread_cond_broadcast(condition)
         }
         return body(&state)
     }

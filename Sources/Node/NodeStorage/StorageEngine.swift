@@ -295,7 +295,7 @@ package final class StorageEngine: NodeStore {
 
     /// See `NodeStore`.
     package func exceedsStoredBallots(_ ballot: Ballot, of key: Key) -> Bool {
-        ballot > keyLane.active.state(key)?.highestBallot ?? highestFrozenBallot
+        ballot > keyLane.active.highestBallot(of: key) ?? highestFrozenBallot
     }
 
     /// See `NodeStore`.
@@ -373,6 +373,7 @@ package final class StorageEngine: NodeStore {
             highestFrozenBallot = max(highestFrozenBallot, keyLane.active.highestBallot)
             (assumedValues, owesCompaction) = (AssumedValues(), false)
             generations[.keys] = keyLane.freeze(isFull: isFull)
+            if isFull, let previous = keyLane.frozen.last { keyLane.active.reserveCapacity(like: previous) }
         }
         if lanes.contains(.logs) {
             logs.summarize(&logLane.active)

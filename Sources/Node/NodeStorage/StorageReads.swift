@@ -15,6 +15,7 @@ extension StorageEngine {
     /// Speeds up the reads and writes of the keys with these tokens that follow at once.
     package func prefetch(_ tokens: [UInt64]) {
         keyLane.active.prefetch(tokens)
+        cache.prefetch(tokens)
         for index in keyLane.frozen.indices { keyLane.frozen[index].prefetch(tokens) }
     }
 
@@ -31,8 +32,8 @@ extension StorageEngine {
     }
 
     private func frozenState(_ key: Key) -> RegisterState? {
-        for memtable in keyLane.frozen.reversed() {
-            if let state = memtable.state(key) { return state }
+        for index in keyLane.frozen.indices.reversed() {
+            if let state = keyLane.frozen[index].state(key) { return state }
         }
         return nil
     }
@@ -42,7 +43,8 @@ extension StorageEngine {
 
     /// Whether a key's state is known without the disk.
     func isInMemory(_ key: Key) -> Bool {
-        memtableState(key) != nil || cache.peek(key) != nil || !flushedKeys.mayContain(key)
+        keyLane.active.contains(key) || cache.contains(key)
+            || keyLane.frozen.indices.contains { keyLane.frozen[$0].contains(key) } || !flushedKeys.mayContain(key)
     }
 
     /// The result of a read of the disk: that of the present load, or else a read that blocks this thread.

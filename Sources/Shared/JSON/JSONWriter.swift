@@ -135,8 +135,8 @@ package struct JSONWriter {
         var text = text
         text.withUTF8 { utf8 in
             let plain = utf8.prefix { $0 >= 0x20 && $0 != UInt8(ascii: "\"") && $0 != UInt8(ascii: "\\") }
-            bytes.append(contentsOf: plain)
-            escape(utf8[plain.endIndex...])
+            bytes.append(contentsOf: UnsafeBufferPointer(rebasing: plain))
+            if plain.count < utf8.count { escape(utf8[plain.endIndex...]) }
         }
         bytes.append(UInt8(ascii: "\""))
     }

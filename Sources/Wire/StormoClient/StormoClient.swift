@@ -164,7 +164,7 @@ public final class StormoClient: Sendable {
     /// duplicates. After any other error none of the records is in the topic.
     @discardableResult
     public func publish(_ topic: String, _ records: [Record]) async throws(ClientError) -> [RecordPosition] {
-        try await publishEach(topic, records).positions()
+        try await router.publisher.publish(topic, records, creating: TopicConfiguration()).positions()
     }
 
     /// The same for a topic that exists; throws `refused(.unknownTopic)` when it does not.

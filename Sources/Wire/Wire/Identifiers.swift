@@ -9,6 +9,9 @@ public struct NodeID: Hashable, Comparable, Sendable, CustomStringConvertible {
     /// Wraps the bits of an id.
     public init(_ rawValue: UInt64) { self.rawValue = rawValue }
 
+    /// See `WordHash`.
+    @inlinable public func _rawHashValue(seed: Int) -> Int { WordHash.mix(rawValue, seed: seed) }
+
     /// No node: the id of clients that hold no data.
     public static let none = NodeID(0)
 

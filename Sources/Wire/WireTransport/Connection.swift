@@ -31,6 +31,9 @@ package final class Connection: @unchecked Sendable {
     /// Times that reading stopped because the peer did not read its answers.
     package internal(set) var readPauses: UInt64 = 0
 
+    /// Set by an owner that has put the connection on its list to flush. Any flush resets it.
+    package var awaitsFlush = false
+
     private let delegate: any ConnectionDelegate
     private let chunkBytes: Int
     private let bufferBytesMax: Int
@@ -57,21 +60,26 @@ package final class Connection: @unchecked Sendable {
     }
 
     /// Whether frames still go out.
-    package var isOpen: Bool { handler?.isOpen ?? false }
+    package internal(set) var isOpen = true
 
     /// Encodes a frame into the connection's buffer; `flush` sends it. Dropped when the connection is closed. The trace is
-    /// left out when the other side does not know of traces.
+    /// left out when the other side does not know of traces. Frames that share a `stamp` of the delegate are checked once by their receiver.
+    /// Returns what may be passed as `compressed` when the same message goes to another peer.
+    @discardableResult
     package func send(
-        _ message: Message, requestID: RequestID, answer: Bool, trace: TraceContext? = nil, isBounded: Bool = false
-    ) {
+        _ message: Message, requestID: RequestID, answer: Bool, trace: TraceContext? = nil, isBounded: Bool = false,
+        stamp: (time: HybridTime, epoch: Epoch)? = nil, compressed: FrameEncoder.CompressedBody? = nil
+    ) -> FrameEncoder.CompressedBody? {
         eventLoop.assertInEventLoop()
-        guard isOpen else { return }
-        let stamp = delegate.stamp()
+        guard isOpen else { return compressed }
+        let stamp = stamp ?? delegate.stamp()
         let time = purpose == .control ? delegate.hostTime : stamp.time
         let start = encoder.output.count
-        encoder.append(
-            message, requestID: requestID, answer: answer, time: time, epoch: stamp.epoch,
-            trace: features.contains(.traceContext) ? trace : nil, isBounded: isBounded)
+        var flags: FrameHeader.Flags = answer ? .answer : []
+        if isBounded { flags.insert(.bounded) }
+        let compressed = encoder.append(
+            message, requestID: requestID, flags: flags, time: time, epoch: stamp.epoch,
+            trace: features.contains(.traceContext) ? trace : nil, compressed: compressed)
         framesOut &+= 1
         if let observer = delegate.frameObserver {
             encoder.output.bytes.withUnsafeBytes { bytes in
@@ -80,11 +88,13 @@ package final class Connection: @unchecked Sendable {
             }
         }
         if encoder.output.count >= chunkBytes { handOver() }
+        return compressed
     }
 
     /// Sends what was encoded. At the end of a read in which something was sent this happens by itself.
     package func flush() {
         eventLoop.assertInEventLoop()
+        awaitsFlush = false
         handOver()
         handler?.flush()
     }
@@ -112,5 +122,5 @@ package final class Connection: @unchecked Sendable {
     }
 
     /// The socket is gone.
-    func detach() { handler = nil }
+    func detach() { (handler, isOpen) = (nil, false) }
 }

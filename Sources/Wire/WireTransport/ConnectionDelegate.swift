@@ -19,14 +19,17 @@ package protocol ConnectionDelegate: AnyObject, Sendable {
     /// The handshake is finished.
     func connectionOpened(_ connection: Connection)
 
-    /// These frames are delivered next, unless their connection closes first. The owner may prepare for them.
-    func willReceive(_ frames: [Frame])
+    /// Frames of types that are `isBatched` came in a row, all of them requests or all answers.
+    func connection(_ connection: Connection, receivedBatch frames: [Frame])
 
     /// A frame came. The owner checks its time and epoch.
     func connection(_ connection: Connection, received frame: Frame)
 
     /// All frames of one read were delivered. What was sent on this connection meanwhile is flushed after the call.
     func connectionReadCompleted(_ connection: Connection)
+
+    /// Whether the owner flushes a connection after `connectionReadCompleted` itself, once it has read its other ones.
+    var defersFlushes: Bool { get }
 
     /// An opened connection ended. No call for it follows.
     func connectionClosed(_ connection: Connection, reason: CloseReason)
@@ -45,8 +48,13 @@ extension ConnectionDelegate {
     /// The time of frames, for owners that are no nodes.
     package var hostTime: HybridTime { stamp().time }
 
-    /// Nothing, for owners that have nothing to prepare.
-    package func willReceive(_ frames: [Frame]) {}
+    /// Delivers the frames one by one.
+    package func connection(_ connection: Connection, receivedBatch frames: [Frame]) {
+        for frame in frames where connection.isOpen { self.connection(connection, received: frame) }
+    }
+
+    /// False, for owners with few connections.
+    package var defersFlushes: Bool { false }
 
     /// Nobody, for owners that show nobody their frames.
     package var frameObserver: (any FrameObserver)? { nil }

@@ -34,9 +34,10 @@ final class ConnectionHandler: ChannelInboundHandler {
     /// Received bytes that are no whole frame yet, and how many make one.
     private var pending = ByteBuffer()
     private var pendingNeeds = FrameHeader.size
-    /// Storage for a group of frames and the offsets at which they end.
-    private var decoded: (frames: [Frame], ends: [Int]) = ([], [])
-    private static let groupFramesMax = 16
+    /// Storage for the next batch.
+    private var spareFrames: [Frame] = []
+    /// The rows that are prefetched for a batch must fit into the processor's cache.
+    private static let batchFramesMax = 64
     private var handshakeBytes = 0
     private var needsFlush = false
     /// When the last whole message of the handshake came, or else when the socket was connected.
@@ -75,7 +76,7 @@ final class ConnectionHandler: ChannelInboundHandler {
 
     func write(_ bytes: [UInt8]) {
         needsFlush = true
-        context?.write(wrapOutboundOut(ByteBuffer(bytes: bytes)), promise: nil)
+        context?.write(wrapOutboundOut(bytes.withUnsafeBytes { ByteBuffer(bytes: $0) }), promise: nil)
     }
 
     func flush() {
@@ -102,6 +103,7 @@ final class ConnectionHandler: ChannelInboundHandler {
         guard closeReason == nil else { return }
         closeReason = reason
         state = .closing(connection)
+        connection?.isOpen = false
         handshakeTimer?.cancel()
         pending = ByteBuffer()
         if case .slowPeer = reason { return closeSocket() }
@@ -160,7 +162,7 @@ final class ConnectionHandler: ChannelInboundHandler {
     func channelReadComplete(context: ChannelHandlerContext) {
         guard case .open(let connection) = state else { return }
         delegate.connectionReadCompleted(connection)
-        connection.flush()
+        if !delegate.defersFlushes { connection.flush() }
     }
 
     func channelWritabilityChanged(context: ChannelHandlerContext) {
@@ -265,9 +267,7 @@ final class ConnectionHandler: ChannelInboundHandler {
                         heardAt = .now()
                         advance(machine, frame)
                     case .open(let connection):
-                        let taken = try deliver(rest, to: connection)
-                        guard taken > 0 else { return offset }
-                        offset += taken
+                        return offset + (try deliver(rest, to: connection))
                     }
                 } catch {
                     if handshakeBytes == 0, !isOpen, TLSNegotiation.isTLS(rest) == true {
@@ -286,42 +286,50 @@ final class ConnectionHandler: ChannelInboundHandler {
         bytes.moveReaderIndex(forwardBy: consumed)
     }
 
-    /// Decodes some frames from the front of `bytes`, announces them together and delivers each. Returns the bytes taken. The frames
-    /// before a malformed one are delivered before it throws.
+    /// Delivers the whole frames at the front of `bytes` in their order, and returns the bytes taken. The frames before a malformed one
+    /// are delivered before it throws.
     private func deliver(_ bytes: UnsafeRawBufferPointer, to connection: Connection) throws(WireError) -> Int {
-        var (frames, ends) = exchange(&decoded, with: ([], []))
+        var batch = exchange(&spareFrames, with: [])
+        var (end, holdsAnswers, goesOn) = (0, false, true)
+        func deliverBatch() {
+            guard !batch.isEmpty else { return }
+            connection.framesIn &+= UInt64(batch.count)
+            if goesOn { delegate.connection(connection, receivedBatch: batch) }
+            batch.removeAll(keepingCapacity: true)
+            goesOn = isOpen
+        }
         defer {
-            frames.removeAll(keepingCapacity: true)
-            ends.removeAll(keepingCapacity: true)
-            decoded = (frames, ends)
+            deliverBatch()
+            spareFrames = batch
         }
-        var (end, failure): (Int, WireError?) = (0, nil)
-        do throws(WireError) {
-            // A compressed frame may be large in memory, so it is the last of its group.
-            while frames.count < Self.groupFramesMax, frames.last?.header.flags.contains(.compressed) != true,
-                case .frame(let frame, let taken) = try next(.init(rebasing: bytes[end...]), WireLimits.frameBytesMax)
-            {
-                end += taken
-                frames.append(frame)
-                ends.append(end)
+        while goesOn {
+            let rest = UnsafeRawBufferPointer(rebasing: bytes[end...])
+            guard case .frame(let frame, let taken) = try next(rest, WireLimits.frameBytesMax) else { break }
+            end += taken
+            delegate.frameObserver?.passed(
+                .init(rebasing: rest[..<taken]), frame.message, isReceived: true, on: connection)
+            // A compressed frame may be large in memory, so it is not kept.
+            guard frame.header.type.isBatched, !frame.header.flags.contains(.compressed) else {
+                deliverBatch()
+                if goesOn { deliver(frame, to: connection) }
+                goesOn = isOpen
+                continue
             }
-        } catch { failure = error }
-        if frames.count > 1 { delegate.willReceive(frames) }
-        for (index, frame) in frames.enumerated() {
-            guard isOpen else { return end }
-            connection.framesIn &+= 1
-            if let observer = delegate.frameObserver {
-                let bytes = UnsafeRawBufferPointer(rebasing: bytes[(index == 0 ? 0 : ends[index - 1])..<ends[index]])
-                observer.passed(bytes, frame.message, isReceived: true, on: connection)
-            }
-            if case .forward(let forward) = frame.message {
-                owner.forward(forward, frame.header, from: connection)
-            } else {
-                delegate.connection(connection, received: frame)
-            }
+            let isAnswer = frame.header.flags.contains(.answer)
+            if isAnswer != holdsAnswers || batch.count == Self.batchFramesMax { deliverBatch() }
+            holdsAnswers = isAnswer
+            batch.append(frame)
         }
-        if let failure, isOpen { throw failure }
         return end
+    }
+
+    private func deliver(_ frame: Frame, to connection: Connection) {
+        connection.framesIn &+= 1
+        if case .forward(let forward) = frame.message {
+            owner.forward(forward, frame.header, from: connection)
+        } else {
+            delegate.connection(connection, received: frame)
+        }
     }
 
     private func next(_ bytes: UnsafeRawBufferPointer, _ max: Int) throws(WireError) -> FrameDecoder.Step {

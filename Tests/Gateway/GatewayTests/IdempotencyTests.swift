@@ -46,6 +46,20 @@ import Wire
         }
     }
 
+    /// The larger batch exceeds the size of a deferred answer.
+    @Test(arguments: [1, 500]) func `a retry waits for an answer that is stored later`(count: Int) async throws {
+        try await RealGateway.with { gateway in
+            #expect(try await gateway.call("PUT /topics/t", #"{"partitions":1}"#).status == "201")
+            let body = #"{"records":[\#(Array(repeating: #"{"value":1}"#, count: count).joined(separator: ","))]}"#
+            let headers = ["Idempotency-Key: a", "Idempotency-Scope: retries"]
+            let first = try await gateway.call("POST /topics/t/records", body, headers: headers)
+            let again = try await gateway.call("POST /topics/t/records", body, headers: headers)
+            #expect(first.status == "200" && again.text == first.text)
+            #expect(again.headers.contains("idempotency-replayed: true"))
+            #expect(try await records(gateway) == UInt64(count))
+        }
+    }
+
     @Test(arguments: ["/kv/a", "/key/a"]) func aRepeatedWriteLeavesALaterValueAlone(_ path: String) async throws {
         try await RealGateway.with { gateway in
             for (method, body, status) in [("PUT", #"{"value":1}"#, "200"), ("DELETE", nil, "204")] {

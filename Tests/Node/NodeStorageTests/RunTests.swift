@@ -43,13 +43,13 @@ import Wire
     @Test func `a row has the bytes of its format`() throws {
         var state = tombstone(0x0102)
         state.promised = Ballot(time: HybridTime(.max), node: NodeID(6))
-        var encoded = RawBuffer()
-        encoded.appendHead(of: state)
+        var rows = MemtableRows()
+        rows.store(state, of: Key("a"), at: 0)
         let fields: [[UInt8]] = [
             [2], [2, 1, 0, 0, 0, 0, 0, 0, 7, 0, 0, 0, 0, 0, 0, 0], [8, 253, 254, 255, 255, 255, 255, 255, 255, 1, 1],
             [0, 0], [1, 1, 3, 0], [1, 99],
         ]
-        let (bytes, decoded) = (Array(encoded.bytes), try Row(key: encoded.bytes, state: encoded.bytes).decoded())
+        let (bytes, decoded) = (rows.withRow(0) { row, _ in Array(row.state) }, rows.state(0))
         #expect(bytes == fields.flatMap(\.self) && decoded == state)
     }
 

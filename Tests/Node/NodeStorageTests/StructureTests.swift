@@ -70,7 +70,7 @@ import Wire
         let large = table.bytes
         #expect((1_000...1_400).contains(large))
         table.update(Key("a"), state(2, "x"))
-        #expect(table.bytes == large - 999)
+        #expect(table.bytes - table.entries.deadBytes == large - 999 && table.entries.deadBytes < 100)
         var logs = LogMemtable(generation: 1)
         logs.update(.ring, [1, 2, 3, 4])
         logs.update(.ring, [1])

@@ -54,8 +54,8 @@ class Script:
                 case Emit(item):
                     yield item
 
-    def put(self):
-        return next(self.items(_keys.put(self.session, "k", 1)))
+    def put(self, **options):
+        return next(self.items(_keys.put(self.session, "k", 1, **options)))
 
     @property
     def route(self):
@@ -67,6 +67,22 @@ def test_attempts_share_a_key_and_the_next_request_stays_at_the_gateway_that_wor
     assert [script.put(), script.put()] == ["v", "v"]
     first, second, third = (send.headers["Idempotency-Key"] for _, send in script.sent)
     assert (script.route, first == second, second == third) == ("abb", True, False)
+
+
+def test_only_a_generated_key_lets_the_gateway_store_its_response_later():
+    script = Script(WRITTEN)
+    for key in (None, "mine", False):
+        script.put(idempotency_key=key)
+    sent = [sorted(name for name in send.headers if "Idempotency" in name) for _, send in script.sent]
+    assert sent == [["Idempotency-Key", "Idempotency-Scope"], ["Idempotency-Key"], []]
+
+
+@pytest.mark.parametrize("loss", [CUT, problem(504, "outcome_unknown"), Response(502, None, b"<html>")])
+def test_a_write_without_a_key_is_repeated_only_while_nothing_can_have_happened(loss):
+    script = Script(REFUSED, problem(503, "no_quorum"), loss, WRITTEN)
+    with pytest.raises(stormo.OutcomeUnknown) as unknown:
+        script.put(idempotency_key=False)
+    assert (len(script.sent), unknown.value.idempotency_key) == (3, None)
 
 
 def test_retry_after_holds_for_one_gateway_and_a_rate_limit_for_all():

@@ -14,6 +14,7 @@ extension NodeContext {
     }
 
     /// The replicas that a round of an operation leaves out: the withdrawn ones, if the others that are connected suffice.
+    @inline(__always)
     func withdrawnReplicas(of operation: Operation) -> UInt64 {
         guard !peers.withdrawn.isEmpty else { return 0 }
         if case .fanningOut = operation.phase { return 0 }

@@ -60,7 +60,7 @@ extension NodeInput {
     /// Operations on keys must disturb no partition: reviews of topics make some all the time.
     var disturbed: Disturbed {
         switch self {
-        case .tick, .durable, .loaded, .channelClosed: .none
+        case .tick, .durable, .loaded, .channelClosed, .requests, .answers: .none
         case .answer(_, _, let message): message.type == .marks ? .all : .none
         case .request(_, _, _, let message): message.disturbed
         case .peerUp, .peerFeatures, .peerDown, .member, .seeds, .forgotten, .leaving: .all

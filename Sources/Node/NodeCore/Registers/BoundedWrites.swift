@@ -4,6 +4,7 @@ import Wire
 /// serial read after the bound, instead of waiting until the coordinator must have stopped.
 extension RegisterCoordinator {
     /// Whether a version at this time would break the operation's bound.
+    @inline(__always)
     func exceedsBound(_ time: HybridTime, of operation: Operation) -> Bool {
         operation.versionBound.map { time > $0 } == true && !Mutation.versionBoundIgnored.isOn
     }

@@ -73,12 +73,12 @@ final class Operation {
         case write(RegisterChange, Consistency)
         case scan(ScanRequest)
         /// Reads surely, and counts a cell that a hint has kept as one more copy.
-        case deliver(Cell)
+        indirect case deliver(Cell)
         /// Reads surely, and counts a copy that a replica was seen to have, whether that one is among those that answer or
         /// not: else it would be skipped whenever the others are faster.
-        case settle(AcceptedCell)
+        indirect case settle(AcceptedCell)
         /// Asks nodes one question and hands their answers on.
-        case fanOut(Message, ReplicaSet)
+        indirect case fanOut(Message, ReplicaSet)
 
         /// What the operation brings to be proposed without having been promised it: only a higher ballot may carry it.
         var newestKnown: Ballot? {
@@ -107,7 +107,7 @@ final class Operation {
         /// The operation's own new cell: done.
         case ownWrite
         /// The newest cell, unchanged; then this is the result.
-        case then(OperationResult)
+        indirect case then(OperationResult)
     }
 
     /// Where it stands.
@@ -119,7 +119,7 @@ final class Operation {
         /// Waits for copies.
         case reading
         /// Writes the newest copy back to those that lack it.
-        case writingBack(AcceptedCell)
+        indirect case writingBack(AcceptedCell)
         /// Waits for promises.
         case preparing(Purpose)
         /// Waits for acceptances.
@@ -139,6 +139,12 @@ final class Operation {
     let id: OperationID
     let key: Key
     let goal: Goal
+    /// How it takes its turn among the operations of its key.
+    let access: KeyQueue.Access
+    /// Whether it depends on what is there.
+    let isConditional: Bool
+    /// Nil unless it is a write. Like the two above, it spares every answer a copy of `goal`.
+    private let writeConsistency: Consistency?
     let requester: Requester
     let deadlineMs: UInt64
     let startedMs: UInt64
@@ -204,6 +210,13 @@ final class Operation {
         self.replicaSet = set
         self.startedMs = startedMs
         self.deadlineMs = deadlineMs
+        switch goal {
+        case .write(let change, let consistency):
+            (isConditional, writeConsistency) = (change.isConditional, consistency)
+            access = consistency == .quorum && !change.isConditional ? .overwrite : .write
+        case .read: (access, isConditional, writeConsistency) = (.read, false, nil)
+        case .scan, .deliver, .settle, .fanOut: (access, isConditional, writeConsistency) = (.write, false, nil)
+        }
     }
 
     /// Who is asked, in order.
@@ -212,36 +225,24 @@ final class Operation {
     /// Whether these replicas are enough for the present round. A conditional change is true at a majority only, whatever
     /// was asked for.
     func isEnough(_ bits: UInt64) -> Bool {
-        guard case .write(let change, let consistency) = goal, case .accepting(.ownWrite) = phase else {
+        guard let consistency = writeConsistency, consistency != .quorum, case .accepting(.ownWrite) = phase else {
             return replicaSet.isQuorum(bits)
         }
         switch consistency {
-        case .one, .any: return change.isConditional ? replicaSet.isQuorum(bits) : bits != 0
+        case .one, .any: return isConditional ? replicaSet.isQuorum(bits) : bits != 0
         case .all: return bits == replicaSet.all
         default: return replicaSet.isQuorum(bits)
         }
     }
 
     /// Whether it is a put that one copy is enough for; it has no order among other writes to keep.
-    var needsOneCopy: Bool {
-        guard case .write(let change, let consistency) = goal else { return false }
-        return (consistency == .one || consistency == .any) && !change.isConditional
-    }
+    var needsOneCopy: Bool { (writeConsistency == .one || writeConsistency == .any) && !isConditional }
 
     /// Whether a durable hint counts as a copy.
-    var takesHints: Bool {
-        guard case .write(_, .any) = goal else { return false }
-        return needsOneCopy
-    }
+    var takesHints: Bool { writeConsistency == .any && !isConditional }
 
     /// Replicas that were asked and have not answered.
     var outstanding: UInt64 { asked & ~answered }
-
-    /// Whether it depends on what is there.
-    var isConditional: Bool {
-        guard case .write(let change, _) = goal else { return false }
-        return change.isConditional
-    }
 
     /// Whether a scan reports deletions too.
     var listsTombstones: Bool {
@@ -251,15 +252,6 @@ final class Operation {
 
     /// Whether it only reads, so that others that read may run beside it.
     var isRead: Bool { access == .read }
-
-    /// How it takes its turn among the operations of its key.
-    var access: KeyQueue.Access {
-        switch goal {
-        case .read: .read
-        case .write(let change, .quorum) where !change.isConditional: .overwrite
-        case .write, .scan, .deliver, .settle, .fanOut: .write
-        }
-    }
 }
 
 /// The operations in flight, in a table whose slots are used again.

@@ -146,6 +146,7 @@ extension RegisterCoordinator {
     }
 
     /// A majority has accepted: when a majority of these have promised the next ballot, the next change takes it.
+    @inline(__always)
     mutating func rememberPath(_ operation: Operation, _ context: NodeContext) {
         guard operation.nextBallot != .zero, let cell = operation.proposal else { return }
         guard operation.replicaSet.isQuorum(operation.promisedNext) || Mutation.fastPathWithoutPromise.isOn else {

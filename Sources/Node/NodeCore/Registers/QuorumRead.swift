@@ -12,9 +12,15 @@ extension RegisterCoordinator {
         var targets: UInt64 = 0
         let withdrawn = context.withdrawnReplicas(of: operation)
         if let own = set.nodes.firstIndex(of: context.identity.id) { targets = 1 << own }
-        for (index, node) in set.nodes.enumerated()
-        where set.gains(by: index, over: targets) && context.peers.isConnected(node) && withdrawn & 1 << index == 0 {
-            targets |= 1 << index
+        // Every node prefers the ids that follow its own. Its reads then share writes to few peers, and the load is still even.
+        var candidates = reachableBits(operation, &context) & ~withdrawn & ~targets
+        let own = context.identity.id.rawValue
+        while !set.isQuorum(targets),
+            let index = set.nodes.indices.lazy.filter({ [candidates] in candidates & 1 << $0 != 0 })
+                .min(by: { set.nodes[$0].rawValue &- own < set.nodes[$1].rawValue &- own })
+        {
+            candidates &= ~(1 << index)
+            if set.gains(by: index, over: targets) { targets |= 1 << index }
         }
         guard set.isQuorum(targets) else { return refuseUnreachable(operation, &context) }
         ask(operation, readMessage(operation), targets: targets, &context)
@@ -45,6 +51,7 @@ extension RegisterCoordinator {
         advanceIfSettled(operation, &context)
     }
 
+    @inline(__always)
     func readMessage(_ operation: Operation) -> Message {
         .replicaRead(ReadRequest(key: operation.key, consistency: .local))
     }

@@ -29,7 +29,7 @@ struct RegisterCoordinator {
         _ goal: Operation.Goal, key: Key, for requester: Requester, versionBound: HybridTime? = nil,
         _ context: inout NodeContext
     ) {
-        guard let ring = context.ring, !ring.members.isEmpty else {
+        guard context.ring?.members.isEmpty == false else {
             return give(
                 .failed(
                     .noRing,
@@ -51,7 +51,7 @@ struct RegisterCoordinator {
         }
         let set: ReplicaSet
         switch goal {
-        case .scan: set = ReplicaSet(allOf: ring)
+        case .scan: set = context.ring.map(ReplicaSet.init(allOf:)) ?? .empty
         case .fanOut(_, let asked): set = asked
         default: set = context.replicaSet(of: key)
         }
@@ -452,6 +452,7 @@ struct RegisterCoordinator {
     }
 
     /// The replicas that a message can be sent to.
+    @inline(__always)
     func reachableBits(_ operation: Operation, _ context: inout NodeContext) -> UInt64 {
         var bits: UInt64 = 0
         for (index, node) in operation.replicas.enumerated() where context.peers.isConnected(node) {
@@ -530,16 +531,13 @@ struct RegisterCoordinator {
     }
 
     private mutating func leaveQueue(_ operation: Operation, wasQueued: Bool, _ context: inout NodeContext) {
+        guard let index = queues.index(forKey: operation.key) else { return }
         if wasQueued {
-            queues[operation.key]?.abandon(operation.id)
+            queues.values[index].abandon(operation.id)
         } else {
-            queues[operation.key]?.leave(isRead: operation.isRead)
+            queues.values[index].leave(isRead: operation.isRead)
         }
-        if queues[operation.key]?.isIdle == true {
-            queues[operation.key] = nil
-        } else {
-            context.post(.serve(operation.key))
-        }
+        if queues.values[index].isIdle { queues.remove(at: index) } else { context.post(.serve(operation.key)) }
     }
 
     /// Runs the operations that are next on a key.

@@ -34,26 +34,40 @@ struct RegisterReplica {
     mutating func answer(
         _ message: Message, _ header: FrameHeader, of peer: NodeID, to channel: ChannelID, _ context: inout NodeContext
     ) {
-        guard isLoaded(message, orPark: .request(channel, peer: peer, header, message), &context) else { return }
-        let (reply, sequence) = replicaAnswer(message, of: peer, &context)
+        let step = { ParkedStep.request(channel, peer: peer, header, message) }
+        guard let (reply, sequence) = reply(to: message, of: peer, orPark: step, &context) else { return }
         context.answerAsReplica(reply, needing: sequence, to: channel, header.requestID)
     }
 
     /// Answers this node's own coordinator.
     mutating func answerOwn(_ message: Message, _ header: FrameHeader, _ context: inout NodeContext) {
-        guard isLoaded(message, orPark: .ownRequest(header, message), &context) else { return }
-        let (reply, sequence) = replicaAnswer(message, of: context.identity.id, &context)
+        let step = { ParkedStep.ownRequest(header, message) }
+        guard let (reply, sequence) = reply(to: message, of: context.identity.id, orPark: step, &context) else {
+            return
+        }
         context.answerOwnCoordinator(reply, needing: sequence, header.requestID)
     }
 
+    /// Returns the reply with the entry that it must wait for, or nil after parking the step.
+    private mutating func reply(
+        to message: Message, of peer: NodeID, orPark step: () -> ParkedStep, _ context: inout NodeContext
+    ) -> (Message, JournalSequence?)? {
+        if case .accept(let accept) = message, !accept.key.isLocal || RingRegister.isOne(accept.key),
+            !isRecovering(accept.key, context), acceptsUnread(accept, context)
+        {
+            let state = promiseFloor.applied(to: .empty)
+            return persist(Acceptor.accept(state, accept), accept.key, from: state, &context)
+        }
+        return isLoaded(message, orPark: step(), &context) ? replicaAnswer(message, of: peer, &context) : nil
+    }
+
     /// Whether `replicaAnswer` finds all that it reads for a message in memory. Parks the step if not.
-    private func isLoaded(
+    private mutating func isLoaded(
         _ message: Message, orPark step: @autoclosure () -> ParkedStep, _ context: inout NodeContext
     ) -> Bool {
         let key = message.registerKey
         // A refusal reads nothing, and the coordinator should turn to another replica at once.
         if isRecovering(key, context) { return true }
-        if case .accept(let accept) = message, acceptsUnread(accept, context) { return true }
         if let key { return context.isLoaded(.register(key), orPark: step()) }
         switch message {
         case .replicaScan(let scan):
@@ -84,9 +98,7 @@ struct RegisterReplica {
                 return persist(Acceptor.prepare(state, ballot: prepare.ballot), prepare.key, from: state, &context)
             case .accept(let accept):
                 if let refusal = refusalIfRecovering(accept.key, &context) { return (refusal, nil) }
-                let state =
-                    acceptsUnread(accept, context)
-                    ? promiseFloor.applied(to: .empty) : try acceptorState(accept.key, context)
+                let state = try acceptorState(accept.key, context)
                 return persist(Acceptor.accept(state, accept), accept.key, from: state, &context)
             case .replicaRead(let read):
                 if let refusal = refusalIfRecovering(read.key, &context) { return (refusal, nil) }
@@ -141,6 +153,7 @@ struct RegisterReplica {
         isRecovering(key, context) ? recovering(&context) : nil
     }
 
+    @inline(__always)
     private func isRecovering(_ key: Key?, _ context: NodeContext) -> Bool {
         if stateLoss != nil || context.isAwaitingMarks { return true }
         guard let key else { return !unservedRanges.isEmpty }

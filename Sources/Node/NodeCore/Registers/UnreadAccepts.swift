@@ -5,6 +5,7 @@ extension RegisterReplica {
     ///
     /// An acceptor looks at the stored state only to compare its ballots with the accept's. Those of earlier runs are at most
     /// the ballot ceiling that this run found, and the store bounds those of this run.
+    @inline(__always)
     func acceptsUnread(_ accept: Accept, _ context: NodeContext) -> Bool {
         // A full disk takes a write or not depending on the stored value.
         guard context.store.readOnlyReason == nil, accept.ballot.time > context.ceiling.floor else { return false }

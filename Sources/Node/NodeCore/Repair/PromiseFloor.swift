@@ -47,6 +47,7 @@ extension Ballot {
 
 extension RegisterReplica {
     /// The acceptor's state of a key, which every answer as a replica starts from.
+    @inline(__always)
     func acceptorState(_ key: Key, _ context: NodeContext) throws(StoreError) -> RegisterState {
         do throws(StoreError) { return promiseFloor.applied(to: try context.store.register(key)) } catch {
             if Mutation.stateLossVotes.isOn, case .corrupt = error { return .empty }

@@ -26,8 +26,11 @@ final class NodeObserver {
     private var appends = TracedAppends()
     /// The request that the core works for at the moment.
     private var current: RequestTracker.Key?
-    /// When that began, in nanoseconds. What the core does for a frame takes microseconds: its questions leave at this time.
+    /// The requests that the present batch may write for. Its entries share a sync.
+    private var writers: [RequestTracker.Key] = []
+    /// When the core's step began, and when it ended, in nanoseconds.
     private var beganNs: UInt64 = 0
+    private var outputsNs: UInt64 = 0
 
     init(of node: NodeConfiguration, logger: Logger, seed: UInt64) {
         let configuration = node.observation
@@ -104,14 +107,46 @@ final class NodeObserver {
         requests.answered(by: node, request, for: key, atNs: beganNs)
     }
 
-    /// The core has handled it, and has written entries up to this one.
-    func wrote(upTo entry: JournalSequence) {
-        guard let current else { return }
-        requests.wrote(current, upTo: entry, atNs: beganNs)
+    /// The core is about to handle a batch of requests.
+    func begin(requests frames: [Frame], on channel: ChannelID, from connection: Connection) {
+        beganNs = SystemClock.monotonicNs
+        for frame in frames {
+            let key = RequestTracker.Key(channel: channel, request: frame.header.requestID)
+            if connection.purpose == .client, case .key(let subject) = RequestSubject(frame.message), subject.isSystem {
+                audit(frame.message, from: connection, \.description)
+                if let entry = arrived.take(), let line = audits.add(entry, as: key) { note(.audit, line) }
+            }
+            requests.begin(key, frame.header, frame.message, atNs: beganNs)
+            if frame.header.type != .readRequest, frame.header.type != .replicaRead { writers.append(key) }
+        }
     }
 
+    /// The core is about to handle a batch of answers.
+    func begin(answers frames: [Frame], of node: NodeID, _ core: inout Node) {
+        beganNs = SystemClock.monotonicNs
+        for index in frames.indices {
+            let header = frames[index].header
+            guard let client = core.client(of: header.requestID) else { continue }
+            let key = RequestTracker.Key(channel: client.channel, request: client.request)
+            requests.answered(by: node, header.requestID, for: key, atNs: beganNs)
+            if header.type == .promise || frames.count == 1 { writers.append(key) }
+        }
+    }
+
+    /// The core has handled it, and has written entries up to this one.
+    func wrote(upTo entry: JournalSequence) {
+        if let current { requests.wrote(current, upTo: entry, atNs: beganNs) }
+        for writer in writers { requests.wrote(writer, upTo: entry, atNs: beganNs) }
+    }
+
+    /// The calls of `sending` and `replying` that follow are of this moment.
+    func beginOutputs() { outputsNs = SystemClock.monotonicNs }
+
     /// Nothing more follows from it.
-    func end() { current = nil }
+    func end() {
+        current = nil
+        writers.removeAll(keepingCapacity: true)
+    }
 
     /// The core asks another node; `client` is the request for which. Returns the trace that the frame belongs to.
     func sending(
@@ -120,8 +155,7 @@ final class NodeObserver {
     ) -> TraceContext? {
         if let client {
             let key = RequestTracker.Key(channel: client.channel, request: client.request)
-            let nowNs = current == key ? beganNs : SystemClock.monotonicNs
-            return requests.ask(node, request, message.type, for: key, atNs: nowNs)
+            return requests.ask(node, request, message.type, for: key, atNs: outputsNs)
         }
         switch message {
         case .append: return current.flatMap { requests.sampledContext(of: $0) }
@@ -136,7 +170,7 @@ final class NodeObserver {
     func replying(_ message: Message, to channel: ChannelID, _ request: RequestID, names: (NodeID) -> String) {
         let key = RequestTracker.Key(channel: channel, request: request)
         if let line = audits.finish(key, with: message) { note(.audit, line) }
-        guard let record = requests.end(key, atNs: SystemClock.monotonicNs) else { return }
+        guard let record = requests.end(key, atNs: outputsNs) else { return }
         let maker = SpanMaker(place: name)
         var found = maker.spans(of: record, answer: message, names: names)
         if case .partition(let partition) = record.subject, case .produced(let produced) = message {

@@ -208,14 +208,14 @@ struct RequestTracker {
     /// A request has been answered. Returns what is to be recorded.
     mutating func end(_ key: Key, atNs now: UInt64) -> Record? {
         guard let place = place(of: key) else { return nil }
-        let request = pending[place]
         defer { remove(place) }
-        let durationNs = now - min(now, request.startNs)
-        latencies[request.kind.index].add(us: durationNs / 1_000)
+        let durationNs = now - min(now, pending[place].startNs)
+        latencies[pending[place].kind.index].add(us: durationNs / 1_000)
         // What a coordinator waits for is its own request's time, and counted there.
         let isSlow = durationNs >= slowNs
         if isSlow { slowRequests += 1 }
-        guard isSlow || request.context.isSampled else { return nil }
+        guard isSlow || pending[place].context.isSampled else { return nil }
+        let request = pending[place]
         return Record(
             type: request.type, subject: request.subject, isSlow: isSlow, context: request.context,
             span: request.span, startNs: request.startNs, endNs: now, disk: diskWait(of: request),

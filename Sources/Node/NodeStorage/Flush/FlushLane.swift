@@ -71,6 +71,7 @@ struct FlushLane<Table: LaneMemtable> {
     /// The disk space that flushing all memtables takes.
     var flushBytes: Int { frozen.reduce(active.flushBytes) { $0 + $1.flushBytes } }
 
+    @inline(__always)
     func pressure(unsyncedBytes: Int) -> WritePressure {
         WritePressure(
             appliedBytes: appliedBytes, unsyncedBytes: unsyncedBytes,

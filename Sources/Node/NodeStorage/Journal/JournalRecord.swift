@@ -7,8 +7,8 @@ struct JournalBuffer: Sendable {
     /// Bytes of the body of each entry.
     private(set) var lengths: [UInt32] = []
 
-    /// Empty, with room for a usual commit.
-    init() { writer = ByteWriter(capacity: 64 << 10) }
+    /// Empty and without storage: mostly that of a committed buffer takes its place.
+    init() { writer = ByteWriter(capacity: 0) }
 
     /// How many entries.
     var records: Int { lengths.count }
@@ -57,8 +57,11 @@ extension ByteWriter {
     mutating func journalEntry(_ entry: JournalEntry) {
         switch entry {
         case .register(let key, let state):
-            integer(EntryKind.register.rawValue)
-            self.key(key)
+            fields(bytesMax: 3 + key.bytes.count) {
+                $0.integer(EntryKind.register.rawValue)
+                $0.integer(UInt16(key.bytes.count))
+                $0.raw(key.bytes)
+            }
             registerState(state)
         case .forget(let key):
             integer(EntryKind.forget.rawValue)
@@ -99,9 +102,14 @@ extension ByteWriter {
 
     /// Appends an acceptor's state.
     mutating func registerState(_ state: RegisterState) {
-        ballot(state.promised)
-        bool(state.accepted != nil)
-        if let accepted = state.accepted { self.accepted(accepted) }
+        fields(bytesMax: 33 + ByteCursor.cellHeadBytesMax) {
+            $0.ballot(state.promised)
+            guard let accepted = state.accepted else { return $0.integer(UInt8(0)) }
+            $0.integer(UInt8(1))
+            $0.ballot(accepted.ballot)
+            $0.head(of: accepted.cell)
+        }
+        if case .value(let value)? = state.accepted?.cell.content { value.withUnsafeBytes { raw($0) } }
     }
 
     /// Appends the facts of a log.

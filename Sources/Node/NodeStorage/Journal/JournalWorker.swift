@@ -130,7 +130,9 @@ final class JournalWorker: Sendable {
     func run(_ journal: consuming Journal) {
         supply(&journal)
         while var jobs = takeJobs() {
+            var unreported: UInt64?
             for job in jobs {
+                if let through = unreported.take() { notice.durable(through: through) }
                 switch job {
                 case .seal(let generations):
                     let use = journal.seal(Array(generations.keys))
@@ -146,10 +148,12 @@ final class JournalWorker: Sendable {
                 case .block(let buffer, let through):
                     guard commit(buffer, &journal) else { return }
                     inFlight.wrappingSubtract(buffer.count, ordering: .relaxed)
-                    notice.durable(through: through)
+                    unreported = through
                 }
             }
             finish(&jobs)
+            // One wake-up reports the last block and lets the loop find this thread idle, so that it hands over the next one.
+            notice.durable(through: unreported ?? 0)
             supply(&journal)
         }
         // Nothing depends on it: what was committed is durable without the mark.
@@ -175,8 +179,6 @@ final class JournalWorker: Sendable {
             $0.busy = !$0.jobs.isEmpty
             $0.spare = spare.take()
         }
-        // Only now does the loop find the thread idle: what accumulated meanwhile goes with the commit that follows.
-        notice.news()
     }
 
     // Passes to the journal what was freed and prepared, and asks for what it wants.

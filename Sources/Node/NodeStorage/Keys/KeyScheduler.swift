@@ -132,7 +132,7 @@ struct KeyScheduler {
         var memtable = flush.memtable
         // A value that the journal has deleted since needs no room.
         if let later = orders.preview?.memtable, later.generation > memtable.generation {
-            for entry in later.entries where !entry.state.hasValue && memtable.state(entry.key) != nil {
+            for entry in later.entries where !entry.state.hasValue && memtable.contains(entry.key) {
                 memtable.update(entry.key, entry.state)
             }
         }

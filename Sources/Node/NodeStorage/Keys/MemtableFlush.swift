@@ -14,7 +14,6 @@ struct MemtableFlush: ~Copyable {
 
     private var digests: [Digest] = []
     private var digestRows = RawBuffer()
-    private var key = RawBuffer()
     private var state = RawBuffer()
     /// The range and the tally of the open run.
     private var range = 0
@@ -31,48 +30,54 @@ struct MemtableFlush: ~Copyable {
         throws(StoreError)
     {
         let tree = edit.trees.keys
-        let order = memtable.runs.merged()
+        let (rows, order) = (memtable.entries, memtable.runs.merged())
         for (place, number) in order.enumerated() {
-            if place.isMultiple(of: 16) { memtable.prefetch(entriesOf: order[place...].prefix(16)) { Int($0) } }
-            let entry = memtable.entries[Int(number)]
-            key.removeAll()
-            key.append(entry.key.bytes)
-            if !tree.begins(range + 1, after: key.bytes) {
-                try endRun(of: .keys, &edit, &writer)
-                range = tree.range(of: key.bytes)
+            if place + 8 < order.count { rows.prefetch(Int(order[place + 8])) }
+            try rows.withRow(Int(number)) { stored, header throws(StoreError) in
+                if !tree.begins(range + 1, after: stored.key) {
+                    try endRun(of: .keys, &edit, &writer)
+                    range = tree.range(of: stored.key)
+                }
+                let runs = tree.ranges[range].runs
+                let older = runs.indices.last { runs[$0].mayContain(header.token) }.map { runs[$0].content }
+                if older == nil, !edit.keepsMarkers, stored.isMarker { return }
+                var row = stored
+                if let value = rows.sharedValue(header) { row = try join(stored, value, token: header.token, &writer) }
+                try writer.append(row, token: header.token)
+                tally += row.tally
+                if let older {
+                    let hadValue = 2 * older.rowsWithoutValue <= older.rows
+                    tally -= Tally(key: row.key, hasValue: hadValue, bytes: older.rawBytes / older.rows)
+                }
+                if !row.isLocal { addDigest(of: stored, header, mayReplace: older != nil) }
             }
-            let runs = tree.ranges[range].runs
-            let older = runs.indices.last { runs[$0].mayContain(entry.key.token) }.map { runs[$0].content }
-            if older == nil, !edit.keepsMarkers, entry.state == .empty { continue }
-            try encode(entry, &writer)
-            let row = Row(key: key.bytes, state: state.bytes)
-            try writer.append(row, token: entry.key.token)
-            tally += row.tally
-            if let older {
-                let hadValue = 2 * older.rowsWithoutValue <= older.rows
-                tally -= Tally(key: row.key, hasValue: hadValue, bytes: older.rawBytes / older.rows)
-            }
-            if !entry.key.isLocal { addDigest(of: entry, mayReplace: older != nil) }
         }
         try endRun(of: .keys, &edit, &writer)
     }
 
-    private mutating func encode(_ entry: Memtable.Entry, _ writer: inout RunWriter) throws(StoreError) {
-        let isLarge = entry.state.contentBytes >= Row.largeValueBytesMin
+    /// Completes a row with its value, or with the value's place if it is large. The result is valid until the next call.
+    private mutating func join(_ row: Row, _ value: [UInt8], token: UInt64, _ writer: inout RunWriter)
+        throws(StoreError) -> Row
+    {
+        let isLarge = value.count >= Row.largeValueBytesMin
         state.removeAll()
-        state.appendHead(of: entry.state, isLarge: isLarge)
-        guard case .value(let value)? = entry.state.accepted?.cell.content else { return }
-        guard isLarge else { return state.append(value) }
-        let checksum = XXH64.hash(value, seed: entry.key.token)
-        state.append(LargeValue(extent: try writer.append(largeValue: value), checksum: checksum))
+        state.append((isLarge ? Row.Kind.largeValue : .value).rawValue)
+        state.append(UnsafeRawBufferPointer(rebasing: row.state[1...]))
+        if isLarge {
+            let checksum = XXH64.hash(value, seed: token)
+            state.append(LargeValue(extent: try writer.append(largeValue: value), checksum: checksum))
+        } else {
+            state.append(value)
+        }
+        return Row(key: row.key, state: state.bytes)
     }
 
-    private mutating func addDigest(of entry: Memtable.Entry, mayReplace: Bool) {
-        let (start, prefix) = (digestRows.count, TreeKind.digestPrefix(TokenOrder.place(entry.key.token)))
+    private mutating func addDigest(of row: Row, _ header: MemtableRows.Header, mayReplace: Bool) {
+        let (start, prefix) = (digestRows.count, TreeKind.digestPrefix(TokenOrder.place(header.token)))
         digestRows.append(prefix.byteSwapped)
-        digestRows.append(key.bytes)
+        digestRows.append(row.key)
         let keyBytes = digestRows.count - start
-        digestRows.appendHead(of: entry.state)
+        digestRows.append(UnsafeRawBufferPointer(rebasing: row.state[..<Int(header.headBytes)]))
         digests.append(
             Digest(
                 prefix: prefix, start: start, keyBytes: UInt16(keyBytes),

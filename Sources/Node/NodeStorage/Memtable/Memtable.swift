@@ -1,4 +1,3 @@
-import CSQLite
 import NodeCore
 import Wire
 
@@ -16,15 +15,15 @@ struct Memtable: LaneMemtable {
     /// Which of the node's memtables this is; they are numbered from 1.
     let generation: UInt64
     /// The registers, in the order in which they came.
-    private(set) var entries: [Entry] = []
+    private(set) var entries = MemtableRows()
     private(set) var runs = SortedKeys()
     private(set) var tokens = TokenBuckets()
     /// By how much it changes the number of keys with a value, but for `AssumedValues`; nil after a replay.
     var valueChange: Int? = 0
     /// Whether it deletes values, so that writing it frees space.
     var hasDeletions = false
-    /// Bytes that all of it takes in memory, about.
-    private(set) var bytes = 0
+    /// The disk space that writing it takes at most, about: a row and its digest take less than an entry in memory.
+    private(set) var flushBytes = 0
     /// Bytes of its registers' keys and values, with what copying one to another node takes beside them.
     private(set) var registerBytes = 0
     /// The highest ballot of any state that it has held.
@@ -37,59 +36,50 @@ struct Memtable: LaneMemtable {
     /// Whether nothing changed.
     var isEmpty: Bool { entries.isEmpty }
 
-    /// The disk space that writing it takes at most, about: a row and its digest take less than an entry in memory.
-    var flushBytes: Int { bytes }
+    /// Bytes that all of it takes in memory while it is flushed, about.
+    var bytes: Int { flushBytes + entries.deadBytes }
+
+    @inline(__always)
+    private func number(of key: Key) -> Int? { index.find(key.token) { entries.compare($0, with: key.bytes) == 0 } }
+
+    /// Whether a key changed in this memtable.
+    @inline(__always)
+    func contains(_ key: Key) -> Bool { number(of: key) != nil }
 
     /// A key's state; nil when it did not change in this memtable.
     @inline(__always)
-    func state(_ key: Key) -> RegisterState? {
-        index.find(key.token) { entries[$0].key.bytes == key.bytes }.map { entries[$0].state }
-    }
+    func state(_ key: Key) -> RegisterState? { number(of: key).map { entries.state($0) } }
 
-    /// Has the processor load what looking these tokens up will touch: cells, then entries, then keys and values. One search waits
-    /// for memory at each of these steps in turn, while the loads of one step for many keys overlap.
+    /// The highest ballot of that state.
+    @inline(__always)
+    func highestBallot(of key: Key) -> Ballot? { number(of: key).map { entries.highestBallot($0) } }
+
+    /// Has the processor load what looking these tokens up will touch: cells, then rows. One search waits for memory at each of these
+    /// steps in turn, while the loads of one step for many keys overlap.
     func prefetch(_ tokens: [UInt64]) {
         for token in tokens { index.prefetch(token) }
-        prefetch(entriesOf: tokens[...]) { index.find($0) { _ in true } }
-    }
-
-    /// The same for entries whose numbers are known.
-    @inline(__always)
-    func prefetch<Item>(entriesOf items: ArraySlice<Item>, number: (Item) -> Int?) {
-        entries.withUnsafeBufferPointer { entries in
-            guard let first = entries.baseAddress else { return }
-            for item in items {
-                guard let number = number(item) else { continue }
-                stormo_prefetch(first + number)
-                stormo_prefetch(UnsafeRawPointer(first + number + 1) - 1)
-            }
-            for item in items {
-                guard let number = number(item) else { continue }
-                // Reading the arrays as arrays would count references, which waits for the very memory that is wanted.
-                for offset in Self.storageOffsets {
-                    stormo_prefetch(
-                        UnsafeRawPointer(first + number).load(fromByteOffset: offset, as: UnsafeRawPointer?.self))
-                }
-            }
+        for token in tokens {
+            if let number = index.find(token, { _ in true }) { entries.prefetch(number) }
         }
     }
+
+    /// Spares the copies of growing to the size of `other`.
+    mutating func reserveCapacity(like other: Memtable) { entries.reserveCapacity(like: other.entries) }
 
     /// Sets a key's state. Returns whether it had a value before; nil when it had not changed in this memtable.
     @discardableResult
     mutating func update(_ key: Key, _ state: RegisterState) -> Bool? {
         highestBallot = max(highestBallot, state.highestBallot)
-        if let number = index.find(key.token, { entries[$0].key.bytes == key.bytes }) {
-            let hadValue = entries[number].state.hasValue
-            let more = state.contentBytes - entries[number].state.contentBytes
-            bytes += more
-            registerBytes += more
-            entries[number].state = state
+        if let number = number(of: key) {
+            let (hadValue, valueBytes) = entries.withRow(number) { ($0.hasValue, Int($1.valueBytes)) }
+            flushBytes += state.contentBytes - valueBytes
+            registerBytes += state.contentBytes - valueBytes
+            entries.store(state, of: key, at: number)
             return hadValue
         }
-        let number = entries.count
-        entries.append(Entry(key: key, state: state))
-        index.insert(key.token, number)
-        bytes += Self.entryBytes + 2 * key.bytes.count + state.contentBytes
+        index.insert(key.token, entries.count)
+        entries.store(state, of: key, at: entries.count)
+        flushBytes += Self.entryBytes + 2 * key.bytes.count + state.contentBytes
         registerBytes += RegisterState.rowBytes + key.bytes.count + state.contentBytes
         runs.append(key.bytes)
         return nil
@@ -109,15 +99,8 @@ struct Memtable: LaneMemtable {
         MemtableCursor(self, from: lower, below: upper, isDescending: isDescending)
     }
 
-    /// Where an entry points to the storage of its key and of its value. Nothing but speed depends on these being right.
-    private static let storageOffsets = [
-        MemoryLayout<Entry>.offset(of: \.key.bytes) ?? 0,
-        (MemoryLayout<Entry>.offset(of: \.state.accepted) ?? 0)
-            + (MemoryLayout<AcceptedCell>.offset(of: \.cell.content) ?? 0),
-    ]
-
-    // The entry, its cell in the index, in a run and in a bucket, and the headers of the arrays for key and value.
-    private static let entryBytes = MemoryLayout<Entry>.stride + KeyIndex.bytesPerKey + 24 + 64
+    // The row's header and ballots, its cells in the index, in a run and in a bucket, and its digest during the flush.
+    private static let entryBytes = 80 + KeyIndex.bytesPerKey + 32 + 80
 }
 
 extension RegisterState {

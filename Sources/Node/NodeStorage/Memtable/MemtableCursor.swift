@@ -22,7 +22,7 @@ struct MemtableCursor: MemtableWalk {
         var number: Int
     }
 
-    private let entries: [Memtable.Entry]
+    private let entries: MemtableRows
     private let runs: [[UInt32]]
     private let lower: [UInt8]
     private let upper: [UInt8]?
@@ -50,13 +50,12 @@ struct MemtableCursor: MemtableWalk {
 
     var current: Memtable.Entry? { number.map { entries[$0] } }
 
-    var key: Key? { number.map { entries[$0].key } }
+    var key: Key? { number.map(entries.key) }
 
     private var number: Int? {
         guard let first = heap.first else { return nil }
-        let key = entries[first.number].key.bytes
-        if isDescending { return KeyOrder.precedes(key, lower) ? nil : first.number }
-        if let upper, !KeyOrder.precedes(key, upper) { return nil }
+        if isDescending { return entries.compare(first.number, with: lower) < 0 ? nil : first.number }
+        if let upper, entries.compare(first.number, with: upper) >= 0 { return nil }
         return first.number
     }
 
@@ -79,13 +78,13 @@ struct MemtableCursor: MemtableWalk {
         var high = run.count
         while low < high {
             let middle = (low + high) / 2
-            if KeyOrder.precedes(entries[Int(run[middle])].key.bytes, bound) { low = middle + 1 } else { high = middle }
+            if entries.compare(Int(run[middle]), with: bound) < 0 { low = middle + 1 } else { high = middle }
         }
         return low
     }
 
     private func precedes(_ a: Int, _ b: Int) -> Bool {
-        precedes(entries[heap[a].number].key, entries[heap[b].number].key)
+        entries.precedes(heap[isDescending ? b : a].number, heap[isDescending ? a : b].number)
     }
 
     private mutating func sink(_ start: Int) {

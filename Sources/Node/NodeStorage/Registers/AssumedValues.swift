@@ -34,7 +34,7 @@ struct AssumedValues {
         (hasGrown, isChecking) = (false, true)
         defer { unchecked.removeLast(count) }
         let entries = memtable.entries
-        return Check(generation: memtable.generation, keys: unchecked.suffix(count).map { entries[Int($0)].key })
+        return Check(generation: memtable.generation, keys: unchecked.suffix(count).map { entries.key(Int($0)) })
     }
 
     /// The background has answered.
@@ -44,8 +44,8 @@ struct AssumedValues {
 extension StorageEngine {
     /// Whether a key that has just entered the active memtable had a value before, as far as memory knows.
     func hadValueOrIsAssumedTo(_ key: Key) -> Bool {
-        for memtable in keyLane.frozen.reversed() {
-            if let state = memtable.state(key) { return state.hasValue }
+        for index in keyLane.frozen.indices.reversed() {
+            if let state = keyLane.frozen[index].state(key) { return state.hasValue }
         }
         guard flushedKeys.mayContain(key) else { return false }
         if let state = cache.peek(key) { return state.hasValue }

@@ -1,3 +1,4 @@
+import CSQLite
 import Wire
 
 /// Registers read lately, by key, bounded by number and by bytes; the one not asked for the longest goes first. All
@@ -55,6 +56,39 @@ struct LRUCache {
     /// A register's state, as if nobody had asked.
     func peek(_ key: Key) -> RegisterState? { find(key).map { entries[$0].state } }
 
+    @inline(__always)
+    func contains(_ key: Key) -> Bool { find(key) != nil }
+
+    /// See `Memtable.prefetch`.
+    func prefetch(_ tokens: [UInt64]) {
+        guard count > 0 else { return }
+        for token in tokens { index.prefetch(token) }
+        entries.withUnsafeBufferPointer { entries in
+            func entry(of token: UInt64) -> UnsafeRawPointer? {
+                index.find(token) { _ in true }.flatMap { UnsafeRawPointer(entries.baseAddress?.advanced(by: $0)) }
+            }
+            for token in tokens {
+                guard let entry = entry(of: token) else { continue }
+                for line in 0..<3 { stormo_prefetch(entry + 64 * line) }
+            }
+            let offsets = Self.storageOffsets
+            for token in tokens {
+                guard let entry = entry(of: token) else { continue }
+                // Reading the arrays as arrays would count references, which waits for the very memory that is wanted.
+                stormo_prefetch(entry.load(fromByteOffset: offsets.key, as: UnsafeRawPointer?.self))
+                let value = entry.load(fromByteOffset: offsets.value, as: UInt.self)
+                for line: UInt in 0..<3 { stormo_prefetch(UnsafeRawPointer(bitPattern: value &+ 64 * line)) }
+            }
+        }
+    }
+
+    /// Where an entry points to the storage of its key and of its value. Nothing but speed depends on these being right.
+    private static let storageOffsets = (
+        key: MemoryLayout<Entry>.offset(of: \.key.bytes) ?? 0,
+        value: (MemoryLayout<Entry>.offset(of: \.state.accepted) ?? 0)
+            + (MemoryLayout<AcceptedCell>.offset(of: \.cell.content) ?? 0)
+    )
+
     /// Keeps a register that is not in the cache.
     mutating func insert(_ key: Key, _ state: RegisterState) {
         let size = Self.size(key, state)
@@ -82,7 +116,9 @@ struct LRUCache {
     }
 
     @inline(__always)
-    private func find(_ key: Key) -> Int? { index.find(key.token) { entries[$0].key.bytes == key.bytes } }
+    private func find(_ key: Key) -> Int? {
+        index.find(key.token) { KeyOrder.compare(entries[$0].key.bytes, key.bytes) == 0 }
+    }
 
     private mutating func trim() {
         while oldest != Self.none && (bytes > bytesMax || index.count > itemsMax) {
@@ -111,7 +147,7 @@ struct LRUCache {
     }
 
     private mutating func unlink(_ number: Int) {
-        let entry = entries[number]
+        let entry = (newer: entries[number].newer, older: entries[number].older)
         if entry.newer != Self.none { entries[Int(entry.newer)].older = entry.older } else { newest = entry.older }
         if entry.older != Self.none { entries[Int(entry.older)].newer = entry.newer } else { oldest = entry.newer }
     }

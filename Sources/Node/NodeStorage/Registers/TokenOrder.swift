@@ -23,11 +23,11 @@ struct TokenBuckets: Sendable {
     private var filed = 0
 
     /// Takes in the entries that came since the last call.
-    mutating func file(_ entries: [Memtable.Entry]) {
+    mutating func file(_ entries: MemtableRows) {
         guard filed < entries.count else { return }
         if buckets.isEmpty { buckets = Array(repeating: [], count: 1 << Self.bits) }
-        for number in filed..<entries.count where !entries[number].key.isLocal {
-            buckets[Self.bucket(of: TokenOrder.place(entries[number].key.token))].append(UInt32(number))
+        for number in filed..<entries.count where entries.withRow(number, { row, _ in !row.isLocal }) {
+            buckets[Self.bucket(of: TokenOrder.place(entries.token(number)))].append(UInt32(number))
         }
         filed = entries.count
     }
@@ -41,7 +41,7 @@ struct TokenBuckets: Sendable {
 
 /// A walk over the registers of a memtable in the order of their tokens, and of their keys where those are equal.
 struct TokenCursor: MemtableWalk {
-    private let entries: [Memtable.Entry]
+    private let entries: MemtableRows
     private let buckets: TokenBuckets
     private let end: Int64
     private var bucket: Int
@@ -57,7 +57,7 @@ struct TokenCursor: MemtableWalk {
         bucket = TokenBuckets.bucket(of: tokenRange.lowerBound)
         sort()
         at =
-            numbers.firstIndex { TokenOrder.place(entries[Int($0)].key.token) >= tokenRange.lowerBound }
+            numbers.firstIndex { TokenOrder.place(entries.token(Int($0))) >= tokenRange.lowerBound }
             ?? numbers.count
         skipEmpty()
     }
@@ -68,12 +68,12 @@ struct TokenCursor: MemtableWalk {
 
     var current: Memtable.Entry? { number.map { entries[$0] } }
 
-    var key: Key? { number.map { entries[$0].key } }
+    var key: Key? { number.map(entries.key) }
 
     private var number: Int? {
         guard at < numbers.count else { return nil }
         let number = Int(numbers[at])
-        return TokenOrder.place(entries[number].key.token) <= end ? number : nil
+        return TokenOrder.place(entries.token(number)) <= end ? number : nil
     }
 
     mutating func advance() {
@@ -91,6 +91,9 @@ struct TokenCursor: MemtableWalk {
     }
 
     private mutating func sort() {
-        numbers = buckets[bucket].sorted { precedes(entries[Int($0)].key, entries[Int($1)].key) }
+        numbers = buckets[bucket].sorted {
+            let (a, b) = (TokenOrder.place(entries.token(Int($0))), TokenOrder.place(entries.token(Int($1))))
+            return a == b ? entries.precedes(Int($0), Int($1)) : a < b
+        }
     }
 }

@@ -23,6 +23,8 @@ struct Row {
     }
 
     static let headerBytes = 4
+    /// Of a state up to its value.
+    static let headBytesMax = 81
     /// A value of at least this size lies beside the runs.
     static let largeValueBytesMin = 16 << 10
 
@@ -30,6 +32,8 @@ struct Row {
     /// Never empty.
     let state: UnsafeRawBufferPointer
 
+    /// See `Key.isLocal`.
+    var isLocal: Bool { key.count >= 2 && key[0] == 0 && key[1] == 0 }
     var isMarker: Bool { state[0] == Kind.marker.rawValue }
     var hasValue: Bool { state[0] >= Kind.value.rawValue }
 
@@ -47,10 +51,18 @@ struct Row {
     /// What the row counts for as the newest one of its key.
     var tally: Tally { isMarker ? Tally() : Tally(key: key, hasValue: hasValue, bytes: rawBytes) }
 
+    /// The higher of the promised and the accepted ballot.
+    func highestBallot() throws(WireError) -> Ballot {
+        if isMarker { return .zero }
+        var reader = ByteReader(.init(rebasing: state[1...]))
+        let ballot = try reader.ballot()
+        return state[0] == Kind.promise.rawValue ? ballot : max(ballot, try reader.ballot(near: ballot))
+    }
+
     /// Decodes the state. A large value comes out empty.
     func decoded() throws(WireError) -> RegisterState {
         var reader = ByteReader(state)
-        guard let kind = Kind(rawValue: try reader.integer("kind")) else {
+        guard let kind = Kind(rawValue: try reader.view("kind", count: 1)[0]) else {
             throw .invalid(field: "kind of row", found: "\(state[0])", expected: "0 to 4")
         }
         if kind == .marker { return .empty }
@@ -77,51 +89,48 @@ struct LargeValue {
     let checksum: UInt64
 }
 
-extension RawBuffer {
-    /// Appends a row's state up to its value.
-    mutating func appendHead(of state: borrowing RegisterState, isLarge: Bool = false) {
+extension ByteCursor {
+    /// Writes a row's state up to its value.
+    mutating func rowHead(of state: borrowing RegisterState) {
         guard let accepted = state.accepted else {
-            guard state.promised != .zero else { return append(Row.Kind.marker.rawValue) }
-            append(Row.Kind.promise.rawValue)
-            return append(state.promised)
+            guard state.promised != .zero else { return integer(Row.Kind.marker.rawValue) }
+            integer(Row.Kind.promise.rawValue)
+            return ballot(state.promised)
         }
-        append((isLarge ? Row.Kind.largeValue : state.hasValue ? .value : .tombstone).rawValue)
-        append(accepted.ballot)
-        append(state.promised, near: accepted.ballot)
-        append(accepted.cell.version, near: accepted.ballot)
-        append(UInt8(accepted.cell.base == nil ? 0 : 1))
-        if let base = accepted.cell.base { append(base, near: accepted.ballot) }
-        append(shortNumber: accepted.cell.expiryMs ?? 0)
+        integer((state.hasValue ? Row.Kind.value : .tombstone).rawValue)
+        ballot(accepted.ballot)
+        ballot(state.promised, near: accepted.ballot)
+        ballot(accepted.cell.version, near: accepted.ballot)
+        integer(UInt8(accepted.cell.base == nil ? 0 : 1))
+        if let base = accepted.cell.base { ballot(base, near: accepted.ballot) }
+        shortNumber(accepted.cell.expiryMs ?? 0)
     }
 
+    private mutating func ballot(_ ballot: Ballot, near other: Ballot) {
+        shortNumber(ballot.time.rawValue ^ other.time.rawValue)
+        shortNumber(ballot.node.rawValue ^ other.node.rawValue)
+    }
+
+    private mutating func shortNumber(_ number: UInt64) {
+        let count = 8 - number.leadingZeroBitCount / 8
+        integer(UInt8(count))
+        integer(number, lowBytes: count)
+    }
+}
+
+extension RawBuffer {
     mutating func append(_ value: LargeValue) {
         append(value.extent.file)
         append(UInt64(value.extent.position))
         append(UInt32(value.extent.bytes))
         append(value.checksum)
     }
-
-    private mutating func append(_ ballot: Ballot) {
-        append(ballot.time.rawValue)
-        append(ballot.node.rawValue)
-    }
-
-    private mutating func append(_ ballot: Ballot, near other: Ballot) {
-        append(shortNumber: ballot.time.rawValue ^ other.time.rawValue)
-        append(shortNumber: ballot.node.rawValue ^ other.node.rawValue)
-    }
-
-    private mutating func append(shortNumber number: UInt64) {
-        let zeroBytes = number.leadingZeroBitCount / 8
-        append(UInt8(8 - zeroBytes))
-        append(number)
-        removeLast(zeroBytes)
-    }
 }
 
 extension ByteReader {
     fileprivate mutating func shortNumber() throws(WireError) -> UInt64 {
-        let count: UInt8 = try integer("length of a number")
+        let count = try view("length of a number", count: 1)[0]
+        if count == 0 { return 0 }
         return try view("number", count: Int(count)).reversed().reduce(0) { $0 << 8 | UInt64($1) }
     }
 

@@ -11,13 +11,7 @@ extension StormoClient {
         completion: @escaping @Sendable (Result<Cell?, ClientError>) -> Void
     ) {
         let request = ReadRequest(key: key, consistency: consistency)
-        router.engine.send(.readRequest(request), to: .key(key), safety: .repeatable, trace: trace) { result in
-            completion(
-                result.flatMap {
-                    guard case .readAnswer(let answer) = $0 else { return .failure(Router.unexpectedAnswer) }
-                    return .success(answer.cell)
-                })
-        }
+        router.engine.send(.readRequest(request), to: .key(key), safety: .repeatable, trace: trace, .read(completion))
     }
 
     /// See ``write(_:_:consistency:)``.
@@ -26,12 +20,6 @@ extension StormoClient {
         completion: @escaping @Sendable (Result<WriteAnswer, ClientError>) -> Void
     ) {
         let request = WriteRequest(key: key, consistency: consistency, change: change)
-        router.engine.send(.writeRequest(request), to: .key(key), safety: .once, trace: trace) { result in
-            completion(
-                result.flatMap {
-                    guard case .writeAnswer(let answer) = $0 else { return .failure(Router.unexpectedAnswer) }
-                    return .success(answer)
-                })
-        }
+        router.engine.send(.writeRequest(request), to: .key(key), safety: .once, trace: trace, .write(completion))
     }
 }

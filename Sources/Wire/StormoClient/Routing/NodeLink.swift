@@ -33,8 +33,6 @@ final class NodeLink: ConnectionDelegate, @unchecked Sendable {
     var isUnwanted = false
     /// Whether large writes wait for room in its connection. Later ones queue behind them.
     var hasHeldWrites = false
-    /// Whether frames were sent that have not been flushed.
-    var isDirty = false
     /// Whether it rests because another address leads to the same node.
     private(set) var isAlias = false
     /// The cluster that the node has shown on this connection; `.none` while it has joined none.
@@ -197,13 +195,25 @@ final class NodeLink: ConnectionDelegate, @unchecked Sendable {
         engine.received(frame, on: self)
     }
 
+    func connection(_ connection: Connection, receivedBatch frames: [Frame]) {
+        var merged: HybridTime?
+        for frame in frames where connection.isOpen {
+            // A batch has no errors, so a frame with the time of the previous one says nothing new about the node.
+            if frame.header.time == merged {
+                engine.received(frame, on: self)
+            } else {
+                self.connection(connection, received: frame)
+            }
+            merged = frame.header.time
+        }
+    }
+
     func connectionReadCompleted(_ connection: Connection) { engine.flush() }
 
     func connectionClosed(_ connection: Connection, reason: CloseReason) {
         self.connection = nil
         let node = nodeID
         nodeID = nil
-        isDirty = false
         let wasLeaving = isLeaving
         isLeaving = false
         if !wasLeaving { log("connection to \(name) at \(address) ended: \(reason)") }

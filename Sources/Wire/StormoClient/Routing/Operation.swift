@@ -27,8 +27,24 @@ enum Safety: Sendable {
 final class Operation: @unchecked Sendable {
     /// Who waits for the result.
     enum Completion {
-        case caller(CheckedContinuation<Result<Message, ClientError>, Never>)
+        indirect case caller(CheckedContinuation<Result<Message, ClientError>, Never>)
         case engine((Result<Message, ClientError>) -> Void)
+        // The most frequent requests have cases of their own, which saves a closure that unwraps the answer.
+        case read(@Sendable (Result<Cell?, ClientError>) -> Void)
+        case write(@Sendable (Result<WriteAnswer, ClientError>) -> Void)
+
+        func deliver(_ result: Result<Message, ClientError>) {
+            switch self {
+            case .caller(let continuation): continuation.resume(returning: result)
+            case .engine(let closure): closure(result)
+            case .read(let closure):
+                if case .success(.readAnswer(let answer)) = result { return closure(.success(answer.cell)) }
+                closure(result.flatMap { _ in .failure(Router.unexpectedAnswer) })
+            case .write(let closure):
+                if case .success(.writeAnswer(let answer)) = result { return closure(.success(answer)) }
+                closure(result.flatMap { _ in .failure(Router.unexpectedAnswer) })
+            }
+        }
     }
 
     let message: Message
@@ -90,7 +106,7 @@ final class Operation: @unchecked Sendable {
         backoff = Backoff(pauseMs: ClientLimits.roundPauseMs)
     }
 
-    var isDone: Bool { completion == nil }
+    private(set) var isDone = false
 
     /// Whether it must not go to a second node once a first may have taken it.
     var isOnce: Bool { safety == .once }
@@ -104,13 +120,10 @@ final class Operation: @unchecked Sendable {
 
     /// Gives the result to who waits, the first time.
     func complete(_ result: Result<Message, ClientError>) {
-        guard let completion else { return }
-        self.completion = nil
+        guard let completion = completion.take() else { return }
+        isDone = true
         traced?.end(message, result)
-        switch completion {
-        case .caller(let continuation): continuation.resume(returning: result)
-        case .engine(let closure): closure(result)
-        }
+        completion.deliver(result)
     }
 
     /// Records what finding a lost write needs: when it is sent, and whether with a bound.

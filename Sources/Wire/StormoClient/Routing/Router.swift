@@ -114,13 +114,19 @@ extension RouterEngine {
         _ message: Message, to route: Route, safety: Safety, trace: TraceContext?,
         completion: @escaping @Sendable (Result<Message, ClientError>) -> Void
     ) {
-        do throws(ClientError) { try RequestCheck.check(message) } catch { return completion(.failure(error)) }
+        send(message, to: route, safety: safety, trace: trace, .engine(completion))
+    }
+
+    func send(
+        _ message: Message, to route: Route, safety: Safety, trace: TraceContext?, _ completion: Operation.Completion
+    ) {
+        do throws(ClientError) { try RequestCheck.check(message) } catch { return completion.deliver(.failure(error)) }
         let timeoutMs = configuration.operationTimeoutMs
         submit(
             Operation(
                 message: message, route: route, safety: safety, timeoutMs: timeoutMs,
                 attemptMs: ClientLimits.attemptMs(timeoutMs),
-                traced: TracedOperation(spans, place: configuration.name, in: trace), completion: .engine(completion)))
+                traced: TracedOperation(spans, place: configuration.name, in: trace), completion: completion))
     }
 
     /// Sends a request and gives its answer, never an `error` message. `waitMs` is what the request asks the node to

@@ -38,7 +38,7 @@ final class RouterEngine: @unchecked Sendable {
     private var book: AddressBook
     private var waiting: [Operation] = []
     private var readyWaiters = ReadyWaiters()
-    private var dirty: [NodeLink] = []
+    private var unflushed: [Connection] = []
     private var sweep: Scheduled<Void>?
     private var refreshTimer: RepeatedTask?
     private var isRefreshing = false
@@ -148,23 +148,18 @@ final class RouterEngine: @unchecked Sendable {
     // MARK: Operations
 
     private func drain() {
-        let now = NIODeadline.now()
-        for operation in inbox.takeAll() { dispatch(operation, now) }
+        let (operations, now, time) = (inbox.takeAll(), NIODeadline.now(), clock.now())
+        for operation in operations { dispatch(operation, now, stamped: time) }
         flush()
         armSweep()
     }
 
     /// Sends what was encoded, one write for each connection.
     func flush() {
-        guard !dirty.isEmpty else { return }
-        for link in dirty {
-            link.isDirty = false
-            link.connection?.flush()
-        }
-        dirty.removeAll(keepingCapacity: true)
+        while let connection = unflushed.popLast() { connection.flush() }
     }
 
-    private func dispatch(_ operation: Operation, _ now: NIODeadline) {
+    private func dispatch(_ operation: Operation, _ now: NIODeadline, stamped time: HybridTime? = nil) {
         guard lifecycle != .closed else { return operation.complete(.failure(.closed)) }
         guard !operation.isDone else { return }
         if let refusal = operation.finalOverload(at: now) { return fail(operation, refusal) }
@@ -185,14 +180,14 @@ final class RouterEngine: @unchecked Sendable {
         operation.traced?.addAsked(link.name)
         operation.noteTried(node)
         operation.attemptDeadline = now + .milliseconds(operation.attemptMs)
-        if operation.isOnce, configuration.findsLostWrites { operation.recordSent(to: link, at: clock.now()) }
+        let time = time ?? clock.now()
+        if operation.isOnce, configuration.findsLostWrites { operation.recordSent(to: link, at: time) }
         operation.forwardedTo = target
         let message = target.map { .forward(Forward(operation.message, to: $0.id)) } ?? operation.message
         connection.send(
-            message, requestID: id, answer: false, trace: operation.traced?.context, isBounded: operation.isBounded)
-        guard !link.isDirty else { return }
-        link.isDirty = true
-        dirty.append(link)
+            message, requestID: id, answer: false, trace: operation.traced?.context, isBounded: operation.isBounded,
+            stamp: (time, epoch))
+        if !exchange(&connection.awaitsFlush, with: true) { unflushed.append(connection) }
     }
 
     /// Keeps a large write out of a full connection. Here `finalOverload` can refuse it, whereas in the socket it could time out.

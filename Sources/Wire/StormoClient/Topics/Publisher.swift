@@ -87,11 +87,30 @@ final class Publisher: Sendable {
         guard !records.isEmpty else { return PublishOutcome(places: []) }
         let context = Tracing.current
         let records = context?.isSampled == true ? records.map { $0.traced(context) } : records
+        var mayRepeat = true
+        // Every asynchronous call costs a switch of executors, so the usual publish makes none.
         do throws(ClientError) {
-            let outcome = try await send(records, to: topic, creating: configuration, trace: context)
-            // What was known was the topic before this one, which is known now.
-            guard let error = outcome.error, error == Self.recreated(topic) else { return outcome }
-            return try await send(records, to: topic, creating: configuration, trace: context)
+            for record in records { try Self.check(record) }
+            let bytes = records.reduce(0) { $0 + $1.encodedCount }
+            while true {
+                try reserve(bytes)
+                let now = NIODeadline.now()
+                let deadline = now + .milliseconds(Int64(engine.configuration.publishTimeoutMs))
+                let routing =
+                    if let recent = directory.recentRouting(topic, at: now), recent.partitions > 0 {
+                        recent
+                    } else {
+                        try await lookUp(topic, for: records, reservedBytes: bytes, creating: configuration)
+                    }
+                let outcome = await withUnsafeContinuation { continuation in
+                    let call = Call(
+                        count: records.count, deadline: deadline, trace: context, continuation: continuation)
+                    enqueue(call, records, to: topic, routing)
+                }
+                // What was known was the topic before this one, which is known now.
+                guard mayRepeat, let error = outcome.error, error == Self.recreated(topic) else { return outcome }
+                mayRepeat = false
+            }
         } catch {
             return PublishOutcome(count: records.count, error: error)
         }
@@ -101,15 +120,10 @@ final class Publisher: Sendable {
         .refused(.invalid, "topic '\(topic)' was recreated meanwhile; nothing was published")
     }
 
-    /// Throws when none of the records was sent.
-    private func send(
-        _ records: [Record], to topic: String, creating configuration: TopicConfiguration?, trace: TraceContext?
-    ) async throws(ClientError) -> PublishOutcome {
-        for record in records { try Self.check(record) }
-        let bytes = records.reduce(0) { $0 + $1.encodedCount }
-        try reserve(bytes)
-        let deadline = NIODeadline.now() + .milliseconds(Int64(engine.configuration.publishTimeoutMs))
-        let info: TopicInfo
+    /// Gives the reserved bytes back if it throws.
+    private func lookUp(
+        _ topic: String, for records: [Record], reservedBytes: Int, creating configuration: TopicConfiguration?
+    ) async throws(ClientError) -> TopicDirectory.Routing {
         do throws(ClientError) {
             let isKeyed = records.contains { $0.key != nil }
             guard let found = try await directory.infoForRouting(topic, isKeyed: isKeyed, creating: configuration),
@@ -119,14 +133,10 @@ final class Publisher: Sendable {
                     .unknownTopic,
                     "topic '\(topic)' does not exist\(configuration == nil ? "" : " and could not be made")")
             }
-            info = found
+            return (found.id, found.partitions.count)
         } catch {
-            state.withLock { $0.waitingBytes -= bytes }
+            state.withLock { $0.waitingBytes -= reservedBytes }
             throw error
-        }
-        return await withUnsafeContinuation { continuation in
-            let call = Call(count: records.count, deadline: deadline, trace: trace, continuation: continuation)
-            enqueue(call, records, info)
         }
     }
 
@@ -162,7 +172,7 @@ final class Publisher: Sendable {
 
     // MARK: Queues
 
-    private func enqueue(_ call: Call, _ records: [Record], _ info: TopicInfo) {
+    private func enqueue(_ call: Call, _ records: [Record], to topic: String, _ info: TopicDirectory.Routing) {
         let groups = split(records, call, info)
         let idle = state.withLock { state in
             call.unanswered = groups.count
@@ -173,7 +183,6 @@ final class Publisher: Sendable {
             }
             return idle
         }
-        let topic = info.name
         // On behalf of everybody who publishes there, whatever this caller's trace is.
         for partition in idle {
             // Callers that run on the client's loop are answered there, without moving their tasks between cores.
@@ -184,21 +193,21 @@ final class Publisher: Sendable {
     }
 
     /// The partition that takes records without a key at present.
-    private func stickyPartition(of info: TopicInfo) -> UInt32 {
+    private func stickyPartition(of info: TopicDirectory.Routing) -> UInt32 {
         state.withLock { state in
             // Not the same for all clients: many publish one record and end.
             let partition =
-                state.sticky[info.id, default: .random(in: 0...UInt32(Int32.max))] % UInt32(info.partitions.count)
+                state.sticky[info.id, default: .random(in: 0...UInt32(Int32.max))] % UInt32(info.partitions)
             state.sticky[info.id] = partition
             return partition
         }
     }
 
     /// A caller's records by partition, each part within the bounds of a batch.
-    private func split(_ records: [Record], _ call: Call, _ info: TopicInfo) -> [(PartitionID, Group)] {
+    private func split(_ records: [Record], _ call: Call, _ info: TopicDirectory.Routing) -> [(PartitionID, Group)] {
         let keyless = records.contains { $0.key == nil } ? stickyPartition(of: info) : 0
         func partition(of record: Record) -> PartitionID {
-            let index = record.key.map { UInt32(XXH64.hash($0) % UInt64(info.partitions.count)) } ?? keyless
+            let index = record.key.map { UInt32(XXH64.hash($0) % UInt64(info.partitions)) } ?? keyless
             return PartitionID(topic: info.id, index: index)
         }
         // The usual publish has one record, and needs neither a dictionary nor a copy.

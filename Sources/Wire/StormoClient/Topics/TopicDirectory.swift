@@ -34,6 +34,19 @@ final class TopicDirectory: Sendable {
         return try await askedNow(name, creating: configuration)
     }
 
+    /// What routes records to a topic's partitions.
+    typealias Routing = (id: TopicID, partitions: Int)
+
+    /// The usual result of `infoForRouting`, without suspending; nil when that must be called.
+    func recentRouting(_ name: String, at now: NIODeadline) -> Routing? {
+        state.withLock { state in
+            guard let index = state.topics.index(forKey: name),
+                now - state.topics.values[index].askedAt < .milliseconds(ClientLimits.partitionCountAgeMaxMs / 2)
+            else { return nil }
+            return (state.topics.values[index].info.id, state.topics.values[index].info.partitions.count)
+        }
+    }
+
     /// The topic for a publish that begins now. Records with a key need a recent partition count, since a stale one sends a
     /// key to another partition than other publishers do; records without a key never wait for one.
     func infoForRouting(

@@ -46,7 +46,7 @@ public struct ByteReader {
 
     /// Everything that is left, copied.
     public mutating func rest() -> [UInt8] {
-        let slice = Array(bytes[offset...])
+        let slice = Array(UnsafeRawBufferPointer(rebasing: bytes[offset...]))
         offset = bytes.count
         return slice
     }

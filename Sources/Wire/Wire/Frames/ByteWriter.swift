@@ -20,12 +20,8 @@ public struct ByteWriter: Sendable {
 
     /// Appends an integer of fixed width.
     public mutating func integer<T: FixedWidthInteger>(_ value: T) {
-        withUnsafeBytes(of: value.littleEndian) { bytes.append(contentsOf: $0) }
-    }
-
-    /// Appends two integers for the cost of one.
-    mutating func integers(_ first: UInt64, _ second: UInt64) {
-        withUnsafeBytes(of: (first.littleEndian, second.littleEndian)) { bytes.append(contentsOf: $0) }
+        guard T.bitWidth > 8 else { return bytes.append(UInt8(truncatingIfNeeded: value)) }
+        withUnsafeBytes(of: value.littleEndian) { raw($0) }
     }
 
     /// Appends zeros, which `overwrite` or `fill` replaces later.
@@ -48,7 +44,9 @@ public struct ByteWriter: Sendable {
     public mutating func raw(_ value: some Sequence<UInt8>) { bytes.append(contentsOf: value) }
 
     /// Appends bytes without a length.
-    public mutating func raw(_ value: UnsafeRawBufferPointer) { bytes.append(contentsOf: value) }
+    public mutating func raw(_ value: UnsafeRawBufferPointer) {
+        bytes.append(contentsOf: value.assumingMemoryBound(to: UInt8.self))
+    }
 
     /// Appends a 32-bit length and the bytes.
     public mutating func blob(_ value: [UInt8]) {

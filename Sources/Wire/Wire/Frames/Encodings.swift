@@ -3,7 +3,7 @@
 extension ByteWriter {
     /// Appends a ballot: time, then node.
     public mutating func ballot(_ value: Ballot) {
-        integers(value.time.rawValue, value.node.rawValue)
+        fields(bytesMax: 16) { $0.ballot(value) }
     }
 
     /// Appends a key behind its length.
@@ -17,15 +17,8 @@ extension ByteWriter {
 
     /// Appends a cell.
     public mutating func cell(_ value: Cell) {
-        ballot(value.version)
-        optional(value.base) { $0.ballot($1) }
-        integer(value.expiryMs ?? 0)
-        switch value.content {
-        case .tombstone: integer(UInt8(0))
-        case .value(let bytes):
-            integer(UInt8(1))
-            blob(bytes)
-        }
+        fields(bytesMax: ByteCursor.cellHeadBytesMax) { $0.head(of: value) }
+        if case .value(let bytes) = value.content { raw(bytes) }
     }
 
     /// Appends an accepted cell: ballot, then cell.

@@ -97,23 +97,38 @@ public struct FrameEncoder: Sendable {
         _ message: Message, requestID: RequestID, answer: Bool = false, time: HybridTime, epoch: Epoch,
         trace: TraceContext? = nil, isBounded: Bool = false
     ) {
-        let start = output.count
         var flags: FrameHeader.Flags = answer ? .answer : []
         if isBounded { flags.insert(.bounded) }
+        _ = append(message, requestID: requestID, flags: flags, time: time, epoch: epoch, trace: trace, compressed: nil)
+    }
+
+    /// A body that was compressed for one peer, and need not be compressed again for the next.
+    package struct CompressedBody {
+        fileprivate let bytes: [UInt8]
+        fileprivate let rawCount: Int
+    }
+
+    /// Returns the body if it is compressed. `compressed` is nil, or the result for the same message.
+    package mutating func append(
+        _ message: Message, requestID: RequestID, flags: FrameHeader.Flags, time: HybridTime, epoch: Epoch,
+        trace: TraceContext?, compressed: CompressedBody?
+    ) -> CompressedBody? {
+        let start = output.count
+        var (flags, compressed) = (flags, compressed)
         output.zeros(FrameHeader.size + (trace == nil ? 0 : TraceContext.size))
         if trace != nil { flags.insert(.traced) }
         let bodyStart = output.count
-        message.encode(into: &output)
-        let rawCount = output.count - bodyStart
-        if rawCount >= WireLimits.compressionThresholdBytes, message.isCompressible {
-            let packed = output.bytes.withUnsafeBytes {
+        if compressed == nil { message.encode(into: &output) }
+        let rawCount = compressed?.rawCount ?? output.count - bodyStart
+        if compressed == nil, rawCount >= WireLimits.compressionThresholdBytes, message.isCompressible {
+            compressed = output.bytes.withUnsafeBytes {
                 LZ4Block.compress(UnsafeRawBufferPointer(rebasing: $0[bodyStart...]))
-            }
-            if let packed {
-                output.truncate(to: bodyStart)
-                output.raw(packed)
-                flags.insert(.compressed)
-            }
+            }.map { CompressedBody(bytes: $0, rawCount: rawCount) }
+        }
+        if let compressed {
+            output.truncate(to: bodyStart)
+            output.raw(compressed.bytes)
+            flags.insert(.compressed)
         }
         output.fill(from: start) { frame in
             func store<T: FixedWidthInteger & BitwiseCopyable>(_ value: T, at offset: Int) {
@@ -134,6 +149,7 @@ public struct FrameEncoder: Sendable {
             }
             store(UInt32(truncatingIfNeeded: XXH64.hash(UnsafeRawBufferPointer(rebasing: frame[8...]))), at: 4)
         }
+        return compressed
     }
 
     /// Forgets what was taken and keeps the storage for the next frames.

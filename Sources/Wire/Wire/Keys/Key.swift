@@ -45,6 +45,9 @@ public struct Key: Hashable, Comparable, Sendable, CustomStringConvertible {
     /// By the token alone: it is already a good hash of the bytes.
     public func hash(into hasher: inout Hasher) { hasher.combine(token) }
 
+    /// See `WordHash`.
+    @inlinable public func _rawHashValue(seed: Int) -> Int { WordHash.mix(token, seed: seed) }
+
     /// By the bytes, which is the order of scans.
     public static func < (a: Key, b: Key) -> Bool { a.bytes.lexicographicallyPrecedes(b.bytes) }
 

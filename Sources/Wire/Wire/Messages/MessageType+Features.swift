@@ -1,4 +1,14 @@
 extension MessageType {
+    /// Whether it is about a single key. Such frames that arrive in a row are handled as one batch.
+    package var isBatched: Bool {
+        switch self {
+        case .readRequest, .readAnswer, .writeRequest, .writeAnswer, .prepare, .promise, .accept, .accepted, .refused,
+            .replicaRead, .replicaState:
+            true
+        default: false
+        }
+    }
+
     /// The feature without which a peer would close the connection over this message; empty for most.
     package var requiredFeature: ProtocolFeatures {
         switch self {

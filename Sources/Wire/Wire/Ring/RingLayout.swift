@@ -128,11 +128,12 @@ public struct RingLayout: Sendable, Equatable {
     }
 
     private func firstIndex(atOrAfter token: UInt64) -> Int {
-        var low = 0
-        var high = tokens.count
-        while low < high {
-            let middle = (low + high) / 2
-            if tokens[middle] < token { low = middle + 1 } else { high = middle }
+        // Tokens are random, so a branch on the comparison would be mispredicted half of the time.
+        var (low, count) = (0, tokens.count)
+        while count > 0 {
+            let half = count / 2
+            low += (tokens[low + half] < token ? 1 : 0) * (count - half)
+            count = half
         }
         return low == tokens.count ? 0 : low
     }

@@ -52,14 +52,20 @@ public struct TraceContext: Hashable, Sendable {
     /// The text of a `traceparent` header.
     public var traceparent: String {
         String(unsafeUninitializedCapacity: 55) { text in
-            text.initialize(repeating: UInt8(ascii: "0"))
-            for place in [2, 35, 52] { text[place] = UInt8(ascii: "-") }
-            Hex.write(trace.high, to: text, at: 3)
-            Hex.write(trace.low, to: text, at: 19)
-            Hex.write(span, to: text, at: 36)
-            if isSampled { text[54] = UInt8(ascii: "1") }
+            var cursor = ByteCursor(UnsafeMutableRawBufferPointer(text))
+            writeTraceparent(to: &cursor)
             return 55
         }
+    }
+
+    /// Writes those 55 bytes.
+    package func writeTraceparent(to cursor: inout ByteCursor) {
+        cursor.literal("00-")
+        cursor.hex(trace.high)
+        cursor.hex(trace.low)
+        cursor.literal("-")
+        cursor.hex(span)
+        cursor.literal(isSampled ? "-01" : "-00")
     }
 
     /// Reads a `traceparent` header: `00-{32 hex}-{16 hex}-{2 hex}`, in lower case. Later versions may add fields behind

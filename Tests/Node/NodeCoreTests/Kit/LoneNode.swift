@@ -99,7 +99,7 @@ struct LoneNode {
     /// What a client was answered.
     func answer(of client: UInt32) -> Message? { answers.last { $0.request == RequestID(client) }?.message }
 
-    private func header(_ message: Message, _ request: RequestID, answer: Bool) -> FrameHeader {
+    func header(_ message: Message, _ request: RequestID, answer: Bool) -> FrameHeader {
         FrameHeader(
             type: message.type, flags: answer ? .answer : [], requestID: request,
             time: HybridTime(milliseconds: nowMs + Self.wallOffsetMs), epoch: Epoch(1))

@@ -54,6 +54,8 @@ package final class VirtualCluster {
     package var skipsIdleTicks = false
     /// Whether the nodes know of each other that they have the feature `batchRepair`.
     package var repairsBatches = false { didSet { virtualNodes.indices.forEach(announceFeatures) } }
+    /// See `Scenario.batchesFrames`.
+    var batchesFrames = false
     /// Whether every message is written down.
     package var isTracing = false
     /// Whether lines of the trace begin with the time and messages show their ballots.
@@ -274,6 +276,7 @@ package final class VirtualCluster {
         }
         while let event = queue.pop(dueBy: nowMs) { perform(event) }
         for (index, virtual) in virtualNodes.enumerated() where virtual.pausedUntilMs <= nowMs {
+            while let batch = virtual.batches.next() { input(index, batch) }
             if let sync = virtual.sync, sync.untilMs <= nowMs {
                 virtual.sync = nil
                 let durable = virtual.store.sync(through: sync.through)
@@ -311,19 +314,20 @@ package final class VirtualCluster {
         let virtual = virtualNodes[index]
         guard virtual.isUp else { return }
         guard virtual.pausedUntilMs <= nowMs else { return virtual.arrivals.append(arrival) }
-        if case .request(let channel, let peer, let header, let message) = arrival, observer != nil, peer != .none,
-            header.requestID != .oneWay
-        {
-            let place = RequestPlace(channel: channel, request: header.requestID, node: index)
-            let arrival = (virtual.node?.ring?.epoch ?? .none, time(index).wallMs)
-            if requests[place]?.header == header {
-                requests[place]?.arrivals.append(arrival)
-            } else {
-                requests[place] = AskedRequest(header: header, message: message, arrivedMs: nowMs, arrivals: [arrival])
-            }
-        }
         digest(index, arrival)
-        input(index, arrival)
+        if !batchesFrames || !virtual.batches.add(arrival) { input(index, arrival) }
+    }
+
+    private func recordArrival(of frame: Frame, on channel: ChannelID, from peer: NodeID, at index: Int) {
+        guard observer != nil, peer != .none, frame.header.requestID != .oneWay else { return }
+        let place = RequestPlace(channel: channel, request: frame.header.requestID, node: index)
+        let arrival = (virtualNodes[index].node?.ring?.epoch ?? .none, time(index).wallMs)
+        if requests[place]?.header == frame.header {
+            requests[place]?.arrivals.append(arrival)
+        } else {
+            requests[place] = AskedRequest(
+                header: frame.header, message: frame.message, arrivedMs: nowMs, arrivals: [arrival])
+        }
     }
 
     // MARK: Nodes
@@ -331,7 +335,7 @@ package final class VirtualCluster {
     private func boot(_ index: Int, origin: DirectoryOrigin = .unstated) {
         let virtual = virtualNodes[index]
         virtual.run += 1
-        virtual.loads = [:]
+        (virtual.loads, virtual.batches) = ([:], FrameBatches())
         virtual.tickedMs = nowMs
         var limits = limits
         if index == uncompactedNode { limits.partitions.compactionBytesMin = .max }
@@ -381,6 +385,13 @@ package final class VirtualCluster {
     package func input(_ index: Int, _ arrival: NodeInput) {
         let virtual = virtualNodes[index]
         guard virtual.isUp else { return }
+        switch arrival {
+        case .request(let channel, let peer, let header, let message):
+            recordArrival(of: Frame(header: header, message: message), on: channel, from: peer, at: index)
+        case .requests(let channel, let peer, let frames):
+            for frame in frames { recordArrival(of: frame, on: channel, from: peer, at: index) }
+        default: break
+        }
         let before = virtual.store.applied
         if let read = virtual.handle(arrival, at: time(index)) {
             note("n\(index + 1) blocks on \(read)")
@@ -398,6 +409,7 @@ package final class VirtualCluster {
         var outputs = spareOutputs
         spareOutputs = []
         virtual.node?.takeOutputs(into: &outputs)
+        virtual.stamp = nil
         for output in outputs { perform(index, output) }
         outputs.removeAll(keepingCapacity: true)
         spareOutputs = outputs
@@ -459,7 +471,8 @@ package final class VirtualCluster {
     // MARK: The network
 
     private func header(_ index: Int, _ message: Message, _ request: RequestID, answer: Bool) -> FrameHeader? {
-        guard let stamp = virtualNodes[index].node?.stamp() else { return nil }
+        guard let stamp = virtualNodes[index].stamp ?? virtualNodes[index].node?.stamp() else { return nil }
+        if batchesFrames { virtualNodes[index].stamp = stamp }
         return FrameHeader(
             type: message.type, flags: answer ? .answer : [], requestID: request, time: stamp.time, epoch: stamp.epoch)
     }

@@ -22,6 +22,9 @@ final class VirtualNode {
     var pausedUntilMs: UInt64 = 0
     /// What has arrived meanwhile, in order.
     var arrivals: [NodeInput] = []
+    var batches = FrameBatches()
+    /// The stamp that the frames of the present step share.
+    var stamp: (time: HybridTime, epoch: Epoch)?
     /// Its ticks come at this time of every ten milliseconds.
     var tickPhaseMs: UInt64 = 0
     var tickedMs: UInt64 = 0

@@ -69,6 +69,7 @@ package final class Simulator: ClusterObserver {
         cluster.isTracing = isTracing
         cluster.repairsBatches = scenario.logs?.hasBitRot == true
         cluster.tracesDetails = true
+        cluster.batchesFrames = scenario.batchesFrames
         cluster.skipsIdleTicks = scenario.limits.idleTickMs > 0
     }
 

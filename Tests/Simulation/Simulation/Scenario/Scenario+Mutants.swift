@@ -14,6 +14,7 @@ extension Scenario {
         case .node(.scrubSkipsLogs), .node(.replacedByUnverifiedLog): logs?.hasBitRot == true
         case .node(.repairIgnoresPurges): logs?.hasBitRot == true && logs?.purgesMarkers == true
         case .node(.parkedRequestIgnoresEpoch): hasStalledReads && kinds.contains(where: \.changesRing)
+        case .node(.batchChecksFirstFrameOnly): batchesFrames
         case .node(.parkedRequestIgnoresAge): hasStalledReads && limits.operationAgeMaxMs <= 3_000
         case .node(.expiryListedDespitePromise):
             [OperationKind.putExpiring, .list].allSatisfy { kind in clients.joined().contains { $0.kind == kind } }

@@ -11,7 +11,7 @@ from typing import Any, Literal
 from ._documents import Document, decode_value, expiry, present, segment, stored_bytes, value_member
 from ._effects import Emit, Plan, Source, Wait
 from ._errors import Conflict, NotFound, StormoError, error_of
-from ._session import Request, Safety, Session, check_header, pause
+from ._session import IdempotencyKey, Request, Safety, Session, check_header, pause
 
 PAGE_MAX = 1000
 # This many keys fit into a body of 1 MiB even if each has 512 bytes that all need escapes.
@@ -98,7 +98,7 @@ def put(
     ttl: float | None = None,
     if_version: str | None = None,
     if_absent: bool = False,
-    idempotency_key: str | None = None,
+    idempotency_key: IdempotencyKey = None,
 ) -> Plan[str]:
     """Stores bytes as they are, or any other value as JSON, and returns the new version.
 
@@ -110,14 +110,14 @@ def put(
     return (yield from session.call(request))["version"] or SUPERSEDED
 
 
-def delete(session: Session, key: str, *, if_version: str | None = None, idempotency_key: str | None = None) -> Plan[None]:
+def delete(session: Session, key: str, *, if_version: str | None = None, idempotency_key: IdempotencyKey = None) -> Plan[None]:
     """Deletes a key if it exists. Raises Conflict if `if_version` is not its version."""
     headers = _condition(if_version)
     yield from session.call(Request("DELETE", _path(key), Safety.KEYED, headers=headers, idempotency_key=idempotency_key))
 
 
 def compare_and_set(
-    session: Session, key: str, old: object, new: object, *, ttl: float | None = None, idempotency_key: str | None = None
+    session: Session, key: str, old: object, new: object, *, ttl: float | None = None, idempotency_key: IdempotencyKey = None
 ) -> Plan[bool]:
     """Stores `new` if the key's value equals `old`, and returns whether it did. `old=None` expects no key."""
     body = {"key": key, **value_member(old, "old"), **value_member(new, "new"), **present(ttl=ttl)}
@@ -154,7 +154,7 @@ def update(
 
 
 def increment(
-    session: Session, key: str, by: int = 1, *, ttl: float | None = None, idempotency_key: str | None = None
+    session: Session, key: str, by: int = 1, *, ttl: float | None = None, idempotency_key: IdempotencyKey = None
 ) -> Plan[int]:
     """Adds to a signed 64-bit integer and returns the sum. A missing key counts as 0, and only then does `ttl` apply."""
     body = present(key=key, by=by, ttl=ttl)
@@ -215,7 +215,7 @@ def get_many(session: Session, keys: Iterable[str]) -> Plan[dict[str, Entry]]:
 
 
 def write_many(
-    session: Session, writes: Iterable[Put | Delete], *, idempotency_key: str | None = None
+    session: Session, writes: Iterable[Put | Delete], *, idempotency_key: IdempotencyKey = None
 ) -> Plan[list[WriteResult]]:
     """Applies up to 1,000 writes of different keys, 1 MiB in all. Each succeeds or fails alone: check every `error`."""
     body = {"writes": [_write_document(write) for write in writes]}

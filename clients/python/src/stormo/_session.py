@@ -7,7 +7,7 @@ import re
 import uuid
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import TypeVar
+from typing import Literal, TypeAlias, TypeVar
 from urllib.parse import quote, urlencode, urlsplit
 
 from ._documents import Document, encode, parse
@@ -15,6 +15,8 @@ from ._effects import Disconnected, Plan, Response, Runtime, Send, Wait
 from ._errors import Denied, OutcomeUnknown, StormoError, Unavailable, error_of
 
 T = TypeVar("T")
+# None lets the client generate a key. With False it sends none, and never repeats a request that may have arrived.
+IdempotencyKey: TypeAlias = str | Literal[False] | None
 log = logging.getLogger("stormo")
 
 # All durations are seconds.
@@ -53,7 +55,7 @@ class Request:
     body: Document | None = None
     query: Mapping[str, object] = field(default_factory=dict)
     headers: Mapping[str, str] = field(default_factory=dict)
-    idempotency_key: str | None = None
+    idempotency_key: IdempotencyKey = None
     # How long the gateway may hold the request on purpose.
     wait: float = 0.0
     # Replaces the client's timeout.
@@ -104,9 +106,12 @@ class Session:
         """Tries the gateways in turn, beginning with the last one that worked, until one settles the request."""
         headers = {**self._headers, **request.headers}
         key = None
-        if request.safety is Safety.KEYED:
+        if request.safety is Safety.KEYED and request.idempotency_key is not False:
             key = uuid.uuid4().hex if request.idempotency_key is None else request.idempotency_key
             headers["Idempotency-Key"] = check_header("idempotency_key", key)
+            # A generated key is never used after a response, so the gateway may store that response later.
+            if request.idempotency_key is None:
+                headers["Idempotency-Scope"] = "retries"
         body = None
         if request.body is not None:
             body, headers["Content-Type"] = encode(request.body), "application/json"
@@ -175,7 +180,8 @@ class _Attempts:
         """Returns the next gateway and the pause before it."""
         index = min(self._ready_at, key=self._ready_at.__getitem__)
         start = max(now, self._ready_at[index])
-        if self._count and start >= self.deadline:
+        could_apply_twice = self._may_have_applied and self._request.idempotency_key is False
+        if could_apply_twice or (self._count and start >= self.deadline):
             raise self._failure()
         return index, start - now
 

@@ -21,7 +21,7 @@ from ._documents import (
 )
 from ._effects import Plan, Source
 from ._errors import RecordsLost
-from ._session import Request, Safety, Session
+from ._session import IdempotencyKey, Request, Safety, Session
 from ._streams import ServerEvent, subscribe
 
 Headers: TypeAlias = Mapping[str, str | bytes | Sequence[str | bytes]]
@@ -156,7 +156,7 @@ def publish(
     *,
     key: str | bytes | None = None,
     headers: Headers | None = None,
-    idempotency_key: str | None = None,
+    idempotency_key: IdempotencyKey = None,
 ) -> Plan[Published]:
     """Durably appends one record to an existing topic. Records of one key go to one partition, in order."""
     records = [NewRecord(value, key=key, headers=headers)]
@@ -164,7 +164,7 @@ def publish(
 
 
 def publish_many(
-    session: Session, topic: str, records: Iterable[NewRecord], *, idempotency_key: str | None = None
+    session: Session, topic: str, records: Iterable[NewRecord], *, idempotency_key: IdempotencyKey = None
 ) -> Plan[list[Published]]:
     """Durably appends records of up to 1 MiB in all. After OutcomeUnknown, some of them may be stored and others not."""
     body = {"records": [_record_document(record) for record in records]}

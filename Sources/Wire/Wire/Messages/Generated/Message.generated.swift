@@ -1,198 +1,198 @@
 // Generated from proto-spec/messages.json by proto-spec/generate.py. Do not edit.
 
 /// The content of a frame.
-public indirect enum Message: Hashable, Sendable {
+public enum Message: Hashable, Sendable {
     /// Opens a connection.
-    case hello(Hello)
+    indirect case hello(Hello)
     /// Says what was agreed, who listens, and over which nonce the other side must prove itself.
-    case challenge(Challenge)
+    indirect case challenge(Challenge)
     /// The connecting side proves that it knows the secret (handshake.md).
-    case proof(SecretProof)
+    indirect case proof(SecretProof)
     /// The listening side proves it too; the connection is open.
-    case welcome(SecretProof)
+    indirect case welcome(SecretProof)
     /// Answers any request that is refused (errors.md).
-    case error(ErrorMessage)
+    indirect case error(ErrorMessage)
     /// Asks for the ring and the members.
     case clusterRequest
     /// The cluster as the answering node sees it.
-    case clusterState(ClusterState)
+    indirect case clusterState(ClusterState)
     /// Asks for the node's statistics.
     case statsRequest
     /// Counters and gauges of a node, by name, in a fixed order.
-    case stats(NodeStatistics)
+    indirect case stats(NodeStatistics)
     /// Asks how the node finds the others.
     case peersRequest
     /// The other nodes as a node finds them: whether its requests reach them, and what time it is there.
-    case peers(PeerReport)
+    indirect case peers(PeerReport)
     /// Asks which features the node and its peers know.
     case featuresRequest
     /// The features of the answering node, of the members that it has met since its start, and of its connected
     /// clients.
-    case featureReport(FeatureReport)
+    indirect case featureReport(FeatureReport)
     /// Starts a compaction of the node's keys, which runs until the statistic `storage_compaction_ranges_left` is
     /// 0.
     case compactRequest
     /// Reads a key.
-    case readRequest(ReadRequest)
+    indirect case readRequest(ReadRequest)
     /// What a read found.
-    case readAnswer(ReadAnswer)
+    indirect case readAnswer(ReadAnswer)
     /// Changes a key.
-    case writeRequest(WriteRequest)
+    indirect case writeRequest(WriteRequest)
     /// What became of a write.
-    case writeAnswer(WriteAnswer)
+    indirect case writeAnswer(WriteAnswer)
     /// Lists keys.
-    case scanRequest(ScanRequest)
+    indirect case scanRequest(ScanRequest)
     /// A page of a scan.
-    case scanAnswer(ScanAnswer)
+    indirect case scanAnswer(ScanAnswer)
     /// Follows keys.
-    case watchRequest(WatchRequest)
+    indirect case watchRequest(WatchRequest)
     /// What has changed.
-    case watchAnswer(WatchAnswer)
+    indirect case watchAnswer(WatchAnswer)
     /// Creates a topic unless it exists.
-    case createTopic(CreateTopic)
+    indirect case createTopic(CreateTopic)
     /// Describes topics.
-    case describeTopics(DescribeTopics)
+    indirect case describeTopics(DescribeTopics)
     /// Topics, in the order of their names.
-    case topics(Topics)
+    indirect case topics(Topics)
     /// Deletes a topic.
-    case deleteTopic(DescribeTopics)
+    indirect case deleteTopic(DescribeTopics)
     /// The topic is deleted.
     case deleted
     /// Appends a batch.
-    case produce(Produce)
+    indirect case produce(Produce)
     /// The batch is on disk on every in-sync replica.
-    case produced(Produced)
+    indirect case produced(Produced)
     /// Reads records from an offset.
-    case fetch(Fetch)
+    indirect case fetch(Fetch)
     /// Batches from a primary.
-    case fetched(Fetched)
+    indirect case fetched(Fetched)
     /// Finds a place in a partition.
-    case offsetRequest(OffsetRequest)
+    indirect case offsetRequest(OffsetRequest)
     /// Where something is in a partition.
-    case offsetAnswer(OffsetAnswer)
+    indirect case offsetAnswer(OffsetAnswer)
     /// Changes a topic, which must exist; its partitions can only become more.
-    case alterTopic(CreateTopic)
+    indirect case alterTopic(CreateTopic)
     /// Makes a node the primary of a partition.
-    case electPrimary(ElectPrimary)
+    indirect case electPrimary(ElectPrimary)
     /// The node will be the primary.
-    case elected(Elected)
+    indirect case elected(Elected)
     /// Asks a node to pass a `produce`, `fetch`, `offsetRequest` or `describeTopics` to another node, which the
     /// client cannot reach, and to return its answer.
-    case forward(Forward)
+    indirect case forward(Forward)
     /// Phase 1 of Paxos: asks a replica to refuse accepts below a ballot.
-    case prepare(Prepare)
+    indirect case prepare(Prepare)
     /// A replica's state of one key, in response to a `prepare` or, as `replicaState`, to a `replicaRead`.
-    case promise(ReplicaState)
+    indirect case promise(ReplicaState)
     /// Phase 2 of Paxos: asks a replica to store a cell under a ballot.
-    case accept(Accept)
+    indirect case accept(Accept)
     /// A replica's yes to an accept.
     case accepted(AcceptedReply)
     /// A replica's no to a prepare or an accept.
-    case refused(RefusedReply)
+    indirect case refused(RefusedReply)
     /// Asks a replica for its own copy.
-    case replicaRead(ReadRequest)
+    indirect case replicaRead(ReadRequest)
     /// The replica's own copy.
-    case replicaState(ReplicaState)
+    indirect case replicaState(ReplicaState)
     /// Asks a replica for its own page of keys.
-    case replicaScan(ScanRequest)
+    indirect case replicaScan(ScanRequest)
     /// A replica's own page of a scan, tombstones and expired cells included.
-    case replicaPage(ReplicaPage)
+    indirect case replicaPage(ReplicaPage)
     /// Notifies a replica of an interest in a prefix, which lapses unless it is reported again.
-    case subscribe(Subscribe)
+    indirect case subscribe(Subscribe)
     /// A replica's answer to an interest.
     case subscribed(Subscribed)
     /// Keys for which the replica has accepted something, to those with an interest.
-    case changedKeys(ChangedKeys)
+    indirect case changedKeys(ChangedKeys)
     /// Ships batches to a follower; without batches it is a heartbeat that reports the high watermark.
-    case append(Append)
+    indirect case append(Append)
     /// A follower's response to an `append`.
-    case appended(Appended)
+    indirect case appended(Appended)
     /// The configuration of the partition has changed: the receiver reads it.
-    case reconfigured(Reconfigured)
+    indirect case reconfigured(Reconfigured)
     /// Asks a member of the in-sync set where its log ends.
-    case logQuery(LogQuery)
+    indirect case logQuery(LogQuery)
     /// Where a replica's log ends.
-    case logState(LogState)
+    indirect case logState(LogState)
     /// Asks for copies of batches that are damaged in the sender's log.
-    case batchQuery(BatchQuery)
+    indirect case batchQuery(BatchQuery)
     /// The first intact batches that the sender has in the range of a `batchQuery`; there may be none.
-    case batchCopies(BatchCopies)
+    indirect case batchCopies(BatchCopies)
     /// Proposes the first ring.
-    case bootstrapRequest(BootstrapRequest)
+    indirect case bootstrapRequest(BootstrapRequest)
     /// An initial member's durable vote.
-    case bootstrapVote(BootstrapVote)
+    indirect case bootstrapVote(BootstrapVote)
     /// The whole body is a membership message (membership.md).
-    case gossip([UInt8])
+    indirect case gossip([UInt8])
     /// Asks for the ring.
     case ringRequest
     /// The ring in force.
-    case ringState(RingState)
+    indirect case ringState(RingState)
     /// The sender holds everything that the next layout gives it.
-    case rangesTransferred(RangesTransferred)
+    indirect case rangesTransferred(RangesTransferred)
     /// Changes the ring.
-    case changeRing(ChangeRing)
+    indirect case changeRing(ChangeRing)
     /// What a change of the ring does.
-    case ringPlan(RingPlan)
+    indirect case ringPlan(RingPlan)
     /// Forgets a member that is dead or has left and is not in the ring; `invalid` when nobody is called so,
     /// `ringRefused` when it lives or is in the ring.
-    case forgetMember(ForgetMember)
+    indirect case forgetMember(ForgetMember)
     /// The request was carried out.
     case done
     /// One-way, from a node whose disk is slow: asks a peer to sync its journal and then send `diskProbed`.
-    case diskProbe(DiskProbe)
+    indirect case diskProbe(DiskProbe)
     /// One-way: answers a `diskProbe` once the sender's journal is synced.
-    case diskProbed(DiskProbed)
+    indirect case diskProbed(DiskProbed)
     /// Asks for the registers of a range.
-    case rangeRequest(RangeRequest)
+    indirect case rangeRequest(RangeRequest)
     /// A page of a replica's registers with their promises.
-    case rangePage(RangePage)
+    indirect case rangePage(RangePage)
     /// Asks for a Merkle tree (hashing.md).
-    case treeRequest(TreeRequest)
+    indirect case treeRequest(TreeRequest)
     /// The leaves of a tree.
-    case tree(Tree)
+    indirect case tree(Tree)
     /// Cells that may be dropped for good.
-    case collect(Collect)
+    indirect case collect(Collect)
     /// Says for each item of a `collect` whether the replica agrees.
-    case collected(Collected)
+    indirect case collected(Collected)
     /// Begins a repair, or asks how far it is.
     case repairRequest(RepairRequest)
     /// How far a node's comparison with the other replicas is.
-    case repairStatus(RepairStatus)
+    indirect case repairStatus(RepairStatus)
     /// The first request on a bulk connection with the feature `rollback`; sent one-way when the sender has a new
     /// mark.
-    case marks(Marks)
+    indirect case marks(Marks)
     /// Is answered at once.
     case ping
     /// Answers a `ping`.
     case pong
     /// Lets the node ping all others.
-    case reachRequest(ReachRequest)
+    indirect case reachRequest(ReachRequest)
     /// How long the other nodes took to answer a ping.
-    case reach(Reach)
+    indirect case reach(Reach)
     /// Asks what runs there.
     case aboutRequest
     /// What runs on a node.
-    case about(About)
+    indirect case about(About)
     /// Asks for the latest events, as the log has them from `info` on.
-    case eventsRequest(EventsRequest)
+    indirect case eventsRequest(EventsRequest)
     /// What a node's log says that operators should read.
-    case events(Events)
+    indirect case events(Events)
     /// Asks for the statistics of the last hour.
-    case historyRequest(HistoryRequest)
+    indirect case historyRequest(HistoryRequest)
     /// Statistics of a node, sampled regularly.
-    case history(History)
+    indirect case history(History)
     /// Shows frames of the node as they pass.
-    case tapRequest(TapRequest)
+    indirect case tapRequest(TapRequest)
     /// Frames that have passed.
-    case tapped(Tapped)
+    indirect case tapped(Tapped)
     /// Counts what passes: by message type, peer, key and topic.
-    case countRequest(CountRequest)
+    indirect case countRequest(CountRequest)
     /// What has passed since the last answer, by message type, peer, key and topic.
-    case counts(Counts)
+    indirect case counts(Counts)
     /// Asks for what the node has recorded of a trace.
-    case traceRequest(TraceRequest)
+    indirect case traceRequest(TraceRequest)
     /// Recorded parts of traces.
-    case spans(Spans)
+    indirect case spans(Spans)
 
     /// Its number on the wire.
     public var type: MessageType {

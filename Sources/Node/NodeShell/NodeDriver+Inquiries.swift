@@ -1,0 +1,68 @@
+import Membership
+import NodeCore
+import NodeStorage
+import Wire
+import WireTransport
+
+/// The requests of operators and tools that the core does not see.
+extension NodeDriver {
+    /// Answers what is not asked of the core. False when it is.
+    func answer(_ frame: Frame, on connection: Connection) -> Bool {
+        let request = frame.header.requestID
+        switch frame.message {
+        case .peersRequest: connection.send(.peers(peerReport), requestID: request, answer: true)
+        case .featuresRequest:
+            let report = census.report(of: transport.identity, connections: channels.values)
+            connection.send(.featureReport(report), requestID: request, answer: true)
+        case .compactRequest:
+            storage.compact()
+            connection.send(observer.audited(.done), requestID: request, answer: true)
+        case .forgetMember(let order):
+            let response = order.carryOut(in: swim, ring: core.ring) { refusal(of: .forget($0)) }
+            connection.send(observer.audited(response), requestID: request, answer: true)
+        case .reachRequest(let order):
+            let reached = bulk.filter { $0.value.features.contains(.observation) }
+            let others = bulkLinks.filter { reached[$0.key] == nil }.map { node, link in
+                let reason =
+                    bulk[node] == nil ? link.lastFailure?.reason ?? "it is being connected" : "it runs an older version"
+                return Reach.Peer(node: node, roundTripUs: nil, failure: reason)
+            }
+            observer.ping(reached, unreached: others, waitMs: order.waitMs) { reach in
+                connection.send(.reach(reach), requestID: request, answer: true)
+                connection.flush()
+            }
+        default: return observer.answer(frame, on: connection) { statistics }
+        }
+        return true
+    }
+
+    /// How this node finds the others.
+    private var peerReport: PeerReport {
+        let now = SystemClock.now
+        let peers = bulkLinks.sorted { $0.key < $1.key }.map { node, link in
+            let failure = bulk[node] == nil ? link.lastFailure?.reason ?? "it is being connected" : nil
+            return clocks.report(on: node, failure: failure, at: now)
+        }
+        return PeerReport(clockMs: now.wallMs, clockDriftMaxMs: core.limits.clockDriftMaxMs, peers: peers)
+    }
+
+    /// All statistics of the node, by name.
+    var statistics: NodeStatistics {
+        var items = core.counters.items
+        items += core.gauges
+        items += storage.statistics.items
+        items += [
+            .init(name: "connections_in", value: UInt64(channels.count)),
+            .init(name: "peers_connected", value: UInt64(bulk.count)),
+            .init(name: "members_alive", value: UInt64(swim.members.count { $0.state == .alive })),
+            .init(name: "clock_correction_ms", value: clock.correctionMs),
+        ]
+        items += listener?.statistics ?? []
+        items += observer.statistics
+        items += traffic.items + unread.statistics
+        items += swim.statistics.items
+        items += transport.credentials.statistics
+        items += ProcessStatistics.items
+        return NodeStatistics(items: items)
+    }
+}
