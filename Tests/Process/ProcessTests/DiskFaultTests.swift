@@ -31,18 +31,25 @@ extension ProcessTests {
                     scene.load.history.resetGaps()
                     let ballast = try Ballast(mounts.outside("\(Self.disk)/ballast"))
                     let filler = Filler(scene.client, round: round)
-                    try await eventually("the node with the full disk is read-only", scene.cluster.running) {
-                        try ballast.grow()
-                        try await filler.write()
-                        return try await scene.cluster.statistic("storage_read_only", of: 0, by: scene.client) == 1
-                    }
-                    try await scene.expectRecovery(after: "the disk of n1 is full, round \(round + 1)")
-                    try await scene.load.progress(scene.cluster, 50)
-                    for _ in 0..<10 { try await filler.write() }
-                    #expect(try await scene.cluster.statistic("storage_read_only", of: 0, by: scene.client) == 1)
+                    var (readOnly, status) = (UInt64(0), (code: Int32(0), output: ""))
+                    // A node that frees space by merging, or by shrinking its journal, rightly takes writes again. Only a pass that
+                    // ends with a full disk counts, and every other one leaves the node less to free.
+                    repeat {
+                        try await eventually("the node with the full disk is read-only", scene.cluster.running) {
+                            try ballast.grow()
+                            try await filler.write()
+                            return try await scene.cluster.statistic("storage_read_only", of: 0, by: scene.client) == 1
+                        }
+                        try await scene.expectRecovery(after: "the disk of n1 is full, round \(round + 1)")
+                        try await scene.load.progress(scene.cluster, 50)
+                        for _ in 0..<10 { try await filler.write() }
+                        readOnly = try await scene.cluster.statistic("storage_read_only", of: 0, by: scene.client)
+                        status = try await scene.cluster.command("status")
+                    } while try ballast.grow() >= Self.diskBytes / 64
+                    #expect(readOnly == 1)
                     #expect(scene.cluster[0].exit == nil)
                     #expect(scene.cluster[0].log.contains("n1 is read-only: the disk is full"))
-                    try await scene.cluster.expectStatus(1, "n1 is read-only")
+                    #expect(status.code == 1 && status.output.contains("n1 is read-only"), "\(status.output)")
 
                     scene.load.history.resetGaps()
                     try ballast.remove()
@@ -121,11 +128,13 @@ private struct Ballast {
         try grow()
     }
 
-    /// Takes what has become free.
-    func grow() throws {
+    /// Takes what has become free, and returns its size in bytes.
+    @discardableResult
+    func grow() throws -> Int {
         let file = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
         guard file >= 0 else { throw WaitedInVain(description: "\(path): \(Files.text(ofError: errno))") }
         defer { close(file) }
+        let before = lseek(file, 0, SEEK_END)
         // Large pieces first, then what is left of a page.
         for bytes in [1 << 20, 4_096] {
             let piece = [UInt8](repeating: 0xB5, count: bytes)
@@ -135,6 +144,7 @@ private struct Ballast {
                 throw WaitedInVain(description: "\(path): \(Files.text(ofError: errno)), expected a full disk")
             }
         }
+        return lseek(file, 0, SEEK_END) - before
     }
 
     func remove() throws {
