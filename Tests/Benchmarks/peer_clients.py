@@ -13,6 +13,8 @@ import time
 
 RESPONSE_SECONDS_MAX = 30
 
+Result = collections.namedtuple("Result", "per_second p99_ms")
+
 
 class PeerError(Exception):
     """A server refused a request or closed the connection."""
@@ -59,17 +61,29 @@ class Session:
             yield len(responses)
 
     def rate(self, clients, warm_up_seconds, seconds):
-        """Returns the responses per second of clients that never end."""
-        reads = self.run(clients)
+        """Measures clients that never end. Only every eighth one is timed, which keeps the generator cheap."""
+        latencies = []
+        reads = self.run([client if number % 8 else timed(client, latencies) for number, client in enumerate(clients)])
 
         def count_for(duration):
+            latencies.clear()
             start, count = time.monotonic(), 0
             while (elapsed := time.monotonic() - start) < duration:
                 count += next(reads)
             return count / elapsed
 
         count_for(warm_up_seconds)
-        return count_for(seconds)
+        return Result(count_for(seconds), sorted(latencies)[len(latencies) * 99 // 100] * 1000)
+
+
+def timed(client, latencies):
+    """Returns the same client, which appends the seconds of each request to `latencies`."""
+    request = next(client)
+    while True:
+        start = time.monotonic()
+        response = yield request
+        latencies.append(time.monotonic() - start)
+        request = client.send(response)
 
 
 class NatsSession(Session):

@@ -1,7 +1,7 @@
 """The systems that peers.py compares, each as three servers on loopback (nginx as one).
 
 A system has a method for each kind of work that it supports. The method takes the number of operations in flight and returns
-operations per second."""
+a `Result`."""
 
 import contextlib
 import itertools
@@ -18,6 +18,7 @@ from peer_clients import (
     GrpcSession,
     NatsSession,
     PeerError,
+    Result,
     field,
     fields,
     grpc_headers,
@@ -86,11 +87,12 @@ class System:
         values.write_bytes(b"\n".join(itertools.islice(self.values, min(HTTP_KEYS, self.keys))))
 
         def run(seconds):
-            flags = ["-t", 1, "-c", connections, "-d", seconds, "--timeout", 30, "-s", HERE / "peers-wrk.lua"]
+            flags = ["-t", 1, "-c", connections, "-d", seconds, "--timeout", 30, "--latency", "-s", HERE / "peers-wrk.lua"]
             text = output(self.tool("wrk"), *flags, url, "--", method, values)
             if "Non-2xx" in text or "Socket errors" in text:
                 raise SystemExit(f"requests to {self.name} failed:\n{text}")
-            return float(*groups(r"Requests/sec:\s+([\d.]+)", text))
+            p99, unit = groups(r"\s99%\s+([\d.]+)(us|ms|s)", text)
+            return Result(float(*groups(r"Requests/sec:\s+([\d.]+)", text)), float(p99) * {"us": 0.001, "ms": 1, "s": 1000}[unit])
 
         run(WARM_UP_SECONDS)
         return run(self.options.seconds)
@@ -118,7 +120,7 @@ class Stormo(System):
         (run,) = report(self.options.program, "bench", *workload.split(), "--concurrency", in_flight, *data, *times, *flags)["runs"]
         if run["errors"]:
             raise PeerError(f"operations failed: {run['errors']}")
-        return run["per_second"]
+        return Result(run["per_second"], run["p99_us"] / 1000)
 
     def put(self, in_flight):
         return self.bench("kv put", in_flight)
@@ -318,8 +320,9 @@ class Valkey(System):
     def put(self, in_flight):
         times = ["--warmup", WARM_UP_SECONDS, "--duration", self.options.seconds]
         text = output(*self.benchmark("-c", in_flight, *times), ";", "WAIT", 1, 0)
+        rate, p99 = groups(r'WAIT[^"]*","([\d.]+)"(?:,"[\d.]+"){4},"([\d.]+)"', text)
         # The tool counts both commands.
-        return float(*groups(r'WAIT[^"]*","([\d.]+)"', text)) / 2
+        return Result(float(rate) / 2, float(p99))
 
 
 class Nginx(System):

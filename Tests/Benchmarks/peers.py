@@ -87,7 +87,7 @@ def wait_until_idle(systems):
 
 
 def measure(systems, rounds):
-    """Returns the rates of all rounds, by workload and system. Each round begins with another system."""
+    """Returns the results of all rounds, by workload and system. Each round begins with another system."""
     rates = {title: collections.defaultdict(list) for title, _, _ in WORKLOADS}
     for turn in range(rounds):
         for title, method, in_flight in WORKLOADS:
@@ -100,12 +100,15 @@ def measure(systems, rounds):
                 except FAILURES as error:
                     raise SystemExit(f"{system.name} failed at {title}: {error}") from error
                 rates[title][system].append(rate)
-                progress(f"round {turn + 1} of {rounds}, {title}: {system.name} {number(rate)}")
+                progress(f"round {turn + 1} of {rounds}, {title}: {system.name} {number(rate.per_second)}")
     return rates
 
 
 def cell(runs):
-    return f"{number(statistics.median(runs))} ({number(min(runs))}–{number(max(runs))})" if runs else ""
+    if not runs:
+        return ""
+    rates, p99s = zip(*runs, strict=True)
+    return f"{number(statistics.median(rates))} ({number(min(rates))}–{number(max(rates))}), p99 {number(statistics.median(p99s))} ms"
 
 
 def measure_alone(system, workloads, rounds):
@@ -144,7 +147,7 @@ def table(systems, rates):
     rows = [["operations per second", *(f"{system.name} {system.version}" for system in systems), "Stormo ÷ best peer"]]
     rows.append(["an acknowledged write is", *(system.durability for system in systems), ""])
     for title, by_system in rates.items():
-        own, *peers = (statistics.median(runs) for runs in by_system.values())
+        own, *peers = (statistics.median(run.per_second for run in runs) for runs in by_system.values())
         rows.append([title, *(cell(by_system.get(system)) for system in systems), f"{own / max(peers):.2f}"])
     return markdown(rows)
 
@@ -160,8 +163,9 @@ def chart(rates):
     for title, by_system in rates.items():
         y += step
         shapes.append(text(12, y, title, 'font-weight="bold"'))
-        scale = width / max(map(max, by_system.values()))
-        for system, runs in by_system.items():
+        scale = width / max(map(max, by_system.values())).per_second
+        for system, results in by_system.items():
+            runs = [result.per_second for result in results]
             y += step
             median, low, high = statistics.median(runs), left + min(runs) * scale, left + max(runs) * scale
             shapes += [
