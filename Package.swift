@@ -154,7 +154,8 @@ let package = Package(
         .systemLibrary(
             name: "CSQLite", path: "Sources/Node/CSQLite", pkgConfig: "sqlite3", providers: [.apt(["libsqlite3-dev"])]),
         library("Membership", "Node/Membership", ["Wire"], settings: deterministic),
-        library("NodeCore", "Node/NodeCore", ["Wire", "Membership", deque], settings: deterministic),
+        library(
+            "NodeCore", "Node/NodeCore", ["Wire", "Membership", "QueueCore", "JSON", deque], settings: deterministic),
         library("NodeStorage", "Node/NodeStorage", ["Wire", "NodeCore", "CLZ4", "CSQLite", deque]),
         library(
             "NodeShell", "Node/NodeShell",

@@ -6,7 +6,7 @@ import Wire
 ///     state    kind 1, then by kind:
 ///       marker       nothing
 ///       promise      ballot 16
-///       others       accepted ballot 16, promise, version, has base 1, [base], expiry, and then
+///       others       accepted ballot 16, promise, version, flags 1, [base], [intent 25], expiry, and then
 ///         value        its bytes
 ///         largeValue   file 8, position 8, bytes 4, XXH64 8
 ///
@@ -24,7 +24,9 @@ struct Row {
 
     static let headerBytes = 4
     /// Of a state up to its value.
-    static let headBytesMax = 81
+    static let headBytesMax = 81 + Intent.encodedBytes
+    fileprivate static let hasBaseFlag: UInt8 = 1
+    fileprivate static let hasIntentFlag: UInt8 = 2
     /// A value of at least this size lies beside the runs.
     static let largeValueBytesMin = 16 << 10
 
@@ -70,12 +72,16 @@ struct Row {
         if kind == .promise { return RegisterState(promised: ballot, accepted: nil) }
         let promised = try reader.ballot(near: ballot)
         let version = try reader.ballot(near: ballot)
-        let base = try reader.bool("base") ? try reader.ballot(near: ballot) : nil
+        let flags = try reader.view("flags", count: 1)[0]
+        guard flags <= 3 else { throw .invalid(field: "flags of a row", found: "\(flags)", expected: "0 to 3") }
+        let base = flags & Self.hasBaseFlag != 0 ? try reader.ballot(near: ballot) : nil
+        let intent = flags & Self.hasIntentFlag != 0 ? try Intent(from: &reader) : nil
         let expiryMs = try reader.shortNumber()
-        let cell = Cell(
+        var cell = Cell(
             version: version, base: base,
             content: kind == .tombstone ? .tombstone : .value(kind == .value ? reader.rest() : []),
             expiryMs: expiryMs == 0 ? nil : expiryMs)
+        cell.intent = intent
         return RegisterState(promised: promised, accepted: AcceptedCell(ballot: ballot, cell: cell))
     }
 }
@@ -101,8 +107,10 @@ extension ByteCursor {
         ballot(accepted.ballot)
         ballot(state.promised, near: accepted.ballot)
         ballot(accepted.cell.version, near: accepted.ballot)
-        integer(UInt8(accepted.cell.base == nil ? 0 : 1))
+        integer(
+            (accepted.cell.base == nil ? 0 : Row.hasBaseFlag) | (accepted.cell.intent == nil ? 0 : Row.hasIntentFlag))
         if let base = accepted.cell.base { ballot(base, near: accepted.ballot) }
+        if let held = accepted.cell.intent { intent(held) }
         shortNumber(accepted.cell.expiryMs ?? 0)
     }
 

@@ -31,7 +31,7 @@ struct CounterChange: Equatable {
 
     /// - Parameter stored: the present value; nil, for none, counts as 0.
     init(_ increments: [Increment], to stored: [UInt8]?) {
-        guard let start = stored.map(Self.integer) ?? 0 else {
+        guard let start = stored.map(Int64.init(counter:)) ?? 0 else {
             results = increments.map { _ in .failure(.notAnInteger) }
             return
         }
@@ -41,13 +41,6 @@ struct CounterChange: Equatable {
             results.append(isOverflow ? .failure(.overflow(value: before, by: increment.amount)) : .success(sum))
             if !isOverflow { value = sum }
         }
-    }
-
-    /// Reads decimal digits with an optional sign. White space around them is allowed, as in JSON.
-    private static func integer(_ bytes: [UInt8]) -> Int64? {
-        let isText = { (byte: UInt8) in !" \t\n\r".utf8.contains(byte) }
-        guard let first = bytes.firstIndex(where: isText), let last = bytes.lastIndex(where: isText) else { return nil }
-        return Int64(String(decoding: bytes[first...last], as: UTF8.self))
     }
 }
 

@@ -47,7 +47,7 @@
         integer(value.node.rawValue)
     }
 
-    @inlinable package static var cellHeadBytesMax: Int { 46 }
+    @inlinable package static var cellHeadBytesMax: Int { 46 + Intent.encodedBytes }
 
     /// Writes a cell up to the bytes of its value.
     @inlinable @inline(__always) package mutating func head(of cell: borrowing Cell) {
@@ -55,12 +55,15 @@
         integer(UInt8(cell.base == nil ? 0 : 1))
         if let base = cell.base { ballot(base) }
         integer(cell.expiryMs ?? 0)
-        switch cell.content {
-        case .tombstone: integer(UInt8(0))
-        case .value(let bytes):
-            integer(UInt8(1))
-            integer(UInt32(bytes.count))
+        let valueBytes: Int? = if case .value(let bytes) = cell.content { bytes.count } else { nil }
+        let kind: UInt8 = valueBytes == nil ? 0 : 1
+        if let held = cell.intent {
+            integer(kind | 2)
+            intent(held)
+        } else {
+            integer(kind)
         }
+        if let valueBytes { integer(UInt32(valueBytes)) }
     }
 }
 

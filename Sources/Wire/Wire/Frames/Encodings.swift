@@ -88,13 +88,11 @@ extension ByteReader {
         let base = try optional("base") { reader throws(WireError) in try reader.ballot("base") }
         let expiryMs = try nonzeroInteger("expiry")
         let kind: UInt8 = try integer("content")
-        let content: Cell.Content
-        switch kind {
-        case 0: content = .tombstone
-        case 1: content = .value(try blob("value", max: WireLimits.valueBytesMax))
-        default: throw .invalid(field: "content", found: "\(kind)", expected: "0 (tombstone) or 1 (value)")
-        }
-        return Cell(version: version, base: base, content: content, expiryMs: expiryMs)
+        guard kind <= 3 else { throw .invalid(field: "content", found: "\(kind)", expected: "0 to 3") }
+        var cell = Cell(version: version, base: base, content: .tombstone, expiryMs: expiryMs)
+        if kind & 2 != 0 { cell.intent = try Intent(from: &self) }
+        if kind & 1 != 0 { cell.content = .value(try blob("value", max: WireLimits.valueBytesMax)) }
+        return cell
     }
 
     /// An accepted cell.

@@ -46,6 +46,14 @@ public enum WireLimits {
     public static let listItemsMax = 65_536
     /// Frames in one answer of a tap: what a terminal shows in a moment.
     public static let tappedFramesMax = 1_000
+    /// Keys, locks and queue partitions of one transaction together: each takes several rounds.
+    public static let transactionKeysMax = 128
+    /// Records of one transaction, and its receipts.
+    public static let transactionRecordsMax = 1_000
+    /// Partitions that one transaction publishes to. Its keys stay held while any of them is unavailable.
+    public static let transactionPartitionsMax = 32
+    /// Stored values of all keys that one transaction uses, in bytes. Its effects must fit into one value.
+    public static let transactionReadBytesMax = 4 << 20
     /// Spans in one message: those of the largest trace that a node keeps.
     public static let spansMax = 10_000
     /// Lowest and highest time to live of a key, in milliseconds: one second to ten years.

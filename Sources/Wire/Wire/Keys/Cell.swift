@@ -18,6 +18,8 @@ public struct Cell: Hashable, Sendable {
     public var content: Content
     /// When the value ceases to be, in milliseconds since 1970; nil for never.
     public var expiryMs: UInt64?
+    /// Set while a transaction holds the key. Nodes remove it from what clients read.
+    @usableFromInline package var intent: Intent?
 
     public init(version: Ballot, base: Ballot?, content: Content, expiryMs: UInt64?) {
         self.version = version

@@ -53,6 +53,12 @@ public enum ErrorCode: UInt16, Sendable, Hashable, CaseIterable {
     case boundPassed = 23
     /// A process of the cluster cannot read the format that would be written; nothing was done.
     case upgradeRequired = 24
+    /// Other writers kept changing or holding a transaction's keys; nothing was done.
+    case contended = 25
+    /// A transaction exceeds a limit; nothing was done.
+    case transactionTooLarge = 26
+    /// A different transaction has used this idempotency key; nothing was done.
+    case idempotencyKeyReused = 27
     /// The cluster has another name or id (handshake).
     case wrongCluster = 32
     /// No common protocol version (handshake).

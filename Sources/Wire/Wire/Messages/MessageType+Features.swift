@@ -16,6 +16,7 @@ extension MessageType {
         case .diskProbe, .diskProbed: .diskProbes
         case .featuresRequest, .featureReport: .featureReports
         case .compactRequest: .storageCompaction
+        case .transact, .transacted, .hold, .held, .release, .publishTagged: .transactions
         default: isObservation ? .observation : []
         }
     }

@@ -31,6 +31,14 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
     case watchRequest = 38
     case watchAnswer = 39
 
+    // Transactions.
+    case transact = 40
+    case transacted = 41
+    case hold = 42
+    case held = 43
+    case release = 44
+    case publishTagged = 45
+
     // Topics, between client and node.
     case createTopic = 48
     case describeTopics = 49
@@ -126,19 +134,20 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
             .ping, .pong, .reachRequest, .aboutRequest, .eventsRequest, .historyRequest, .countRequest,
             .traceRequest:
             64
-        case .hello, .challenge, .proof, .welcome, .error, .watchRequest, .electPrimary, .subscribe, .changeRing,
-            .forgetMember, .rangeRequest, .treeRequest, .marks, .tapRequest:
+        case .hello, .challenge, .proof, .welcome, .error, .watchRequest, .hold, .electPrimary, .subscribe,
+            .changeRing, .forgetMember, .rangeRequest, .treeRequest, .marks, .tapRequest:
             4_096
         case .gossip:
             1_048_576
-        case .readRequest, .scanRequest, .createTopic, .describeTopics, .deleteTopic, .deleted, .produced,
-            .fetch, .alterTopic, .prepare, .promise, .refused, .replicaRead, .replicaScan, .appended,
+        case .readRequest, .scanRequest, .held, .release, .createTopic, .describeTopics, .deleteTopic, .deleted,
+            .produced, .fetch, .alterTopic, .prepare, .promise, .refused, .replicaRead, .replicaScan, .appended,
             .bootstrapVote:
             1_052_672
         case .clusterState, .stats, .peers, .featureReport, .readAnswer, .writeRequest, .writeAnswer,
-            .scanAnswer, .watchAnswer, .topics, .produce, .fetched, .forward, .accept, .accepted, .replicaState,
-            .replicaPage, .changedKeys, .append, .batchCopies, .bootstrapRequest, .ringState, .ringPlan,
-            .rangePage, .tree, .collect, .collected, .reach, .about, .events, .history, .tapped, .counts, .spans:
+            .scanAnswer, .watchAnswer, .transact, .transacted, .publishTagged, .topics, .produce, .fetched,
+            .forward, .accept, .accepted, .replicaState, .replicaPage, .changedKeys, .append, .batchCopies,
+            .bootstrapRequest, .ringState, .ringPlan, .rangePage, .tree, .collect, .collected, .reach, .about,
+            .events, .history, .tapped, .counts, .spans:
             16_777_216
         // end of generated
         }
@@ -148,10 +157,10 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
     public var isBetweenNodes: Bool {
         switch self {
         // generated: partners
-        case .prepare, .accept, .replicaRead, .replicaScan, .subscribe, .changedKeys, .append, .appended,
-            .reconfigured, .logQuery, .logState, .batchQuery, .batchCopies, .bootstrapRequest, .bootstrapVote,
-            .ringRequest, .ringState, .rangesTransferred, .diskProbe, .diskProbed, .rangeRequest, .treeRequest,
-            .collect, .marks:
+        case .hold, .release, .publishTagged, .prepare, .accept, .replicaRead, .replicaScan, .subscribe,
+            .changedKeys, .append, .appended, .reconfigured, .logQuery, .logState, .batchQuery, .batchCopies,
+            .bootstrapRequest, .bootstrapVote, .ringRequest, .ringState, .rangesTransferred, .diskProbe,
+            .diskProbed, .rangeRequest, .treeRequest, .collect, .marks:
             true
         default: false
         // end of generated

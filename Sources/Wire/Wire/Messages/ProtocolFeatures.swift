@@ -26,11 +26,13 @@ public struct ProtocolFeatures: OptionSet, Hashable, Sendable {
     public static let featureReports = ProtocolFeatures(rawValue: 1 << 12)
     /// The message `compactRequest` is known.
     public static let storageCompaction = ProtocolFeatures(rawValue: 1 << 13)
+    /// The messages of the group *Transactions* and cells with intents are known.
+    public static let transactions = ProtocolFeatures(rawValue: 1 << 14)
     // end of generated
 
     /// What this program knows.
     public static let known: ProtocolFeatures = [
         .traceContext, .observation, .rollback, .hosts, .forwarding, .batchRepair,
-        .boundedWrites, .diskProbes, .featureReports, .storageCompaction,
+        .boundedWrites, .diskProbes, .featureReports, .storageCompaction, .transactions,
     ]
 }

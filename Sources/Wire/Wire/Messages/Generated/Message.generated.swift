@@ -48,6 +48,18 @@ public enum Message: Hashable, Sendable {
     indirect case watchRequest(WatchRequest)
     /// What has changed.
     indirect case watchAnswer(WatchAnswer)
+    /// Checks, reads and writes keys, publishes records and acknowledges deliveries: all of that, or none.
+    indirect case transact(Transact)
+    /// The outcome of a transaction.
+    indirect case transacted(Transacted)
+    /// Asks a key's first living replica to put an intent on the key, once no other one is there.
+    indirect case hold(HoldKey)
+    /// A quorum has the intent.
+    indirect case held(KeyHeld)
+    /// Removes an attempt's intent from a key.
+    indirect case release(ReleaseKey)
+    /// Appends a committed transaction's batch unless the log has it already.
+    indirect case publishTagged(PublishTagged)
     /// Creates a topic unless it exists.
     indirect case createTopic(CreateTopic)
     /// Describes topics.
@@ -219,6 +231,12 @@ public enum Message: Hashable, Sendable {
         case .scanAnswer: .scanAnswer
         case .watchRequest: .watchRequest
         case .watchAnswer: .watchAnswer
+        case .transact: .transact
+        case .transacted: .transacted
+        case .hold: .hold
+        case .held: .held
+        case .release: .release
+        case .publishTagged: .publishTagged
         case .createTopic: .createTopic
         case .describeTopics: .describeTopics
         case .topics: .topics
@@ -317,6 +335,12 @@ public enum Message: Hashable, Sendable {
         case .scanAnswer(let body): body.encode(into: &writer)
         case .watchRequest(let body): body.encode(into: &writer)
         case .watchAnswer(let body): body.encode(into: &writer)
+        case .transact(let body): body.encode(into: &writer)
+        case .transacted(let body): body.encode(into: &writer)
+        case .hold(let body): body.encode(into: &writer)
+        case .held(let body): body.encode(into: &writer)
+        case .release(let body): body.encode(into: &writer)
+        case .publishTagged(let body): body.encode(into: &writer)
         case .createTopic(let body): body.encode(into: &writer)
         case .describeTopics(let body): body.encode(into: &writer)
         case .topics(let body): body.encode(into: &writer)
@@ -415,6 +439,12 @@ public enum Message: Hashable, Sendable {
         case .scanAnswer: self = .scanAnswer(try ScanAnswer(from: &reader))
         case .watchRequest: self = .watchRequest(try WatchRequest(from: &reader))
         case .watchAnswer: self = .watchAnswer(try WatchAnswer(from: &reader))
+        case .transact: self = .transact(try Transact(from: &reader))
+        case .transacted: self = .transacted(try Transacted(from: &reader))
+        case .hold: self = .hold(try HoldKey(from: &reader))
+        case .held: self = .held(try KeyHeld(from: &reader))
+        case .release: self = .release(try ReleaseKey(from: &reader))
+        case .publishTagged: self = .publishTagged(try PublishTagged(from: &reader))
         case .createTopic: self = .createTopic(try CreateTopic(from: &reader))
         case .describeTopics: self = .describeTopics(try DescribeTopics(from: &reader))
         case .topics: self = .topics(try Topics(from: &reader))

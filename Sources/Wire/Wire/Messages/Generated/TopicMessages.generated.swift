@@ -238,18 +238,6 @@ public struct Produce: Hashable, Sendable {
     }
 }
 
-extension PartitionID {
-    func encode(into writer: inout ByteWriter) {
-        writer.integer(topic.rawValue)
-        writer.integer(index)
-    }
-
-    init(from reader: inout ByteReader) throws(WireError) {
-        topic = TopicID(try reader.integer("topic"))
-        index = try reader.integer("index")
-    }
-}
-
 /// The batch is on disk on every in-sync replica.
 public struct Produced: Hashable, Sendable {
     /// Offset of the batch's first record.

@@ -1,0 +1,39 @@
+/// The mark of a transaction's attempt on a key that it holds. It is a reference so that it costs other cells one word.
+public final class Intent: Hashable, Sendable {
+    /// Identifies the attempt. Its node coordinates the transaction and owns the slot.
+    public let attempt: Ballot
+    /// The register of that node in which the attempt commits or is aborted.
+    public let slot: UInt8
+    /// When the request began, in milliseconds since 1970. The older request wins a conflict.
+    public let sinceMs: UInt64
+
+    public init(attempt: Ballot, slot: UInt8, sinceMs: UInt64) {
+        self.attempt = attempt
+        self.slot = slot
+        self.sinceMs = sinceMs
+    }
+
+    /// An attempt has one intent.
+    public static func == (a: Intent, b: Intent) -> Bool { a.attempt == b.attempt }
+
+    /// By the attempt alone.
+    public func hash(into hasher: inout Hasher) { hasher.combine(attempt) }
+
+    @inlinable package static var encodedBytes: Int { 25 }
+
+    func encode(into writer: inout ByteWriter) { writer.fields(bytesMax: Self.encodedBytes) { $0.intent(self) } }
+
+    package convenience init(from reader: inout ByteReader) throws(WireError) {
+        let attempt = try reader.ballot("attempt")
+        let slot: UInt8 = try reader.integer("slot")
+        self.init(attempt: attempt, slot: slot, sinceMs: try reader.integer("since ms"))
+    }
+}
+
+extension ByteCursor {
+    @usableFromInline package mutating func intent(_ intent: Intent) {
+        ballot(intent.attempt)
+        integer(intent.slot)
+        integer(intent.sinceMs)
+    }
+}
