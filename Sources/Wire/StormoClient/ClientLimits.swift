@@ -13,6 +13,9 @@ enum ClientLimits {
     /// How much longer than an operation may take a write is left alone whose node went away, in milliseconds: a node that has only
     /// closed the connection may still be at work on it.
     static let lostWriteMarginMs: Int64 = 500
+    /// How much longer than other operations a transaction is awaited, in milliseconds. Under contention a healthy node uses all of its
+    /// own timeout.
+    static let transactionMarginMs: UInt64 = 1_000
     /// The pause before a key is read again whose value left the outcome of a lost write open, in milliseconds.
     static let lostWriteRereadMs: Int64 = 100
     /// How often such a write is repeated while conditional changes of others come between.

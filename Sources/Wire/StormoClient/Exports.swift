@@ -17,5 +17,6 @@
 @_exported public import struct Wire.ScanItem
 @_exported public import struct Wire.TopicConfiguration
 @_exported public import struct Wire.TopicInfo
+@_exported public import struct Wire.Transacted
 @_exported public import struct Wire.WatchPosition
 @_exported public import struct Wire.WriteAnswer

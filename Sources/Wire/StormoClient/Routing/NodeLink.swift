@@ -141,6 +141,9 @@ final class NodeLink: ConnectionDelegate, @unchecked Sendable {
     /// Why the node is not asked something: it would end the connection over what it does not know.
     func refusal(of message: Message) -> ClientError? {
         guard connection?.features.contains(message.type.requiredFeature) == false else { return nil }
+        if case .transact = message {
+            return .refused(.upgradeRequired, "transactions are not available yet: upgrade node '\(name)' first")
+        }
         return .refused(.invalid, "'\(name)' runs an older version, which does not know this")
     }
 

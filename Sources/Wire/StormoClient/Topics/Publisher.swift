@@ -152,7 +152,7 @@ final class Publisher: Sendable {
         throw .overloaded("\(ClientLimits.publishBytesMax) bytes of records wait to be published already")
     }
 
-    private static func check(_ record: Record) throws(ClientError) {
+    static func check(_ record: Record) throws(ClientError) {
         guard record.encodedCount <= WireLimits.recordBytesMax else {
             throw .refused(
                 .invalid,

@@ -1,0 +1,119 @@
+import NIOCore
+import QueueCore
+import Wire
+
+extension StoredFormat {
+    /// Cells with intents, which only nodes read. `require(.transactions)` costs nothing once it has succeeded.
+    package static let transactions = StoredFormat("transactions", feature: .transactions, roles: [.node])
+}
+
+extension StormoClient {
+    /// Applies all of a transaction, or none of it. A failed check, increment or acknowledgement is a result with `failures`.
+    ///
+    /// - Parameter idempotencyKey: 1 to 255 bytes. For 24 hours the same transaction with the same key returns the first result, so
+    ///   the client repeats a request whose response was lost, for up to `publishTimeoutMs`. A transaction without effects ignores it.
+    /// - Throws: `outcomeUnknown` if all or nothing was done. After any other error this call did nothing; `refused(.contended)` and
+    ///   `refused(.upgradeRequired)` may pass.
+    public func transact(
+        _ transaction: Transaction, idempotencyKey: String? = nil
+    ) async throws(ClientError) -> TransactionResult {
+        do throws(TransactionError) {
+            return try await transact(transaction, idempotencyKey: idempotencyKey, scope: "")
+        } catch { throw error.clientError }
+    }
+
+    /// The same with errors that name their entry. Idempotency keys of different scopes never meet; a scope has no slash.
+    package func transact(
+        _ transaction: Transaction, idempotencyKey: String?, scope: String
+    ) async throws(TransactionError) -> TransactionResult {
+        try transaction.validate()
+        var request = Transact(
+            checks: transaction.checks.map(\.encoded), reads: transaction.reads,
+            writes: transaction.writes.map(\.encoded))
+        if let key = idempotencyKey?.utf8, transaction.hasEffects {
+            guard IdempotencyClaim.keyBytes.contains(key.count) else {
+                throw .invalid(
+                    entry: "idempotency key",
+                    "expected 1 to \(IdempotencyClaim.keyBytes.upperBound) bytes, found \(key.count)")
+            }
+            let register = Key(Transact.outcomePrefix + Array("\(scope)/".utf8) + key)
+            request.idempotency = .init(key: register, digest: transaction.digest)
+        }
+        if !transaction.acks.isEmpty { request.acks = try await resolve(transaction.acks) }
+        var mayUseCache = true
+        while true {
+            if !transaction.records.isEmpty {
+                request.batches = try await batches(of: transaction, mayUseCache: mayUseCache)
+            }
+            do throws(ClientError) { return TransactionResult(try await send(request)) } catch {
+                // A cached topic was deleted, and may have been created again.
+                guard case .refused(.unknownTopic, _) = error, mayUseCache else { throw .cluster(error) }
+                mayUseCache = false
+            }
+        }
+    }
+
+    /// Sends a request, and again while its outcome is unknown and a repetition is safe.
+    private func send(_ request: Transact) async throws(ClientError) -> Transacted {
+        let key = request.writes.first?.key ?? request.acks.first?.key ?? request.reads.first
+        var pause = RetryPause(deadline: .now() + .milliseconds(Int64(configuration.publishTimeoutMs)))
+        var doubt: ClientError?
+        while true {
+            do throws(ClientError) {
+                // As `repeatable`, a node that waits for a held key would be taken for hung, and a second one be asked.
+                let response = try await router.engine.send(
+                    .transact(request), to: key.map(Route.key) ?? .anyNode, safety: .once,
+                    timeoutMs: configuration.operationTimeoutMs + ClientLimits.transactionMarginMs)
+                guard case .transacted(let outcome) = response else { throw Router.unexpectedAnswer }
+                return outcome
+            } catch {
+                switch error {
+                case .outcomeUnknown(let detail) where !request.hasEffects:
+                    try await pause.wait(orThrow: .unreachable(detail))
+                    continue
+                case .outcomeUnknown where request.idempotency != nil: doubt = error
+                // The key's one outcome is another transaction's, so no earlier try can commit.
+                case .refused(.idempotencyKeyReused, _): throw error
+                case .closed: throw doubt ?? error
+                default: break
+                }
+                guard let doubt else { throw error }
+                do throws(ClientError) { try await pause.wait(orThrow: doubt) } catch { throw doubt }
+            }
+        }
+    }
+
+    private func resolve(_ acks: [Transaction.Ack]) async throws(TransactionError) -> [Transact.Ack] {
+        var resolved: [Transact.Ack] = []
+        for (index, ack) in acks.enumerated() {
+            do throws(QueueError) {
+                let id = try await router.queues.withEngine(of: ack.queue, client: self) { engine throws(QueueError) in
+                    guard ack.receipt.isIssued(by: engine.definition.id) else {
+                        throw .invalidReceipt(queue: ack.queue, index: index)
+                    }
+                    return engine.definition.id
+                }
+                let key = QueueKey.state(queue: ack.queue, id: id, partition: ack.receipt.partition).key
+                resolved.append(.init(key: key, offset: ack.receipt.delivery.offset, token: ack.receipt.delivery.token))
+            } catch { throw .queue(entry: "acks[\(index)]", error) }
+        }
+        return resolved
+    }
+
+    private func batches(
+        of transaction: Transaction, mayUseCache: Bool
+    ) async throws(TransactionError) -> [Transact.Batch] {
+        var topics: [String: TopicDirectory.Routing] = [:]
+        let directory = router.topicDirectory
+        for name in transaction.records.lazy.map(\.topic) where topics[name] == nil {
+            do throws(ClientError) {
+                let info =
+                    try await mayUseCache
+                    ? directory.infoForRouting(name, isKeyed: true, creating: nil) : directory.askedNow(name)
+                guard let info, !info.partitions.isEmpty else { break }
+                topics[name] = (info.id, info.partitions.count)
+            } catch { throw .cluster(error) }
+        }
+        return try transaction.batches(in: topics, spread: .random(in: 0 ... .max), trace: Tracing.current)
+    }
+}

@@ -1,0 +1,100 @@
+import Wire
+
+extension Transaction.Check {
+    var encoded: Transact.Check {
+        switch self {
+        case .absent(let key): .init(key: key, kind: .absent)
+        case .version(let key, let version): .init(key: key, kind: .version, version: version)
+        case .value(let key, let bytes): .init(key: key, kind: .bytes, value: bytes)
+        case .json(let key, let text): .init(key: key, kind: .json, value: text)
+        case .lock(let name, let token): .init(key: StormoClient.lockKey(name), kind: .lock, version: token)
+        }
+    }
+}
+
+extension Transaction.Write {
+    var encoded: Transact.Write {
+        switch self {
+        case .put(let key, let value, let ttlMs): .init(key: key, kind: .put, value: value, ttlMs: ttlMs)
+        case .delete(let key): .init(key: key, kind: .delete)
+        case .increment(let key, let amount, let min, let ttlMs):
+            .init(
+                key: key, kind: .increment, ttlMs: ttlMs, amount: UInt64(bitPattern: amount),
+                minimum: min.map(UInt64.init(bitPattern:)))
+        }
+    }
+}
+
+extension Transaction {
+    /// Whether it changes anything if it commits.
+    package var hasEffects: Bool { !writes.isEmpty || !records.isEmpty || !acks.isEmpty }
+
+    /// Tells a retry from another transaction with the same idempotency key. It leaves out what differs between retries: the records'
+    /// timestamps and trace headers. Nodes store it, so its definition must never change.
+    var digest: UInt64 {
+        var writer = ByteWriter()
+        writer.list(checks.map(\.encoded)) { writer, check in
+            writer.key(check.key)
+            writer.integer(check.kind.rawValue)
+            writer.ballot(check.version)
+            writer.blob(check.value)
+        }
+        writer.list(reads) { $0.key($1) }
+        writer.list(writes.map(\.encoded)) { writer, write in
+            writer.key(write.key)
+            writer.integer(write.kind.rawValue)
+            writer.blob(write.value)
+            for number in [write.ttlMs, write.amount, write.minimum] { writer.optional(number) { $0.integer($1) } }
+        }
+        writer.list(records) { writer, publish in
+            writer.text(publish.topic)
+            writer.optional(publish.partition) { $0.integer($1) }
+            writer.optional(publish.versionOf) { $0.key($1) }
+            writer.optional(publish.record.key) { $0.blob($1) }
+            writer.blob(publish.record.value)
+            writer.list(publish.record.headers.filter { $0.name != Tracing.header }) {
+                $0.text($1.name)
+                $0.blob($1.value)
+            }
+        }
+        // A receipt's checksum covers its queue.
+        writer.list(acks) { $0.text($1.receipt.description) }
+        return XXH64.hash(writer.bytes)
+    }
+
+    /// Groups the records by partition, in their order. `spread` chooses the one partition of each topic for records without a key.
+    func batches(
+        in topics: [String: TopicDirectory.Routing], spread: UInt64, trace: TraceContext?
+    ) throws(TransactionError) -> [Transact.Batch] {
+        var groups: [(partition: PartitionID, records: [Record], versions: [Transact.VersionHeader])] = []
+        let written = writes.map(\.encoded.key)
+        for (index, publish) in records.enumerated() {
+            var entry: String { "records[\(index)]" }
+            guard let topic = topics[publish.topic] else { throw .unknownTopic(entry: entry, topic: publish.topic) }
+            let hash = publish.record.key.map { XXH64.hash($0) } ?? spread
+            let number = publish.partition ?? UInt32(hash % UInt64(topic.partitions))
+            guard number < topic.partitions else {
+                throw .invalid(entry: entry, "expected a partition from 0 to \(topic.partitions - 1), found \(number)")
+            }
+            let partition = PartitionID(topic: topic.id, index: number)
+            let group = groups.firstIndex { $0.partition == partition } ?? groups.count
+            guard group < WireLimits.transactionPartitionsMax else {
+                throw .tooLarge(entry: entry, "a transaction publishes to at most \(group) partitions")
+            }
+            if group == groups.count { groups.append((partition, [], [])) }
+            if let write = publish.versionOf.flatMap(written.firstIndex) {
+                groups[group].versions.append(.init(record: UInt16(groups[group].records.count), write: UInt16(write)))
+            }
+            // The trace's header must leave room for the version's.
+            let isTraced = trace?.isSampled == true && publish.record.headers.count + 1 < WireLimits.recordHeadersMax
+            groups[group].records.append(isTraced ? publish.record.traced(trace) : publish.record)
+        }
+        do throws(WireError) {
+            return try groups.map { group throws(WireError) in
+                .init(
+                    partition: group.partition, batch: try RecordBatch(records: group.records), versions: group.versions
+                )
+            }
+        } catch { throw .invalid(entry: "records", "\(error)") }
+    }
+}
