@@ -14,7 +14,7 @@ extension NodeContext {
             )
         }
         // A write that its caller has given up must not replace what was written since: a node that hung finds such ones when it wakes.
-        let isOfClient = if case .writeRequest = message { peer == .none } else { false }
+        let isOfClient = peer == .none && (message.type == .writeRequest || message.type == .transact)
         let maxMs = isOfClient ? limits.clientWriteAgeMaxMs : limits.operationAgeMaxMs
         if let refusal = ageRefusal(of: header, maxMs: maxMs) { return refusal }
         guard peer != .none || !message.type.isBetweenNodes else {
@@ -101,7 +101,9 @@ extension Message {
     fileprivate var isRefusedWhenWithdrawn: Bool {
         switch self {
         case .readRequest(let read): read.consistency != .local
-        case .writeRequest, .scanRequest, .watchRequest, .createTopic, .alterTopic, .deleteTopic, .changeRing: true
+        case .writeRequest, .transact, .scanRequest, .watchRequest, .createTopic, .alterTopic, .deleteTopic,
+            .changeRing:
+            true
         default: false
         }
     }

@@ -33,6 +33,8 @@ package struct CoreCounters: Sendable {
     package internal(set) var repair = Repair()
     /// What is counted of watches of prefixes.
     package internal(set) var watches = Watches()
+    /// What is counted of transactions.
+    package internal(set) var transactions = Transactions()
 
     /// All of them, by name.
     package var items: [NodeStatistics.Item] {
@@ -47,5 +49,6 @@ package struct CoreCounters: Sendable {
             .init(name: "store_errors_total", value: storeErrors),
             .init(name: "rollbacks_total", value: rollbacks),
         ] + coordinator.items + replica.items + partitions.items + topics.items + repair.items + watches.items
+            + transactions.items
     }
 }

@@ -70,6 +70,8 @@ package struct CoreLimits: Sendable {
     package var repair = Repair()
     /// Bounds of reading all stored data, and of repairing damaged batches.
     package var scrub = Scrub()
+    /// Bounds of transactions.
+    package var transactions = Transactions()
     /// Bounds of watches of prefixes.
     package var watches = Watches()
     /// The shares of memory that clients' requests may hold.

@@ -18,6 +18,8 @@ extension NodeStore {
         {
             return true
         }
+        // Aborting a transaction, or freeing its slot.
+        if TransactionSlot.isOne(key), TransactionSlot.planner(in: new) == nil { return true }
         // A promise or a write-back for a value that is here already adds nothing to it.
         guard let cell = new.accepted?.cell else { return false }
         return cell.content == .tombstone || cell.version == old.accepted?.cell.version

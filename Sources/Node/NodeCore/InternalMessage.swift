@@ -9,6 +9,12 @@ enum InternalMessage {
     indirect case result(OperationResult, Requester, stampMs: UInt64)
     /// The coordinator asks this node's own replica.
     case ask(RequestID, Message)
+    /// The coordinator asks another part of this node, which responds on `ChannelID.own`.
+    case request(RequestID, Message)
+    /// An operation that waits for a transaction may try again.
+    case wake(OperationID)
+    /// The replica has stored a transaction's slot.
+    indirect case slotStored(Key, plannedBy: Ballot?)
     /// The own replica's answer.
     case answer(RequestID, Message)
     /// More operations on a key may run.

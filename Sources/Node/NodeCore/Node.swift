@@ -7,19 +7,7 @@ package import Wire
 ///
 /// It is made of parts, each a value with its own state, that never see each other. `Node` hands each input to the part that
 /// it is for, and then the messages that the parts have for one another, one at a time, until none is left.
-///
-/// | part | what it does | folder |
-/// |---|---|---|
-/// | `RegisterCoordinator` | carries out operations on keys | `Registers/` |
-/// | `RegisterReplica` | answers for this node's own copies of keys, and keeps them complete | `Registers/`, `Repair/`, `Ring/` |
-/// | `PartitionReplicas` | leads and follows partitions of topics | `Partitions/` |
-/// | `TopicAdmin` | creates, changes, describes and deletes topics, and places their partitions | `Topics/` |
-/// | `RingManager` | agrees on the ring, and changes it | `Ring/` |
-/// | `AntiEntropy` | brings replicas what they missed | `Repair/` |
-/// | `Scrubber` | reads all stored data to find damage | `Scrub/` |
-/// | `RollbackDetector` | notices an older image of this node's disk | `Rollback/` |
-/// | `DiskMonitor` | withdraws the node while its disk is slow | `Disk/` |
-/// | `WatchHub` | notifies clients of changed keys | `Watch/` |
+/// ARCHITECTURE.md lists the parts.
 package struct Node {
     private var context: NodeContext
     private var coordinator: RegisterCoordinator
@@ -29,6 +17,7 @@ package struct Node {
     private var rings: RingManager
     private var repair: AntiEntropy
     private var scrubber: Scrubber
+    private var transactions: TransactionCoordinator
     private var watches: WatchHub
     private var rollback: RollbackDetector
     private var disk: DiskMonitor
@@ -50,6 +39,7 @@ package struct Node {
             randomSeed: randomSeed)
         coordinator = RegisterCoordinator(limits: limits)
         topics = TopicAdmin(limits: limits.topics)
+        transactions = TransactionCoordinator(limits: limits.transactions)
         watches = WatchHub(limits: limits.watches)
         disk = DiskMonitor(limits: limits.disk)
         rings = RingManager(&context)
@@ -104,6 +94,7 @@ package struct Node {
             context.ceiling.durable(upTo: sequence)
             rollback.durable(upTo: sequence, &context)
             coordinator.resumeHeld(&context)
+            transactions.startWaiting(&context)
             if partitions.hasPacedPublishes { partitions.resumePublishes(&context) }
         case .loaded(let id):
             for step in context.parked.release(id) {
@@ -126,7 +117,7 @@ package struct Node {
             let isIdle =
                 context.ring != nil && context.ring?.next == nil && coordinator.operations.count == 0
                 && !isReadOnly && disk.isIdle && replica.isIdle && repair.isIdle && rollback.isIdle(context)
-                && !scrubber.isRunning
+                && !scrubber.isRunning && transactions.isIdle
             let dueMs = min(context.nowMs + context.limits.idleTickMs, partitions.nextTickMs, watches.nextTickMs)
             nextTickMs = isIdle ? dueMs : 0
         // Idle nodes greet each other.
@@ -142,6 +133,7 @@ package struct Node {
         rollback.tick(&context)
         coordinator.resumeHeld(&context)
         coordinator.tickOperations(&context)
+        transactions.tick(&context)
         settle()
         partitions.tick(&context)
         tickScrubber()
@@ -253,6 +245,11 @@ package struct Node {
                 epoch: context.epoch)
             replica.answerOwn(message, header, &context)
         case .answer(let request, let answer): takeOwn(answer, to: request)
+        case .request(let request, let message):
+            let header = FrameHeader(type: message.type, requestID: request, time: .zero, epoch: context.epoch)
+            serve(message, header, from: context.identity.id, on: .own)
+        case .wake(let id): coordinator.wake(id, &context)
+        case .slotStored(let key, let attempt): transactions.record(slot: key, plannedBy: attempt, context)
         case .serve(let key): coordinator.serve(key, &context)
         case .resumeScans: coordinator.resumeScans(&context)
         case .message(let message): receiveFromNode(message, context.identity.id)
@@ -278,6 +275,12 @@ package struct Node {
     private mutating func deliver(_ result: OperationResult, to requester: Requester, stampMs: UInt64) {
         switch requester {
         case .client, .nobody: break
+        case .peer(let channel, let request):
+            if let response = result.response ?? result.error.map(Message.error) {
+                context.reply(channel, request, response)
+            }
+        case .transaction(let step): transactions.handle(step, result, stampMs: stampMs, &context)
+        case .intent(let step): coordinator.handle(step, result, &context)
         case .scan(let id, let round, let item):
             coordinator.scanItemSettled(id, round, item, result, stampMs: stampMs, &context)
         case .partition(let id, let step): partitions.partitionStepDone(id, step, result, &context)
@@ -324,6 +327,10 @@ package struct Node {
         case .job(.scrub): tickScrubber()
         case .job(.clearing): replica.clear(&context)
         case .job(.expirySweep): repair.sweep.advance(&context)
+        case .tagged(let tagged, let channel, let request):
+            partitions.wake(.one(tagged.partition))
+            partitions.publish(tagged, for: channel, request, &context)
+        case .job(.slotSearch): transactions.resumeSearch(&context)
         case .job(.hints): repair.tickHints(&context)
         case .job(.requestedTrees): repair.resumeRequestedTrees(&context)
         case .job(.ownTree): repair.resumeOwnTree(&context)
@@ -414,6 +421,13 @@ package struct Node {
         case .marks(let marks):
             check(marks, from: peer)
             context.reply(channel, request, rollback.message(for: peer))
+        // Transactions
+        case .transact(let body): transactions.transact(body, for: channel, request, &context)
+        case .hold(let hold):
+            coordinator.start(.hold(hold.intent), key: hold.key, for: .peer(channel, request), &context)
+        case .release(let body):
+            coordinator.start(.release(body), key: body.key, for: .peer(channel, request), &context)
+        case .publishTagged(let tagged): partitions.publish(tagged, for: channel, request, &context)
         // The cluster
         case .clusterRequest:
             context.reply(
@@ -536,13 +550,13 @@ extension Node {
     /// Whether requests are being worked on. Background work goes on after a restart.
     package var isBusy: Bool {
         coordinator.operations.count > coordinator.awaitingLate + repair.operationsInFlight || context.gate.count > 0
-            || partitions.hasPacedPublishes
+            || partitions.hasPacedPublishes || transactions.isBusy
     }
 
     /// What stands where at the moment, by name.
     package var gauges: [NodeStatistics.Item] {
         coordinator.gauges + partitions.gauges + ringGauges + replica.gauges(context) + watches.gauges
-            + disk.gauges(context)
+            + disk.gauges(context) + transactions.gauges(context)
             + repair.gauges(context) + scrubber.statistics
     }
 

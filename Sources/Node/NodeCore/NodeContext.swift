@@ -41,6 +41,8 @@ struct NodeContext {
     var isReplicaReady = true
     /// Whether the node has just started and may still learn that its disk is an older image. It neither votes nor leads.
     var isAwaitingMarks = false
+    /// Whether the cluster is known to have enabled transactions.
+    var usesTransactions = false
     /// What the shell is to do.
     var outputs: [NodeOutput] = []
     private var inbox: Deque<InternalMessage> = []
@@ -198,6 +200,7 @@ struct NodeContext {
     /// Answers a request, unless it was a one-way message.
     mutating func reply(_ channel: ChannelID, _ request: RequestID, _ message: Message) {
         guard request != .oneWay else { return }
+        guard channel != .own else { return post(.answer(request, message)) }
         outputs.append(.reply(channel, request, message))
     }
 

@@ -20,6 +20,9 @@ package struct ChannelID: Hashable, Sendable {
 
     package init(_ rawValue: UInt64) { self.rawValue = rawValue }
 
+    /// Carries a node's requests to itself.
+    static var own: ChannelID { ChannelID(.max - 1) }
+
     package func _rawHashValue(seed: Int) -> Int { WordHash.mix(rawValue, seed: seed) }
 }
 

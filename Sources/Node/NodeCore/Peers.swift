@@ -15,6 +15,8 @@ struct Peers {
 
     /// The features of each node's last connection.
     private var features: [NodeID: ProtocolFeatures] = [:]
+    /// The features that every connection of this run has had.
+    private var sharedFeatures = ProtocolFeatures.known
 
     /// The nodes that were connected at some time since this node's start.
     private var met: Set<NodeID> = []
@@ -49,7 +51,10 @@ struct Peers {
 
     mutating func set(withdrawn: [NodeID]) { self.withdrawn = withdrawn }
 
-    mutating func set(_ node: NodeID, features: ProtocolFeatures) { self.features[node] = features }
+    mutating func set(_ node: NodeID, features: ProtocolFeatures) {
+        self.features[node] = features
+        sharedFeatures.formIntersection(features)
+    }
 
     mutating func forget(_ node: NodeID) {
         features[node] = nil
@@ -73,6 +78,11 @@ struct Peers {
 
     /// Whether another node is known to have a feature.
     func has(_ feature: ProtocolFeatures, at node: NodeID) -> Bool { features[node]?.contains(feature) ?? false }
+
+    /// Whether another node is known to lack a feature.
+    func lacks(_ feature: ProtocolFeatures, at node: NodeID) -> Bool {
+        !sharedFeatures.contains(feature) && features[node]?.contains(feature) == false
+    }
 
     /// What the membership says of a node; nil when it has not met it.
     func state(of node: NodeID) -> MemberState? { members.first { $0.identity.id == node }?.state }

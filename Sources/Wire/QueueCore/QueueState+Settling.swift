@@ -1,4 +1,4 @@
-import Wire
+package import Wire
 
 extension QueueState {
     /// Applies a verdict to each delivery whose token is still the message's. A deadline that has passed does not matter until
@@ -32,6 +32,18 @@ extension QueueState {
         window.removeAll { $0.count == 0 }
         return result
     }
+
+    /// The token of the only receipt that can acknowledge a message; nil if it is settled, dying or not delivered.
+    package func tokenToAcknowledge(_ offset: Offset) -> UInt64? {
+        let index = firstEntry(endingAfter: offset)
+        guard index < window.count, window[index].offset == offset, window[index].token != 0,
+            Self.permits(.ack, in: window[index].phase)
+        else { return nil }
+        return window[index].token
+    }
+
+    /// Settles a message that has a `tokenToAcknowledge`.
+    package mutating func acknowledge(_ offset: Offset) { window.remove(at: firstEntry(endingAfter: offset)) }
 
     /// Releases every message that was leased under one of the tokens.
     mutating func release(tokens: [UInt64]) {

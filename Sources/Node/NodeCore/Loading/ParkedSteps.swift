@@ -12,6 +12,7 @@ enum ParkedStep {
     case message(Message, from: NodeID)
     case fetch(WaitingFetch)
     case offset(OffsetRequest, ChannelID, RequestID)
+    case tagged(PublishTagged, ChannelID, RequestID)
     /// The result of an operation of a transfer or a comparison, each of which has at most one page under way.
     case result(OperationResult, Requester)
     case job(Job)
@@ -26,6 +27,7 @@ enum ParkedStep {
         case clearing
         case expirySweep
         case hints
+        case slotSearch
         case requestedTrees
         case ownTree
     }
@@ -33,7 +35,7 @@ enum ParkedStep {
     /// Whether others decide how many of these arrive, so that `CoreLimits.Loads` has to bound them.
     fileprivate var isRefusable: Bool {
         switch self {
-        case .request, .ownRequest, .message, .fetch, .offset: true
+        case .request, .ownRequest, .message, .fetch, .offset, .tagged: true
         case .result, .job: false
         }
     }
@@ -44,6 +46,7 @@ enum ParkedStep {
         case .request(_, _, _, .accept(let accept)), .ownRequest(_, .accept(let accept)): accept.cell.contentBytes
         case .message(.append(let append), _): append.batches.reduce(0) { $0 + $1.encodedCount }
         case .message(.batchCopies(let copies), _): copies.batches.reduce(0) { $0 + $1.encodedCount }
+        case .tagged(let tagged, _, _): tagged.batch.encodedCount
         default: 0
         }
     }
@@ -144,7 +147,8 @@ extension NodeContext {
         case .ownRequest(let header, _):
             post(.answer(header.requestID, .error(ErrorMessage(code: .overloaded, detail: detail))))
         case .fetch(let waiting): refuse(waiting.channel, waiting.request, .overloaded, detail)
-        case .offset(_, let channel, let request): refuse(channel, request, .overloaded, detail)
+        case .offset(_, let channel, let request), .tagged(_, let channel, let request):
+            refuse(channel, request, .overloaded, detail)
         case .message, .result, .job: break
         }
     }

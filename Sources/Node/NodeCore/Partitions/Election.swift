@@ -263,6 +263,7 @@ extension PartitionReplicas {
     ) {
         switch message {
         case .produce(let produce): self.produce(produce, for: channel, request, &context)
+        case .publishTagged(let tagged): publish(tagged, for: channel, request, &context)
         case .fetch(let fetch): self.fetch(fetch, for: channel, request, &context)
         case .offsetRequest(let ask): findOffset(ask, for: channel, request, &context)
         default: break

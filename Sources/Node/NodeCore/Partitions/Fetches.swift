@@ -30,7 +30,8 @@ extension PartitionReplicas {
         guard let (partition, primary) = servable(ask.partition, channel, request, .offsetRequest(ask), &context),
             let first = partition.log?.facts.firstOffset
         else { return }
-        let end = max(first, primary.highWatermark)
+        var end = max(first, primary.highWatermark)
+        if TransactionMutation.searchStartsAtLogEnd.isOn { end = partition.log?.end ?? end }
         let search: LogSearch =
             switch ask.query {
             case .earliest: .holding(first)
@@ -60,7 +61,7 @@ extension PartitionReplicas {
     }
 
     /// The partition, when this node is its primary and may serve it; else the request waits or is refused.
-    private mutating func servable(
+    mutating func servable(
         _ id: PartitionID, _ channel: ChannelID, _ request: RequestID, _ message: Message, _ context: inout NodeContext
     ) -> (Partition, Primary)? {
         guard let partition = partitions[id], let primary = partition.primary else {

@@ -184,6 +184,8 @@ final class Primary {
     let electionEnd: Offset
     var highWatermark: Offset
     var produces: Deque<WaitingProduce> = []
+    /// For the tag of a transaction's batch, an offset before which the log does not have it.
+    var searchedTo: [UInt64: Offset] = [:]
     var fetches: [WaitingFetch] = []
 
     init(

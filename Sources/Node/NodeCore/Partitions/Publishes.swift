@@ -24,7 +24,7 @@ extension PartitionReplicas {
 
     /// `admission` is nil for a new publish. One that has waited passes all checks again: the primary may have changed, or a
     /// copy of its batch may have been appended.
-    private mutating func append(
+    mutating func append(
         _ publish: PublishPacer.Publish, to partition: Partition?, admission: PublishPacer.Admission?,
         _ context: inout NodeContext
     ) {
@@ -125,7 +125,7 @@ extension PartitionReplicas {
     }
 
     /// Answers a publish whose records are in the log already, once they are committed.
-    private mutating func acknowledge(_ wait: WaitingProduce, _ primary: Primary, _ context: inout NodeContext) {
+    mutating func acknowledge(_ wait: WaitingProduce, _ primary: Primary, _ context: inout NodeContext) {
         if wait.end <= primary.highWatermark || Mutation.duplicateAnsweredEarly.isOn {
             return context.reply(wait.channel, wait.request, .produced(Produced(baseOffset: wait.base)))
         }

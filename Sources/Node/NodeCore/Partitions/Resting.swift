@@ -73,7 +73,7 @@ extension InternalMessage {
         switch self {
         case .result(_, .partition(_, .learn), _): .none
         case .result(_, .partition(let id, _), _): .one(id)
-        case .message(let message): message.disturbed
+        case .message(let message), .request(_, let message): message.disturbed
         case .result(_, .election, _), .elect: .all
         default: .none
         }
@@ -84,9 +84,11 @@ extension Message {
     fileprivate var disturbed: Disturbed {
         switch self {
         case .readRequest, .writeRequest, .scanRequest, .watchRequest, .changedKeys, .ringRequest, .clusterRequest,
-            .describeTopics, .diskProbed, .batchQuery, .batchCopies:
+            .describeTopics, .diskProbed, .batchQuery, .batchCopies, .transact, .hold, .release:
             .none
         case .produce(let produce): .one(produce.partition)
+        case .publishTagged(let tagged): .one(tagged.partition)
+        case .offsetRequest(let ask) where ask.query == .latest: .one(ask.partition)
         case .fetch(let fetch): .one(fetch.partition)
         case .append(let append): .one(append.partition)
         case .appended(let appended): .one(appended.partition)

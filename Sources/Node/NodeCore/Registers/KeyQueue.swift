@@ -21,6 +21,9 @@ struct KeyQueue {
     /// Whether nobody runs or waits.
     var isIdle: Bool { readers == 0 && !writing && waiting.isEmpty }
 
+    /// Whether an operation that writes runs or is next.
+    var hasWriter: Bool { writing || waiting.first.map { $0.access != .read } == true }
+
     /// Adds an operation; says whether it may run at once.
     mutating func enter(_ id: OperationID, _ access: Access) -> Bool {
         if waiting.isEmpty, !writing, access == .read || readers == 0 {

@@ -10,7 +10,7 @@ extension RegisterCoordinator {
         // The hint that is being delivered stays until it is; another one for the same would only multiply.
         if case .deliver = operation.goal { return false }
         switch result {
-        case .read, .written: break
+        case .read, .written, .answers: break
         default: return false
         }
         guard operation.outstanding != 0, awaitingLate < limits.awaitingLateMax else {

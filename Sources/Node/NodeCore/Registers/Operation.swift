@@ -43,6 +43,10 @@ enum Requester {
     case expirySweep
     /// A damaged register that is repaired under a ballot.
     case recover(Key, Ballot)
+    /// The coordinator of a transaction, which may be this node.
+    case peer(ChannelID, RequestID)
+    indirect case transaction(TransactionStep)
+    indirect case intent(IntentStep)
     /// Nobody.
     case nobody
 }
@@ -79,13 +83,16 @@ final class Operation {
         indirect case settle(AcceptedCell)
         /// Asks nodes one question and hands their answers on.
         indirect case fanOut(Message, ReplicaSet)
+        /// Puts an intent on the key, once it has no other.
+        case hold(Intent)
+        indirect case release(ReleaseKey)
 
         /// What the operation brings to be proposed without having been promised it: only a higher ballot may carry it.
         var newestKnown: Ballot? {
             switch self {
             case .deliver(let kept): kept.version
             case .settle(let seen): seen.ballot
-            case .read, .write, .scan, .fanOut: nil
+            case .read, .write, .scan, .fanOut, .hold, .release: nil
             }
         }
     }
@@ -126,6 +133,8 @@ final class Operation {
         case accepting(Commit)
         /// Waits for a moment before the next attempt.
         case pausing(untilMs: UInt64, Purpose)
+        /// A transaction holds its key. It is outside its `KeyQueue`, and a read tries again at this time.
+        case awaitingRelease(untilMs: UInt64)
         /// Waits for pages, then for its unsettled keys.
         case scanning
         /// Waits for answers to hand on.
@@ -166,6 +175,8 @@ final class Operation {
     var overwritten: [(OperationID, Ballot?)] = []
     /// Whether a majority reported its highest ballot before the first version was made.
     var hasQueriedBallots = false
+    /// Whether it has waited for a transaction.
+    var hasMetIntent = false
     /// No version that this operation makes is later.
     var versionBound: HybridTime?
     /// The milliseconds by which expiry is judged.
@@ -215,7 +226,8 @@ final class Operation {
             (isConditional, writeConsistency) = (change.isConditional, consistency)
             access = consistency == .quorum && !change.isConditional ? .overwrite : .write
         case .read: (access, isConditional, writeConsistency) = (.read, false, nil)
-        case .scan, .deliver, .settle, .fanOut: (access, isConditional, writeConsistency) = (.write, false, nil)
+        case .scan, .deliver, .settle, .fanOut, .hold, .release:
+            (access, isConditional, writeConsistency) = (.write, false, nil)
         }
     }
 

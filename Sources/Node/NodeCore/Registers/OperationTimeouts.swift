@@ -18,6 +18,7 @@ extension RegisterCoordinator {
                 if sendElsewhereIfWithdrawn(operation, &context) { continue }
                 guard !context.store.acceptsDeletions, let reason = context.store.readOnlyReason else { continue }
                 finish(operation, .failed(.readOnly, "\(context.identity.name) takes no writes: \(reason)"), &context)
+            case .awaitingRelease(let untilMs): tickWaiter(operation, untilMs: untilMs, &context)
             case .reading where context.nowMs >= operation.roundStartedMs + limits.readHedgeMs:
                 hedge(operation, &context)
             case .accepting, .preparing, .writingBack, .queryingBallots, .awaitingLate:
@@ -42,6 +43,8 @@ extension RegisterCoordinator {
             lateAnswered(operation, &context)
         } else if let skipped = operation.skipped {
             finish(operation, .scanned(ScanAnswer(items: [], resumeAfter: skipped.last)), &context)
+        } else if operation.versions.isEmpty, operation.hasMetIntent {
+            giveUpWaiting(operation, &context)
         } else if operation.versions.isEmpty {
             refuseUnreachable(operation, &context)
         } else {
@@ -89,7 +92,7 @@ extension RegisterCoordinator {
                 operation.replicaSet = context.replicaSet(of: operation.key)
             }
             switch operation.phase {
-            case .queued, .pausing, .awaitingLate, .hinting: break
+            case .queued, .pausing, .awaitingLate, .hinting, .awaitingRelease: break
             case .preparing(let purpose):
                 // An answer to the old round must find nothing.
                 operation.round = operations.nextRound(of: operation)

@@ -30,6 +30,14 @@ package struct PromisedPaths {
             case .acquire, .renew, .release: return false
             }
         }
+
+        func serves(_ goal: Operation.Goal) -> Bool {
+            switch goal {
+            case .write(let change, _): serves(change)
+            case .release(let release): !lacksValue || release.applied(to: newest.cell).version != newest.cell.version
+            default: !lacksValue
+            }
+        }
     }
 
     // What was not used while as many came after it goes, half of all at a time.
@@ -72,6 +80,11 @@ package struct PromisedPaths {
     /// A path is of no use any more.
     mutating func drop(_ key: Key) { _ = remove(key) }
 
+    /// Drops a path whose cell still has an intent that another node has removed.
+    mutating func drop(_ key: Key, heldBy intent: Intent) {
+        if (newer[key] ?? older[key])?.newest.cell.intent == intent { drop(key) }
+    }
+
     /// No path outlives its epoch.
     mutating func dropAll() { self = PromisedPaths() }
 
@@ -107,9 +120,14 @@ extension RegisterCoordinator {
     /// Runs a conditional change on a ballot that is promised already; says whether there was one.
     mutating func runFast(_ operation: Operation, _ context: inout NodeContext) -> Bool {
         let key = operation.key
-        guard !collisions.isHot(key, nowMs: context.nowMs), let path = promisedPaths.take(key),
-            case .write(let wanted, _) = operation.goal, path.serves(wanted)
-        else { return false }
+        guard !collisions.isHot(key, nowMs: context.nowMs), let path = promisedPaths.take(key) else { return false }
+        if let intent = operation.obstacle(on: path.newest.cell) {
+            // The ballot is unused, and saves the release its prepare.
+            promisedPaths.remember(key, path, max: limits.promisedPathsMax, bytesMax: limits.promisedPathsBytesMax)
+            wait(operation, for: intent, &context)
+            return true
+        }
+        guard path.serves(operation.goal) else { return false }
         // The promise may be forgotten with a tombstone when it is old enough.
         guard path.ballot.time.milliseconds + context.limits.resolveAgeMaxMs > context.clock.latest.milliseconds
         else { return false }
@@ -122,7 +140,7 @@ extension RegisterCoordinator {
         counters.fastPaths += 1
         operation.ballot = path.ballot
         operation.newest = path.newest
-        if Mutation.fastMismatchFromMemory.isOn,
+        if Mutation.fastMismatchFromMemory.isOn, case .write(let wanted, _) = operation.goal,
             case .refuse = wanted.evaluate(
                 current: path.newest.cell, ballot: path.ballot, stampMs: operation.stampMs)
         {
@@ -138,8 +156,11 @@ extension RegisterCoordinator {
 
     /// The ballot that an accept asks the replicas to promise along: only for operations that others like it follow.
     mutating func nextBallot(for operation: Operation, _ context: inout NodeContext) -> Ballot? {
-        guard case .write(let change, let consistency) = operation.goal,
-            change.isConditional || consistency == .serial, !RingRegister.isOne(operation.key),
+        switch operation.goal {
+        case .write(_, .serial), .hold, .release: break
+        default: guard operation.isConditional else { return nil }
+        }
+        guard !RingRegister.isOne(operation.key),
             !collisions.isHot(operation.key, nowMs: context.nowMs)
         else { return nil }
         return context.freshBallot()

@@ -76,7 +76,7 @@ extension RegisterCoordinator {
         let holders = operation.holders
         guard let newest, !set.isQuorum(holders), !Mutation.readSkipsWriteBack.isOn else {
             if let newest { repairBehind(operation, newest, &context) }
-            return finish(operation, .read(newest), &context)
+            return finishRead(operation, newest, &context)
         }
         // The newest copy is not at a majority yet: written back, it is, and no later read can miss it.
         counters.readRepairs += 1

@@ -10,6 +10,7 @@ struct RegisterCoordinator {
     var operations = OperationTable()
     /// Those of one key take turns.
     var queues: [Key: KeyQueue] = [:]
+    var waiters = IntentWaiters()
     var promisedPaths = PromisedPaths()
     var collisions = Collisions()
     /// Operations that are answered and wait for their last replicas.
@@ -68,6 +69,7 @@ struct RegisterCoordinator {
             counters.scans += 1
             return startScan(operation, &context)
         case .fanOut, .read(.local): return run(operation, &context)
+        case .hold, .release: break
         case .read, .deliver, .settle: counters.reads += 1
         case .write(let change, _):
             counters.writes += 1
@@ -78,7 +80,14 @@ struct RegisterCoordinator {
 
     /// Runs an operation whose turn it is.
     mutating func run(_ operation: Operation, _ context: inout NodeContext) {
+        if !waiters.isEmpty, operation.isConditional || operation.intent != nil,
+            waiters.mustWait(operation.id, on: operation.key)
+        {
+            return wait(operation, for: nil, &context)
+        }
         switch operation.goal {
+        case .release(let release) where cancelHold(by: operation, release, &context): break
+        case .hold, .release: if !runFast(operation, &context) { prepare(operation, .change, &context) }
         case .read(.local), .read(.one): readOne(operation, &context)
         case .read(.serial), .deliver, .settle: prepare(operation, .read, &context)
         case .read: read(operation, &context)
@@ -126,7 +135,8 @@ struct RegisterCoordinator {
             let node = operation.replicas[index]
             operation.asked |= 1 << index
             if node == context.identity.id {
-                context.post(.ask(request, message))
+                let isForReplica = message.isOfEpoch || message.type == .subscribe
+                context.post(isForReplica ? .ask(request, message) : .request(request, message))
             } else if context.peers.isConnected(node), withdrawn & 1 << index == 0 {
                 context.outputs.append(.send(node, request, message))
             } else {
@@ -233,7 +243,7 @@ struct RegisterCoordinator {
             }
         case .writingBack(let newest):
             if set.isQuorum(operation.holders | yes) {
-                finish(operation, .read(newest), &context)
+                finishRead(operation, newest, &context)
             } else if operation.answered != yes {
                 if Mutation.readAnswersAfterRefusedWriteBack.isOn { return finish(operation, .read(newest), &context) }
                 // Something stood against the write-back: only a prepare says what is true now.
@@ -255,7 +265,7 @@ struct RegisterCoordinator {
                 acceptFailed(operation, commit, &context)
             }
         case .awaitingLate: lateAnswered(operation, &context)
-        case .queued, .pausing, .hinting: break
+        case .queued, .pausing, .hinting, .awaitingRelease: break
         }
     }
 
@@ -331,7 +341,15 @@ struct RegisterCoordinator {
     /// A quorum has promised: what follows depends on why it was asked.
     private mutating func prepared(_ operation: Operation, _ purpose: Operation.Purpose, _ context: inout NodeContext) {
         var newest = operation.newest?.cell
-        if case .deliver(let kept) = operation.goal, kept.version > newest?.version ?? .zero { newest = kept }
+        if case .deliver(let kept) = operation.goal, kept.version > newest?.version ?? .zero {
+            if let intent = newest?.intent, !TransactionMutation.hintIgnoresIntent.isOn {
+                // Unlike an overwrite, the hint may be older than the planned cell. Its delivery is repeated later.
+                context.inspect(intent, on: operation.key)
+                return giveUpWaiting(operation, &context)
+            }
+            newest = kept
+        }
+        if TransactionMutation.repairDropsIntent.isOn, operation.goal.newestKnown != nil { newest?.intent = nil }
         if let expiry = newest?.expiryMs, expiry > operation.stampMs, operation.answeredMs >= expiry {
             // The value expires while it is being looked at: judge it by a later stamp, so that it does not flicker, and
             // under a ballot from after the expiry, so that no change comes in behind that has found it alive.
@@ -369,7 +387,18 @@ struct RegisterCoordinator {
 
     /// Compares and proposes under a promised ballot.
     mutating func change(_ operation: Operation, _ newest: Cell?, _ context: inout NodeContext) {
-        guard case .write(let change, _) = operation.goal else { return }
+        if let intent = operation.obstacle(on: newest) { return wait(operation, for: intent, &context) }
+        switch operation.goal {
+        case .write(let change, _): write(operation, change, over: newest, &context)
+        case .hold(let intent): hold(operation, intent, over: newest, &context)
+        case .release(let body): release(operation, body, over: newest, &context)
+        default: break
+        }
+    }
+
+    private mutating func write(
+        _ operation: Operation, _ change: RegisterChange, over newest: Cell?, _ context: inout NodeContext
+    ) {
         var compared = newest
         if Mutation.comparesAcceptedBallots.isOn, let accepted = operation.newest {
             compared?.version = accepted.ballot
@@ -381,7 +410,7 @@ struct RegisterCoordinator {
         case .write(let cell): propose(operation, cell, ballot: operation.ballot, .ownWrite, &context)
         case .refuse:
             counters.conditionsRefused += 1
-            let current = newest?.judged(atMs: operation.stampMs)
+            let current = newest?.judged(atMs: operation.stampMs).visible
             let result = OperationResult.written(
                 WriteAnswer(applied: false, version: nil, expiryMs: nil, current: current))
             // What the refusal is based on must hold at a quorum before it is reported.
@@ -399,6 +428,7 @@ struct RegisterCoordinator {
     private mutating func accepted(_ operation: Operation, _ commit: Operation.Commit, _ context: inout NodeContext) {
         rememberPath(operation, context)
         switch commit {
+        case .then(.read(let accepted)): finishRead(operation, accepted, &context)
         case .then(let result): finish(operation, result, &context)
         case .ownWrite:
             guard let cell = operation.proposal else { return }
@@ -470,122 +500,5 @@ struct RegisterCoordinator {
         WriteAnswer(
             applied: true, version: cell.version == version ? version : nil,
             expiryMs: cell.version == version ? cell.expiryMs : nil, current: nil)
-    }
-
-    // MARK: Ends
-
-    /// Rounds whose replicas are all this node or out of reach are over as soon as they begin.
-    mutating func advanceIfSettled(_ operation: Operation, _ context: inout NodeContext) {
-        if operations.contains(operation), operation.outstanding == 0 { advance(operation, &context) }
-    }
-
-    mutating func refuseUnreachable(_ operation: Operation, _ context: inout NodeContext) {
-        var silent: [String] = []
-        var apart: [String] = []
-        for (place, replica) in operation.replicas.enumerated() {
-            let name = context.name(of: replica)
-            if replica != context.identity.id, !context.peers.isConnected(replica) {
-                apart.append(name)
-            } else if operation.outstanding & 1 << place != 0 {
-                silent.append(name)
-            }
-        }
-        let causes = [
-            apart.isEmpty ? nil : "not connected: \(apart.joined(separator: ", "))",
-            silent.isEmpty ? nil : "no answer in time: \(silent.joined(separator: ", "))", operation.failure?.1,
-        ].compactMap(\.self)
-        if let (code, detail) = operation.failure, code != .noQuorum, code != .internalError {
-            return finish(operation, .failed(code, detail), &context)
-        }
-        context.counters.noQuorum += 1
-        finish(
-            operation,
-            .failed(
-                .noQuorum,
-                "too few of \(operation.replicas.count) replicas answered; \(causes.joined(separator: "; "))"
-            ), &context)
-    }
-
-    mutating func finishUnknown(_ operation: Operation, _ why: String, _ context: inout NodeContext) {
-        context.counters.outcomesUnknown += 1
-        finish(operation, .failed(.outcomeUnknown, "the write may or may not take effect: \(why)"), &context)
-    }
-
-    mutating func finish(_ operation: Operation, _ result: OperationResult, _ context: inout NodeContext) {
-        let wasQueued = if case .queued = operation.phase { true } else { false }
-        pacer.finish(operation.id, nowMs: context.nowMs)
-        releaseMemory(of: operation, &context)
-        if case .written = result { finishOverwritten(by: operation, &context) }
-        if !awaitLate(operation, after: result, &context) { remove(operation, &context) }
-        give(result, to: operation.requester, stampMs: operation.stampMs, &context)
-        switch operation.goal {
-        case .scan, .fanOut, .read(.local): return
-        default: leaveQueue(operation, wasQueued: wasQueued, &context)
-        }
-    }
-
-    /// An operation is over, for its replicas as well.
-    mutating func remove(_ operation: Operation, _ context: inout NodeContext) {
-        operations.remove(operation)
-        context.operationsInFlight = operations.count
-    }
-
-    private mutating func leaveQueue(_ operation: Operation, wasQueued: Bool, _ context: inout NodeContext) {
-        guard let index = queues.index(forKey: operation.key) else { return }
-        if wasQueued {
-            queues.values[index].abandon(operation.id)
-        } else {
-            queues.values[index].leave(isRead: operation.isRead)
-        }
-        if queues.values[index].isIdle { queues.remove(at: index) } else { context.post(.serve(operation.key)) }
-    }
-
-    /// Runs the operations that are next on a key.
-    mutating func serve(_ key: Key, _ context: inout NodeContext) {
-        while let next = queues[key]?.next(), let operation = operations[next.id] {
-            // Their versions come before the one that is written.
-            operation.overwritten = next.overwritten.map { ($0, context.freshBallot()) }
-            if Mutation.overwrittenAnsweredEarly.isOn { finishOverwritten(by: operation, &context) }
-            run(operation, &context)
-        }
-        if queues[key]?.isIdle == true { queues[key] = nil }
-    }
-
-    /// Answers the overwrites that waited right before one that is written now: each of them counts as written just before it, and
-    /// nobody could have read it.
-    private mutating func finishOverwritten(by operation: Operation, _ context: inout NodeContext) {
-        for (id, version) in operation.overwritten {
-            guard let earlier = operations[id], case .write(let change, _) = earlier.goal else { continue }
-            var answer = WriteAnswer(applied: true, version: version, expiryMs: nil, current: nil)
-            if let version,
-                case .write(let cell) = change.evaluate(current: nil, ballot: version, stampMs: earlier.stampMs)
-            {
-                answer.expiryMs = cell.expiryMs
-            }
-            queues[earlier.key]?.abandon(id)
-            releaseMemory(of: earlier, &context)
-            remove(earlier, &context)
-            counters.overwritten += 1
-            give(.written(answer), to: earlier.requester, &context)
-        }
-        operation.overwritten = []
-    }
-
-    /// Hands a result to the requester.
-    private mutating func give(
-        _ result: OperationResult, to requester: Requester, stampMs: UInt64 = 0, _ context: inout NodeContext
-    ) {
-        guard case .client(let channel, let request) = requester else {
-            return context.post(.result(result, requester, stampMs: stampMs))
-        }
-        switch result {
-        case .read(let accepted):
-            context.reply(channel, request, .readAnswer(ReadAnswer(cell: accepted?.cell.judged(atMs: stampMs))))
-        case .written(let answer): context.reply(channel, request, .writeAnswer(answer))
-        case .scanned(let answer): context.reply(channel, request, .scanAnswer(answer))
-        case .failed(let code, let detail): context.refuse(channel, request, code, detail)
-        case .answers:
-            context.refuse(channel, request, .internalError, "an internal answer reached a client's request")
-        }
     }
 }

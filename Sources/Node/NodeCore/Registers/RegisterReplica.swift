@@ -36,6 +36,9 @@ struct RegisterReplica {
     ) {
         let step = { ParkedStep.request(channel, peer: peer, header, message) }
         guard let (reply, sequence) = reply(to: message, of: peer, orPark: step, &context) else { return }
+        if context.peers.lacks(.transactions, at: peer), reply.carriesIntent {
+            return context.refuse(channel, header.requestID, .notReady, "a transaction holds a key: upgrade this node")
+        }
         context.answerAsReplica(reply, needing: sequence, to: channel, header.requestID)
     }
 
@@ -143,6 +146,7 @@ struct RegisterReplica {
     /// and never will: it has promised nothing since the value, and every later promise carries a time after the expiry, even after
     /// a restart on a clock that is behind. Only a majority of such tombstones settles the expiry.
     private func listedCell(_ accepted: AcceptedCell, promised: Ballot, _ context: NodeContext) -> Cell {
+        guard accepted.cell.intent == nil else { return accepted.cell }
         let isUnpromised = max(promised, promiseFloor.ballot) <= accepted.ballot
         guard isUnpromised || Mutation.expiryListedDespitePromise.isOn else { return accepted.cell }
         return accepted.cell.judged(atMs: context.wallMs - min(context.wallMs, 2 * context.limits.clockDriftMaxMs))
@@ -192,6 +196,7 @@ struct RegisterReplica {
         context.raiseCeiling(for: state.promised.time)
         let sequence = context.store.apply(.register(key, state))
         context.gate.wrote(key, sequence)
+        context.reportIfSlot(key, state)
         if !subscriptions.isEmpty, !key.isLocal, case .accepted = decision.reply {
             subscriptions.changed(key, keysMax: context.limits.watchStatesMax)
         }

@@ -98,12 +98,17 @@ extension RegisterCoordinator {
             guard let newest else { continue }
             bytes += key.bytes.count
             if case .value(let value) = newest.cell.content { bytes += value.count }
-            if newest.isExpiryInDoubt(atMs: operation.stampMs), !set.isQuorum(deleters) {
+            if newest.cell.intent != nil,
+                newest.cell.content != .tombstone || !TransactionMutation.scanSkipsHeldTombstone.isOn
+            {
+                toRead.append((key, scanMerge.items.count, .quorum))
+                scanMerge.items.append((key, nil))
+            } else if newest.isExpiryInDoubt(atMs: operation.stampMs), !set.isQuorum(deleters) {
                 toRead.append((key, scanMerge.items.count, .serial))
                 scanMerge.items.append((key, nil))
             } else if set.isQuorum(holders) {
                 if operation.listsTombstones {
-                    scanMerge.items.append((key, newest.cell.judged(atMs: operation.stampMs)))
+                    scanMerge.items.append((key, newest.cell.judged(atMs: operation.stampMs).visible))
                 } else if newest.cell.value(atMs: operation.stampMs) != nil {
                     scanMerge.items.append((key, newest.cell))
                 }

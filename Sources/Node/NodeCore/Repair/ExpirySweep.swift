@@ -91,7 +91,7 @@ struct ExpirySweep {
 extension Cell {
     /// Whether it is a value that has expired by every clock that the cluster tolerates.
     fileprivate func isLongExpired(atMs nowMs: UInt64, _ limits: CoreLimits) -> Bool {
-        guard case .value = content, let expiryMs else { return false }
+        guard case .value = content, intent == nil, let expiryMs else { return false }
         return expiryMs + 2 * limits.clockDriftMaxMs <= nowMs
     }
 

@@ -14,6 +14,7 @@ extension NodeContext {
     func isDroppable(_ state: RegisterState) -> Bool {
         let now = ageClockMs
         guard now > limits.graceMs, let accepted = state.accepted else { return false }
+        guard accepted.cell.intent == nil || TransactionMutation.collectorDropsIntent.isOn else { return false }
         let before = now - limits.graceMs
         guard accepted.ballot.time.milliseconds < before,
             state.promised.time.milliseconds < before || Mutation.tombstoneWithFreshPromise.isOn

@@ -360,6 +360,7 @@ extension RegisterReplica {
             if !Mutation.copyWithoutPromises.isOn { state.promised = max(own.promised, copy.promised) }
             if let accepted = copy.accepted, accepted.ballot > own.accepted?.ballot ?? .zero {
                 state.accepted = accepted
+                if TransactionMutation.transferDropsIntent.isOn { state.accepted?.cell.intent = nil }
                 state.promised = max(state.promised, accepted.ballot)
             }
             counters.keysCopied += 1
@@ -367,6 +368,7 @@ extension RegisterReplica {
             context.raiseCeiling(for: state.promised.time)
             let sequence = context.store.apply(.register(key, state))
             context.gate.wrote(key, sequence)
+            context.reportIfSlot(key, state)
             self[purpose].lastChange = sequence
         } catch {
             self[purpose].hasFailed = true

@@ -91,6 +91,11 @@ extension RingManager {
             factor = wanted
         case .abort: break
         }
+        if context.usesTransactions, let older = joining.first(where: { context.peers.lacks(.transactions, at: $0.id) })
+        {
+            throw RingRefusal(
+                .ringRefused, "the cluster uses transactions, which \(older.name) cannot store: upgrade it first")
+        }
         let members = names.ringMembers.filter { !leaving.contains($0) } + joining
         // A scan asks the members of both layouts, and keeps one bit for each.
         let largest = leaving.count > 1 || joining.count > 1 ? ring.members.count + joining.count : members.count

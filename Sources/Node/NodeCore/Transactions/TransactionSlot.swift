@@ -38,6 +38,19 @@ package struct TransactionSlot: Hashable, Sendable {
 
     package static func key(of intent: Intent) -> Key { key(of: intent.attempt.node, intent.slot) }
 
+    @inline(__always)
+    static func isOne(_ key: Key) -> Bool { key.isSystem && key.bytes.starts(with: keyPrefix) }
+
+    /// The attempt whose plan a replica's copy has, read without decoding the plan.
+    static func planner(in state: RegisterState) -> Ballot? {
+        guard case .value(let bytes)? = state.accepted?.cell.content else { return nil }
+        return bytes.dropFirst().withUnsafeBytes { bytes in
+            var reader = ByteReader(bytes)
+            let attempt = try? reader.ballot()
+            return (try? reader.bool("plan")) == true ? attempt : nil
+        }
+    }
+
     /// An attempt takes a free slot before it gets its id, so a plan of another attempt came after it.
     package func verdict(on other: Ballot) -> Verdict {
         if let plan { return attempt == other ? .committed(plan) : .void }
@@ -73,6 +86,9 @@ package struct TransactionSlot: Hashable, Sendable {
 }
 
 extension ReleaseKey {
+    /// Removes the intent and changes nothing else.
+    init(_ key: Key, of intent: Intent) { self.init(key: key, attempt: intent.attempt, planned: nil) }
+
     /// The cell after this release. A repeated hold may sit on a later overwrite, which stays.
     package func applied(to found: Cell) -> Cell {
         guard found.intent?.attempt == attempt else { return found }

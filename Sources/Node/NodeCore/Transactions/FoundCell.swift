@@ -1,0 +1,51 @@
+import JSON
+import Wire
+
+/// A key as a hold or a quorum read found it.
+struct FoundCell {
+    var cell = Cell.neverWritten
+    /// Of a hold, this becomes the version of the key's next cell.
+    var ballot = Ballot.zero
+    /// The time by which expiry is judged, in milliseconds since 1970.
+    var stampMs: UInt64 = 0
+
+    var value: [UInt8]? { cell.value(atMs: stampMs) }
+
+    private var lockToken: Ballot? { value.flatMap { try? Lease($0) }?.token }
+
+    func passes(_ check: Transact.Check) -> Bool {
+        switch check.kind {
+        case .absent: value == nil
+        case .version: value != nil && cell.version == check.version
+        case .bytes: value == check.value
+        case .json: value.flatMap(StoredValue.json).map { $0 == (try? JSONValue(parsing: check.value)) } ?? false
+        case .lock: lockToken == check.version
+        }
+    }
+
+    /// Whether the key was as `first` shows it during all the time up to this read. `intent` is nil unless the attempt holds it.
+    func confirms(_ first: FoundCell, intent: Intent?, isLock: Bool) -> Bool {
+        if (intent == nil ? TransactionMutation.validationSkipsUnheld : .validationSkipsHeld).isOn { return true }
+        if isLock { return lockToken == first.lockToken }
+        return (cell.version == first.cell.version || TransactionMutation.validationIgnoresVersion.isOn)
+            && ((value == nil) == (first.value == nil) || TransactionMutation.validationIgnoresExpiry.isOn)
+            && (cell.intent == intent || TransactionMutation.validationIgnoresIntents.isOn)
+    }
+}
+
+extension FoundCell {
+    init(_ accepted: AcceptedCell?, stampMs: UInt64) {
+        self.init(cell: accepted?.cell ?? .neverWritten, ballot: accepted?.ballot ?? .zero, stampMs: stampMs)
+    }
+}
+
+extension Cell {
+    /// Carries the intent on a key that has no cell.
+    static var neverWritten: Cell { Cell(version: .zero, base: nil, content: .tombstone, expiryMs: nil) }
+
+    /// The cell as a client may see it, without any trace of an attempt.
+    var visible: Cell? {
+        guard version != .zero else { return nil }
+        return Cell(version: version, base: base, content: content, expiryMs: expiryMs)
+    }
+}

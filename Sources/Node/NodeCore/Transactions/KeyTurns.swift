@@ -1,0 +1,51 @@
+import DequeModule
+import Wire
+
+/// Lets the requests of one coordinator take turns on the keys that they would hold. A request waits here without a slot or an intent,
+/// so a hot key neither uses up the slots nor blocks the other keys of its transactions.
+struct KeyTurns {
+    private struct Waiter {
+        let request: UInt64
+        let keys: [Key]
+        var waits = 0
+    }
+
+    /// A request with many keys might never find all of them idle, so it runs anyway after this many waits.
+    private static let waitsMax = 3
+
+    private var keys: [Key: (users: Int, waiting: Deque<Waiter>)] = [:]
+
+    /// Returns whether the request has its turn at once.
+    mutating func enter(_ request: UInt64, keys: [Key]) -> Bool { enter(Waiter(request: request, keys: keys)) }
+
+    /// Ends a turn, and returns the requests whose turn begins.
+    mutating func leave(_ used: [Key]) -> [UInt64] {
+        for key in used { keys[key]?.users -= 1 }
+        var started: [UInt64] = []
+        for key in used {
+            while keys[key]?.users == 0, let next = keys[key]?.waiting.popFirst() {
+                if enter(next) { started.append(next.request) }
+            }
+            if keys[key]?.users == 0 { keys[key] = nil }
+        }
+        return started
+    }
+
+    /// Removes a request that still waits.
+    mutating func withdraw(_ request: UInt64, keys wanted: [Key]) {
+        for key in wanted {
+            if let index = keys[key]?.waiting.firstIndex(where: { $0.request == request }) {
+                keys[key]?.waiting.remove(at: index)
+            }
+        }
+    }
+
+    private mutating func enter(_ waiter: Waiter) -> Bool {
+        if waiter.waits < Self.waitsMax, let busy = waiter.keys.first(where: { keys[$0]?.users ?? 0 > 0 }) {
+            keys[busy]?.waiting.append(Waiter(request: waiter.request, keys: waiter.keys, waits: waiter.waits + 1))
+            return false
+        }
+        for key in waiter.keys { keys[key, default: (0, [])].users += 1 }
+        return true
+    }
+}

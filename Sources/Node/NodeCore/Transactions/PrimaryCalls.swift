@@ -1,0 +1,44 @@
+import Wire
+
+/// Sends a request to a partition's primary, once. The error `unknownTopic` means that the partition was deleted.
+struct PrimaryCalls {
+    struct Call {
+        let partition: PartitionID
+        let message: Message
+        /// Gets the result.
+        let requester: Requester
+    }
+
+    private static let partitionsMax = 16_384
+
+    private var primaries: [PartitionID: (node: NodeID, key: Key)] = [:]
+
+    func send(_ call: Call, _ context: inout NodeContext) {
+        guard let primary = primaries[call.partition], context.peers.isAvailable(primary.node) else {
+            return context.readConfiguration(of: call.partition, for: .transaction(.configuration(call)))
+        }
+        context.call(primary.node, call.message, about: primary.key, for: .transaction(.primary(call)))
+    }
+
+    mutating func send(_ call: Call, byConfiguration result: OperationResult, _ context: inout NodeContext) {
+        guard case .read(let accepted) = result else { return finish(call, result, &context) }
+        guard let configuration = PartitionConfiguration(in: accepted?.cell) else {
+            let code: ErrorCode = accepted?.cell.contentBytes ?? 0 == 0 ? .unknownTopic : .internalError
+            return finish(call, .failed(code, "partition \(call.partition) has no configuration"), &context)
+        }
+        if primaries.count >= Self.partitionsMax { primaries = [:] }
+        let (node, key) = (configuration.primary, PartitionConfiguration.key(call.partition))
+        primaries[call.partition] = (node, key)
+        guard !context.isDead(node) else {
+            context.post(.callForPrimary(call.partition, configuration))
+            let detail = "partition \(call.partition.index) of topic '\(configuration.topic)' has no primary"
+            return finish(call, .failed(.noQuorum, detail), &context)
+        }
+        context.call(node, call.message, about: key, for: .transaction(.primary(call)))
+    }
+
+    mutating func finish(_ call: Call, _ result: OperationResult, _ context: inout NodeContext) {
+        if result.response == nil { primaries[call.partition] = nil }
+        context.post(.result(result, call.requester, stampMs: 0))
+    }
+}

@@ -1,0 +1,162 @@
+import Wire
+
+/// One try of a request: it holds or reads every key, plans, reads all keys again, and commits the plan.
+///
+/// If the second round confirms the first, all keys were as seen at one moment between the rounds. The transaction takes effect at that
+/// moment, so an overwrite after it is simply later.
+struct TransactionAttempt {
+    /// How an attempt ends. Its keys are released in the first three cases.
+    enum End {
+        /// The response needs no commit.
+        case answered(Transacted)
+        /// Nothing was done, and another attempt may succeed.
+        case failed(ErrorMessage)
+        case refused(ErrorMessage)
+        /// `version` is the slot's; nil if another node has finished the plan already.
+        case committed(TransactionSlot, version: Ballot?, Transacted)
+        /// Other nodes may find the plan and finish it, so nothing may be released or repeated.
+        case unknown(ErrorMessage)
+    }
+
+    /// The slot and the intent of an attempt that holds or publishes.
+    let claim: (slot: SlotPool.Slot, intent: Intent)?
+    /// Whether the slot's version may have changed.
+    private(set) var isCommitting = false
+    /// Bytes of the values found.
+    private(set) var bytes = 0
+
+    private let id: TransactionStep.Attempt
+    private let request: Transact
+    private let keys: TransactionKeys
+    private let watermarks: [Offset]
+    /// The keys that may carry the intent.
+    private var held: [Key]
+    private var found: [Key: FoundCell] = [:]
+    private var confirmed = 0
+    private var response = Transacted()
+    private var decision: TransactionSlot?
+
+    init(
+        _ id: TransactionStep.Attempt, of request: Transact, keys: TransactionKeys, holding held: [Key],
+        claim: (slot: SlotPool.Slot, intent: Intent)?, watermarks: [Offset]
+    ) {
+        self.id = id
+        self.request = request
+        self.keys = keys
+        self.held = held
+        self.claim = claim
+        self.watermarks = watermarks
+    }
+
+    mutating func start(_ context: inout NodeContext) -> End? {
+        for key in keys.all {
+            if let intent = intent(on: key) {
+                let hold = Message.hold(HoldKey(key: key, intent: intent))
+                context.callFirstReplica(of: key, hold, for: .transaction(.hold(id, key, intent)))
+            } else {
+                context.start(.read(.quorum), key: key, for: .transaction(.read(id, key)))
+            }
+        }
+        return keys.all.isEmpty ? commit(&context) : nil
+    }
+
+    mutating func handle(
+        _ step: TransactionStep, _ result: OperationResult, stampMs: UInt64, _ context: inout NodeContext
+    )
+        -> End?
+    {
+        switch (step, result, result.response) {
+        case (.hold(_, let key, _), _, .held(let answer)?):
+            return collect(FoundCell(answer.accepted, stampMs: answer.stampMs), of: key, &context)
+        case (.read(_, let key), .read(let accepted), _):
+            return collect(FoundCell(accepted, stampMs: stampMs), of: key, &context)
+        case (.validation(_, let key), .read(let accepted), _):
+            let second = FoundCell(accepted, stampMs: stampMs)
+            guard let first = found[key], second.confirms(first, intent: intent(on: key), isLock: keys[key] == .lock)
+            else { return .failed(ErrorMessage(code: .contended, detail: "other writers keep changing \(key.label)")) }
+            confirmed += 1
+            return confirmed == keys.all.count ? commit(&context) : nil
+        case (.commit, .written(let answer), _):
+            guard answer.applied, let decision else {
+                return .failed(
+                    ErrorMessage(code: .contended, detail: "another node aborted the transaction as overdue"))
+            }
+            return .committed(decision, version: answer.version, response)
+        case (.commit, .failed(.outcomeUnknown, let detail), _):
+            if TransactionMutation.unknownCommitReleases.isOn { release(&context) }
+            guard TransactionMutation.unknownCommitRetried.isOn else {
+                return .unknown(ErrorMessage(code: .outcomeUnknown, detail: detail))
+            }
+            held = []
+        case (.hold(_, let key, _), .failed(.contended, _), _): held.removeAll { $0 == key }
+        default: break
+        }
+        return .failed(result.error ?? ErrorMessage(code: .internalError, detail: "a node sent an unexpected response"))
+    }
+
+    /// Gives the keys back unchanged, with one try each. The next operation on a key removes an intent that stays.
+    func release(_ context: inout NodeContext) {
+        guard let intent = claim?.intent else { return }
+        for key in held { context.callFirstReplica(of: key, .release(ReleaseKey(key, of: intent)), for: .nobody) }
+    }
+
+    private func intent(on key: Key) -> Intent? { held.contains(key) ? claim?.intent : nil }
+
+    private mutating func collect(_ cell: FoundCell, of key: Key, _ context: inout NodeContext) -> End? {
+        if let idempotency = request.idempotency, idempotency.key == key, let stored = cell.value {
+            return Self.replay(stored, digest: idempotency.digest)
+        }
+        found[key] = cell
+        bytes += cell.cell.contentBytes
+        do throws(TransactionError) {
+            try TransactionError.limit(bytes, to: WireLimits.transactionReadBytesMax, "bytes in the keys that it uses")
+        } catch { return .refused(error.message) }
+        let due = TransactionMutation.validationStartsEarly.isOn ? [key] : found.count == keys.all.count ? keys.all : []
+        for key in due { context.start(.read(.quorum), key: key, for: .transaction(.validation(id, key))) }
+        return nil
+    }
+
+    private static func replay(_ stored: [UInt8], digest: UInt64) -> End {
+        do throws(WireError) {
+            let outcome = try StoredOutcome(stored)
+            guard outcome.digest == digest else {
+                let detail = "a different transaction has used this idempotency key"
+                return .refused(ErrorMessage(code: .idempotencyKeyReused, detail: detail))
+            }
+            var response = outcome.response
+            response.isReplayed = true
+            return .answered(response)
+        } catch { return .refused(ErrorMessage(code: .internalError, detail: "\(error)")) }
+    }
+
+    private mutating func commit(_ context: inout NodeContext) -> End? {
+        do throws(TransactionError) {
+            let attempt = claim?.intent.attempt ?? .zero
+            let evaluation = try TransactionEvaluation(
+                request, found: found, attempt: attempt, watermarks: watermarks,
+                outcomeTtlMs: context.limits.transactions.outcomeTtlMs)
+            guard evaluation.hasEffects, let slot = claim?.slot else { return .answered(evaluation.response) }
+            var plan = TransactionPlan()
+            plan.releases = held.map { ReleaseKey(key: $0, attempt: attempt, planned: evaluation.cells[$0]) }
+            plan.publishes = evaluation.publishes
+            (decision, response) = (TransactionSlot(attempt: attempt, plan: plan), evaluation.response)
+            if TransactionMutation.outcomeStoredAfterwards.isOn {
+                plan.releases.removeAll { $0.key == request.idempotency?.key }
+            }
+            let value = TransactionSlot(attempt: attempt, plan: plan).encoded
+            try TransactionError.limit(value.count, to: WireLimits.valueBytesMax, "bytes of effects")
+            for publish in plan.publishes where TransactionMutation.publishBeforeCommit.isOn {
+                PrimaryCalls().send(
+                    .init(partition: publish.partition, message: .publishTagged(publish), requester: .nobody), &context)
+            }
+            isCommitting = true
+            if TransactionMutation.commitUnconditional.isOn {
+                let change = RegisterChange.put(value: value, ttlMs: nil, condition: .none)
+                context.start(.write(change, .quorum), key: slot.key, for: .transaction(.commit(id)))
+            } else {
+                context.setSlot(slot.key, to: value, if: slot.version, for: .transaction(.commit(id)))
+            }
+            return nil
+        } catch { return .refused(error.message) }
+    }
+}

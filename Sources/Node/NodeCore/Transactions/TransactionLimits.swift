@@ -1,0 +1,26 @@
+extension CoreLimits {
+    /// Bounds and times of transactions. No time here decides an outcome.
+    package struct Transactions: Sendable {
+        /// Attempts that hold keys or publish at a time; at most 256.
+        package var slots = 256
+        /// Bytes of the requests in flight, with the values that they have read.
+        package var bytesMax = 64 << 20
+        /// After this many milliseconds other nodes abort an undecided attempt, and finish a committed one.
+        package var overdueMs: UInt64 = 1_000
+        /// How long a hold waits for one older attempt before it suspects a deadlock and yields, in milliseconds.
+        package var patienceMs: UInt64 = 50
+        /// How often a node with waiters reads their key, in milliseconds: its release may go through another node.
+        package var probePauseMs: UInt64 = 15
+        /// The pause before a failed publish or release is repeated, in milliseconds.
+        package var retryPauseMs: UInt64 = 50
+        /// Overdue plans that a node finishes at a time.
+        package var recoveriesMax = 256
+        /// How long the outcome of an idempotency key is kept, in milliseconds.
+        package var outcomeTtlMs: UInt64 = 86_400_000
+        /// Whether a node looks for transactions of earlier runs and other nodes. Only a cluster that has none can do without.
+        package var searchesUnasked = true
+
+        /// The defaults.
+        package init() {}
+    }
+}

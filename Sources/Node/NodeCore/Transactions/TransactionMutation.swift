@@ -1,0 +1,38 @@
+/// A rule of transactions that builds with `MUTANTS` can break on purpose, to show that the simulator notices it. The groups are
+/// the steps of docs/adr/0044-transactions.md.
+package enum TransactionMutation: String, CaseIterable, Sendable {
+    // Hold.
+    case slotReusedWhileCommitted, intentChangesVersion, intentReplacesIntent
+    // Plan.
+    case plannedCellWithoutBase, plannedVersionIsAttempt, ackIgnoresToken, ackAcceptsSettled
+    case outcomeStoredAfterwards, refusalNotStored
+    // Validate.
+    case validationSkipsHeld, validationSkipsUnheld, validationIgnoresVersion, validationIgnoresIntents
+    case validationIgnoresExpiry, validationStartsEarly
+    // Commit.
+    case commitUnconditional, unknownCommitReleases, unknownCommitRetried
+    // Publish.
+    case publishBeforeCommit, publishTrustsProducerTable, searchStartsAtLogEnd, foundBatchAnsweredEarly
+    // Release.
+    case releaseBeforePublish, releaseIgnoresBase, releaseWithoutCommit, slotFreedBeforeRelease
+    // Operations that meet an intent.
+    case readSkipsUndecided, readTrustsFreeSlot, readIgnoresBase, readReportsPlannedExpiry, readWaitsForRelease
+    case scanSkipsHeldTombstone, comparisonIgnoresIntent, hintIgnoresIntent, youngerNeverYields, retryHoldsNoReads
+    // Recovery, repair and upgrades.
+    case abortSkipsSlot, noSweep, repairDropsIntent, collectorDropsIntent, transferDropsIntent
+    case enabledBeforeAllUpgraded
+
+    #if MUTANTS
+        /// The rule that is broken in this task and those that it starts; nil for none.
+        @TaskLocal package static var broken: TransactionMutation?
+    #endif
+
+    @inline(__always)
+    var isOn: Bool {
+        #if MUTANTS
+            Self.broken == self
+        #else
+            false
+        #endif
+    }
+}

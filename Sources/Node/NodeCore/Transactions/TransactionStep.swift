@@ -1,0 +1,52 @@
+import Wire
+
+/// Which step of the transaction protocol an operation's result belongs to.
+enum TransactionStep {
+    /// Names one attempt of a request, so that late results of an earlier one are recognised.
+    struct Attempt {
+        let request: UInt64
+        let number: Int
+    }
+
+    case marker
+    case watermark(Attempt, batch: Int)
+    case ownSlot(UInt8)
+    case hold(Attempt, Key, Intent)
+    case read(Attempt, Key)
+    case validation(Attempt, Key)
+    case commit(Attempt)
+    /// A publish, a release, or the freeing of the slot.
+    case completion(UInt64, item: Int)
+    case overdueSlot(Key)
+    indirect case configuration(PrimaryCalls.Call)
+    indirect case primary(PrimaryCalls.Call)
+}
+
+extension NodeContext {
+    /// Sends a request to one node, which may be this one.
+    mutating func call(_ node: NodeID, _ message: Message, about key: Key, for requester: Requester) {
+        start(.fanOut(message, ReplicaSet([node], quorum: 1)), key: key, for: requester)
+    }
+
+    /// Holds and releases of a key meet at one node, so that they take turns instead of colliding. Safety does not depend on it.
+    mutating func callFirstReplica(of key: Key, _ message: Message, for requester: Requester) {
+        call(
+            replicaSet(of: key).nodes.first(where: peers.isAvailable) ?? identity.id, message, about: key,
+            for: requester)
+    }
+
+    /// Replaces a slot's value if its version is still `version`; nil stands for a slot that was never written.
+    mutating func setSlot(_ key: Key, to value: [UInt8], if version: Ballot?, for requester: Requester) {
+        let change = RegisterChange.put(value: value, ttlMs: nil, condition: version.map { .version($0) } ?? .absent)
+        start(.write(change, .quorum), key: key, for: requester)
+    }
+}
+
+extension OperationResult {
+    /// The response to `NodeContext.call`.
+    var response: Message? { if case .answers(let answers) = self { answers.first ?? nil } else { nil } }
+
+    var error: ErrorMessage? {
+        if case .failed(let code, let detail) = self { ErrorMessage(code: code, detail: detail) } else { nil }
+    }
+}
