@@ -11,7 +11,7 @@ import Wire
         var limits = CoreLimits()
         change(&limits)
         let scene = try TopicScene(topic, limits: limits)
-        scene.cluster.repairsBatches = true
+        scene.cluster.features = [.rollback, .batchRepair]
         return scene
     }
 

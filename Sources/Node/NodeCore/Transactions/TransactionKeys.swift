@@ -21,8 +21,8 @@ struct TransactionKeys {
             try Self.require(!write.key.isSystem, "writes[\(index)] names a system key")
             try Self.require(uses[write.key] == nil, "writes[\(index)] writes a key for the second time")
             try Self.require(
-                write.ttlMs.map(WireLimits.ttlMsRange.contains) ?? true,
-                "writes[\(index)] has a time to live outside \(WireLimits.ttlMsRange) ms")
+                write.ttlMs ?? 0 <= WireLimits.ttlMsRange.upperBound,
+                "writes[\(index)] has a time to live of more than ten years")
             add(write.key, .written)
         }
         for (index, ack) in request.acks.enumerated() where !ack.key.isSystem || uses[ack.key] == nil {

@@ -56,6 +56,8 @@ package enum Trace {
         case .replicaRead(let body): "Read \(key(body.key))"
         case .replicaState(let body): "State \(cell(body.accepted?.cell))"
         case .error(let body): "error \(body.code)"
+        case .hold(let body): "Hold \(key(body.key)) for \(ballot(body.intent.attempt))"
+        case .release(let body): "Release \(key(body.key)) of \(ballot(body.attempt)) to \(cell(body.planned))"
         case .produce(let body): "produce \(body.batch.count)"
         case .produced(let body): "produced at \(body.baseOffset)"
         case .fetch(let body): "fetch from \(body.offset)"
@@ -74,7 +76,8 @@ package enum Trace {
 
     /// What a cell holds, in a word.
     package static func cell(_ cell: Cell?) -> String {
-        guard let cell else { return "none" }
+        guard var cell else { return "none" }
+        if let intent = cell.intent.take() { return "\(Self.cell(cell)) held by \(ballot(intent.attempt))" }
         guard case .value(let bytes) = cell.content else { return "tombstone" }
         if bytes.allSatisfy({ (0x20..<0x7F).contains($0) }) { return String(decoding: bytes, as: UTF8.self) }
         if let lease = try? Lease(bytes) { return "lease of \(lease.owner)" }

@@ -52,8 +52,8 @@ package final class VirtualCluster {
     package var reportsTheDead = true
     /// Whether idle nodes get only the ticks that they ask for, as in production.
     package var skipsIdleTicks = false
-    /// Whether the nodes know of each other that they have the feature `batchRepair`.
-    package var repairsBatches = false { didSet { virtualNodes.indices.forEach(announceFeatures) } }
+    /// The features that the nodes know each other to have.
+    package var features: ProtocolFeatures? { didSet { virtualNodes.indices.forEach(announceFeatures) } }
     /// See `Scenario.batchesFrames`.
     var batchesFrames = false
     /// Whether every message is written down.
@@ -353,9 +353,9 @@ package final class VirtualCluster {
     }
 
     private func announceFeatures(to index: Int) {
-        guard repairsBatches, virtualNodes[index].isUp else { return }
+        guard let features, virtualNodes[index].isUp else { return }
         for other in virtualNodes.indices where other != index {
-            input(index, .peerFeatures(other.nodeID, [.rollback, .batchRepair]))
+            input(index, .peerFeatures(other.nodeID, features))
         }
     }
 

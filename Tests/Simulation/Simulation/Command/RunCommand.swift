@@ -13,6 +13,7 @@ struct RunCommand: AsyncParsableCommand {
     @Flag(help: "Clients publish to topics and read them, in place of using registers.") var logs = false
     @Flag(help: "Clients are members of consumer groups, in place of using registers.") var groups = false
     @Flag(help: "Clients are the gateways and workers of a queue, in place of using registers.") var queues = false
+    @Flag(help: "Clients mix transactions with operations on single keys.") var transactions = false
     @OptionGroup var reduction: ReductionOptions
     @Option(help: "Scenarios at a time.") var jobs = Processors.count
 
@@ -36,7 +37,9 @@ struct RunCommand: AsyncParsableCommand {
         print("seeds \(first)–\(first + UInt64(max(seeds, 1)) - 1): all promises were kept")
     }
 
-    private var workload: Workload { logs ? .logs : groups ? .groups : queues ? .queues : .registers }
+    private var workload: Workload {
+        logs ? .logs : groups ? .groups : queues ? .queues : transactions ? .transactions : .registers
+    }
 
     private func replay(_ seed: UInt64) throws {
         let scenario = Scenario(seed: seed, workload).reduced(by: try reduction.reduction())

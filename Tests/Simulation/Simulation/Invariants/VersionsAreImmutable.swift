@@ -9,9 +9,10 @@ struct VersionsAreImmutable: Invariant {
     private var cells: [Ballot: (key: Key, cell: Cell)] = [:]
 
     mutating func check(_ event: ClusterEvent, in cluster: VirtualCluster) -> String? {
-        guard case .applied(let node, .register(let key, let state)) = event, let cell = state.accepted?.cell,
-            !key.isLocal
+        guard case .applied(let node, .register(let key, let state)) = event, var cell = state.accepted?.cell,
+            !key.isLocal, cell.version != .zero
         else { return nil }
+        cell.intent = nil
         if let ballot = state.accepted?.ballot, ballot < cell.version {
             return "n\(node + 1) accepts version \(Trace.ballot(cell.version)) of \(key) under \(Trace.ballot(ballot))"
         }

@@ -27,6 +27,7 @@ package final class Simulator: ClusterObserver {
         case group(GroupStep)
         /// A step of the clients of a queue.
         case queue(QueueStep)
+        case transaction(TransactionClientStep)
         /// The membership notices that a node is down, if it still is so in the same run.
         case announceDead(node: Int, run: Int)
     }
@@ -47,6 +48,7 @@ package final class Simulator: ClusterObserver {
     var logs = LogClients()
     var groups = GroupClients()
     var queues = QueueClients()
+    var transactions = TransactionClients()
     /// Images of disks that will be restored, by the index of their fault.
     var images: [Int: MemoryStore] = [:]
     /// When the last node that was restored may start.
@@ -67,7 +69,9 @@ package final class Simulator: ClusterObserver {
             count: scenario.allNodes, initialMembers: scenario.nodes, seed: network.number(), limits: scenario.limits,
             zones: scenario.zones, uncompactedNode: scenario.logs?.hasBitRot == true ? 1 : nil)
         cluster.isTracing = isTracing
-        cluster.repairsBatches = scenario.logs?.hasBitRot == true
+        var features: ProtocolFeatures = scenario.logs?.hasBitRot == true ? .batchRepair : []
+        if scenario.transactions != nil { features.insert(.transactions) }
+        if !features.isEmpty { cluster.features = features.union(.rollback) }
         cluster.tracesDetails = true
         cluster.batchesFrames = scenario.batchesFrames
         cluster.skipsIdleTicks = scenario.limits.idleTickMs > 0
@@ -92,6 +96,7 @@ package final class Simulator: ClusterObserver {
         // What is broken already need not be looked at for longer.
         if failures.isEmpty { calm() }
         if failures.isEmpty { checkHistories() }
+        if failures.isEmpty { checkTransactions() }
         return result()
     }
 
@@ -122,9 +127,12 @@ package final class Simulator: ClusterObserver {
         startLogClients()
         startGroups()
         startQueues()
+        startTransactions()
         // Scripts take a few seconds; a cluster that stands still takes all the patience of all clients.
         cluster.run(forMs: 120_000) {
-            !failures.isEmpty || clients.allSatisfy { $0.isDone } && logs.areDone && groupsAreDone && queuesAreDone
+            !failures.isEmpty
+                || clients.allSatisfy { $0.isDone } && logs.areDone && groupsAreDone && queuesAreDone
+                    && transactionsAreDone
         }
     }
 
@@ -153,6 +161,7 @@ package final class Simulator: ClusterObserver {
         let limits = scenario.limits
         cluster.run(
             forMs: limits.operationTimeoutMs * 2 + limits.ballotCeilingLeadMs + UInt64(scenario.skewMaxMs) * 2)
+        finalTransactions()
         finalOperations()
         if failures.isEmpty { finalLogs() }
         if failures.isEmpty { finalGroups() }
@@ -248,6 +257,7 @@ package final class Simulator: ClusterObserver {
     }
 
     func heard(_ answer: VirtualCluster.Answer) {
+        if recordTransactionResponse(answer) { return }
         if LogClients.numbers.contains(answer.client) {
             logAnswered(answer)
         } else if scenario.queues != nil, QueueClients.numbers.contains(answer.client) {
@@ -275,6 +285,7 @@ package final class Simulator: ClusterObserver {
         case .log(let step): go(step)
         case .group(let step): go(step)
         case .queue(let step): go(step)
+        case .transaction(let step): go(step)
         case .replaceDead(let node, let run): replaceDead(node, run: run)
         case .announceDead(let node, let run):
             let virtual = cluster.virtualNodes[node]

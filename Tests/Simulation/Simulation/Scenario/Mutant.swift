@@ -5,13 +5,16 @@ package import QueueCore
 package enum Mutant: CaseIterable, Sendable {
     case node(Mutation)
     case queue(QueueMutation)
+    case transaction(TransactionMutation)
 
-    package static let allCases = Mutation.allCases.map(node) + QueueMutation.allCases.map(queue)
+    package static let allCases =
+        Mutation.allCases.map(node) + QueueMutation.allCases.map(queue) + TransactionMutation.allCases.map(transaction)
 
     package var name: String {
         switch self {
         case .node(let mutation): mutation.rawValue
         case .queue(let mutation): mutation.rawValue
+        case .transaction(let mutation): mutation.rawValue
         }
     }
 
@@ -21,6 +24,8 @@ package enum Mutant: CaseIterable, Sendable {
             switch self {
             case .node(let mutation): Mutation.$broken.withValue(isBroken ? mutation : nil, operation: body)
             case .queue(let mutation): QueueMutation.$broken.withValue(isBroken ? mutation : nil, operation: body)
+            case .transaction(let mutation):
+                TransactionMutation.$broken.withValue(isBroken ? mutation : nil, operation: body)
             }
         }
 
@@ -29,6 +34,7 @@ package enum Mutant: CaseIterable, Sendable {
             switch self {
             case .node(let mutation): await Mutation.$broken.withValue(mutation, operation: body)
             case .queue(let mutation): await QueueMutation.$broken.withValue(mutation, operation: body)
+            case .transaction(let mutation): await TransactionMutation.$broken.withValue(mutation, operation: body)
             }
         }
     #endif

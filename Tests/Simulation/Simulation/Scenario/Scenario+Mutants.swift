@@ -22,6 +22,24 @@ extension Scenario {
         case .node(.fullDiskRefusesCoordination), .node(.fullDiskKeepsExpired), .node(.sweepFreesLiveValues):
             DiskPlan(seed: seed).endsFull
         case .node(.fullDiskKeepsTombstones): DiskPlan(seed: seed).endsFull && hasShortGrace
+        case .transaction(let mutation): transactions.map { suits(mutation, $0) } ?? false
+        default: true
+        }
+    }
+
+    private func suits(_ mutation: TransactionMutation, _ script: TransactionScript) -> Bool {
+        switch mutation {
+        case .youngerNeverYields, .retryHoldsNoReads, .readWaitsForRelease, .collectorDropsIntent, .hintIgnoresIntent,
+            .enabledBeforeAllUpgraded:
+            TransactionDrill(seed: seed) != nil
+        case .validationIgnoresExpiry, .readReportsPlannedExpiry:
+            script.expires > 0 && faults.isEmpty && script.uses(.get)
+        case .plannedCellWithoutBase, .validationSkipsHeld, .readSkipsUndecided, .readIgnoresBase, .releaseIgnoresBase,
+            .releaseWithoutCommit:
+            script.uses(.overwrite) && script.uses(.get)
+        case .outcomeStoredAfterwards, .refusalNotStored: script.repeats > 0
+        case .searchStartsAtLogEnd, .foundBatchAnsweredEarly: script.publishes > 0 && logs?.faults.isEmpty == false
+        case .transferDropsIntent: faults.contains { $0.kind.changesRing || $0.kind.loses }
         default: true
         }
     }

@@ -45,6 +45,8 @@ package struct Scenario: Sendable {
     var groups: GroupPlan?
     /// What the clients of a queue do; nil where there is none.
     var queues: QueuePlan?
+    /// What the clients of transactions do; nil where there are none.
+    var transactions: TransactionScript?
     /// For how long leases are asked for, in milliseconds.
     var leaseMs: UInt64 = 1_000
     /// Names of the keys of each family.
@@ -60,8 +62,9 @@ package struct Scenario: Sendable {
         self.workload = workload
         switch workload {
         case .registers, .groups, .queues: drawCluster()
-        case .logs: drawLogCluster()
+        case .logs, .transactions: drawLogCluster()
         }
+        limits.transactions.searchesUnasked = false
         // Reads fail for moments only.
         limits.repair.hintUnreadablePauseMs = limits.repair.hintRetryPauseMs
         // The values of scenarios have a few bytes.
@@ -69,7 +72,7 @@ package struct Scenario: Sendable {
         drawIdleness()
         drawZones()
         drawFaults()
-        if workload == .logs { drawLogMoves() }
+        if workload.hasLogs { drawLogMoves() }
         drawRollbacks()
         skewMs = drawnSkews()
         switch workload {
@@ -79,6 +82,9 @@ package struct Scenario: Sendable {
             drawLostTail()
         case .groups: drawGroups()
         case .queues: drawQueues()
+        case .transactions:
+            drawLogClients()
+            drawTransactions()
         }
     }
 

@@ -10,14 +10,19 @@ package enum Workload: CaseIterable, Sendable {
     case groups
     /// The register of a work queue.
     case queues
+    /// Transactions over keys, a lock, a queue and topics.
+    case transactions
+
+    var hasLogs: Bool { self == .logs || self == .transactions }
 
     /// The one that should notice that a rule is broken.
     package init(of mutant: Mutant) {
-        guard case .node(let mutation) = mutant else {
-            self = .queues
-            return
+        switch mutant {
+        case .queue: self = .queues
+        case .transaction: self = .transactions
+        case .node(let mutation):
+            self =
+                Mutation.ofLogs.contains(mutation) ? .logs : Mutation.ofGroups.contains(mutation) ? .groups : .registers
         }
-        self =
-            Mutation.ofLogs.contains(mutation) ? .logs : Mutation.ofGroups.contains(mutation) ? .groups : .registers
     }
 }

@@ -1,0 +1,52 @@
+package import NodeCore
+package import Wire
+
+/// A healthy cluster with one partition, for scripts that send transactions.
+package final class TransactionCluster {
+    package let cluster: VirtualCluster
+    package private(set) var partition = PartitionID(topic: TopicID(0), index: 0)
+    private var lastClient = 0
+
+    package init(nodes: Int = 3, members: Int? = nil, seed: UInt64 = 1, limits: CoreLimits = CoreLimits()) {
+        cluster = VirtualCluster(count: nodes, initialMembers: members, seed: seed, limits: limits)
+        cluster.features = [.rollback, .transactions]
+        cluster.run(forMs: 5_000) { cluster.virtualNodes.allSatisfy { $0.node?.ring != nil } }
+        let topic = CreateTopic(name: "t", configuration: TopicConfiguration(partitions: 1))
+        if case .topics(let made)? = ask(.createTopic(topic)), let id = made.topics.first?.id {
+            partition = PartitionID(topic: id, index: 0)
+        }
+    }
+
+    /// Returns the number under which the response comes.
+    package func send(_ message: Message, to node: Int = 0) -> Int {
+        lastClient += 1
+        cluster.request(lastClient, to: node, message, stampMs: cluster.wallMs)
+        return lastClient
+    }
+
+    package func response(to client: Int) -> Message? {
+        cluster.run(forMs: cluster.limits.operationTimeoutMs + 100) { cluster.answer(of: client) != nil }
+        return cluster.answer(of: client)
+    }
+
+    package func ask(_ message: Message, at node: Int = 0) -> Message? { response(to: send(message, to: node)) }
+
+    /// Adds 1 to each key, and publishes a record if asked to.
+    package func increment(_ keys: [Key], publishing: Bool = false) -> Transact {
+        let batch = publishing ? try? RecordBatch(records: [Record(key: nil, value: [1], timestampMs: 1)]) : nil
+        return Transact(
+            writes: keys.map { .init(key: $0, kind: .increment, amount: 1) },
+            batches: batch.map { [.init(partition: partition, batch: $0)] } ?? [])
+    }
+
+    /// Nil if the read fails or finds no number.
+    package func number(of key: Key, at node: Int = 0) -> Int64? {
+        guard case .readAnswer(let answer)? = ask(.readRequest(ReadRequest(key: key, consistency: .quorum)), at: node)
+        else { return nil }
+        return answer.cell?.value(atMs: 0).flatMap(Int64.init(counter:))
+    }
+}
+
+extension Message {
+    package var transacted: Transacted? { if case .transacted(let outcome) = self { outcome } else { nil } }
+}

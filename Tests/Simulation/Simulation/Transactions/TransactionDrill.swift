@@ -1,0 +1,106 @@
+import NodeCore
+import Wire
+
+/// A script for a rule that random faults hide or hardly reach: progress on a healthy cluster, and intents that stay for very long.
+struct TransactionDrill {
+    enum Kind: CaseIterable { case deadlocks, starvation, longHolds, lateHints, olderNodes }
+
+    let kind: Kind
+    private let seed: UInt64
+    private let keys: [Key]
+
+    /// Nil for most seeds.
+    init?(seed: UInt64) {
+        guard seed % 50 < Kind.allCases.count else { return nil }
+        (self.seed, kind) = (seed, Kind.allCases[Int(seed % 50)])
+        keys = (0..<3).map { Key("\(seed)-\($0)") }
+    }
+
+    /// Returns what went wrong.
+    func run() -> String? {
+        switch kind {
+        case .deadlocks: crossHolds()
+        case .starvation: readAmongWriters()
+        case .longHolds: holdBeyondGrace()
+        case .lateHints: deliverHintToHeldKey()
+        case .olderNodes: meetOlderNode()
+        }
+    }
+
+    private func crossHolds() -> String? {
+        let scene = TransactionCluster(seed: seed)
+        for _ in 0..<4 {
+            let clients = (0..<3).map { scene.send(.transact(scene.increment(keys)), to: $0) }
+            guard clients.allSatisfy({ scene.response(to: $0)?.transacted != nil }) else {
+                return "a transaction failed"
+            }
+        }
+        let isAborted = scene.cluster.nodes.contains { $0?.counters.transactions.aborted != 0 }
+        return isAborted ? "a deadlock lasted until an attempt was overdue" : nil
+    }
+
+    private func readAmongWriters() -> String? {
+        let scene = TransactionCluster(seed: seed)
+        var writers = (0..<6).map { scene.send(.transact(scene.increment([keys[$0 % 3]])), to: $0 % 3) }
+        var reader: Int?
+        for step in 0..<300 where reader.flatMap(scene.cluster.answer) == nil {
+            if step == 20 { reader = scene.send(.transact(Transact(reads: keys))) }
+            scene.cluster.run(forMs: 10)
+            for index in writers.indices where scene.cluster.answer(of: writers[index]) != nil {
+                writers[index] = scene.send(.transact(scene.increment([keys[index % 3]])), to: index % 3)
+            }
+        }
+        return reader.flatMap(scene.cluster.answer)?.transacted == nil ? "a consistent read starves" : nil
+    }
+
+    /// Commits increments whose record no follower gets, so that their keys stay held.
+    private func stall(_ scene: TransactionCluster, at node: Int) -> Bool {
+        _ = scene.ask(.transact(scene.increment([], publishing: true)), at: node)
+        scene.cluster.weather.lostTypes = [.append]
+        return scene.ask(.transact(scene.increment(keys, publishing: true)), at: node)?.transacted?.isPending == true
+    }
+
+    private var shortLimits: CoreLimits {
+        var limits = CoreLimits()
+        (limits.operationTimeoutMs, limits.operationAgeMaxMs, limits.clockDriftMaxMs) = (400, 400, 20)
+        (limits.virtualNodes, limits.repair.hintRetryPauseMs, limits.coordinator.roundTimeoutMs) = (2, 100, 50)
+        return limits
+    }
+
+    private func holdBeyondGrace() -> String? {
+        var limits = shortLimits
+        (limits.graceMs, limits.repair.repairIntervalMs, limits.ballotCeilingLeadMs) = (1_300, 200, 100)
+        let scene = TransactionCluster(seed: seed, limits: limits)
+        guard stall(scene, at: 0) else { return "the transaction is not pending" }
+        scene.cluster.run(forMs: 3 * limits.graceMs)
+        guard keys.allSatisfy({ scene.number(of: $0) == 1 }) else { return "a committed write cannot be read" }
+        scene.cluster.weather = Weather()
+        scene.cluster.run(forMs: 3_000)
+        return scene.cluster.slotWithPlan == nil && scene.number(of: keys[0]) == 1 ? nil : "the plan was not finished"
+    }
+
+    private func deliverHintToHeldKey() -> String? {
+        let scene = TransactionCluster(nodes: 4, seed: seed, limits: shortLimits)
+        let replicas = scene.cluster.virtualNodes[0].node?.ring?.replicas(of: keys[0].token).map(\.index) ?? []
+        guard let outsider = (0..<4).first(where: { !replicas.contains($0) }) else { return "all nodes are replicas" }
+        scene.cluster.weather.lostTypes = [.accept]
+        for replica in replicas { scene.cluster.announce(replica, .suspect, to: outsider) }
+        let put = RegisterChange.put(value: Array("7".utf8), ttlMs: nil, condition: .none)
+        _ = scene.ask(.writeRequest(WriteRequest(key: keys[0], consistency: .any, change: put)), at: outsider)
+        scene.cluster.weather = Weather()
+        scene.cluster.run(forMs: 1_000)
+        guard stall(scene, at: replicas[0]) else { return "the transaction is not pending" }
+        for replica in replicas { scene.cluster.announce(replica, .alive, to: outsider) }
+        scene.cluster.run(forMs: 1_500)
+        return scene.number(of: keys[0]) == 1 ? nil : "an earlier write has replaced a committed one"
+    }
+
+    private func meetOlderNode() -> String? {
+        let scene = TransactionCluster(seed: seed)
+        for node in 0..<2 { scene.cluster.input(node, .peerFeatures(2.nodeID, [.rollback])) }
+        guard case .error(let error)? = scene.ask(.transact(scene.increment(keys))), error.code == .upgradeRequired
+        else { return "a transaction ran beside an older node" }
+        scene.cluster.features = [.rollback, .transactions]
+        return scene.ask(.transact(scene.increment(keys)))?.transacted == nil ? "the upgrade does not end" : nil
+    }
+}
