@@ -52,7 +52,7 @@ extension Simulator {
             for (place, (partition, _)) in call.batches.enumerated() {
                 let number = logs.batches.count
                 logs.batches.append(
-                    PublishedBatch(number: number, producer: -1, partition: partition, count: 1, floor: 0))
+                    PublishedBatch(number: number, producer: 0, partition: partition, count: 1, floor: 0))
                 call.batches[place].number = number
                 let record = Record(key: nil, value: RecordLabel(batch: number, place: 0).bytes, timestampMs: 1)
                 if let batch = try? RecordBatch(records: [record]) {
