@@ -18,6 +18,8 @@ package protocol ApplicationCluster: KeyStore {
     ) async throws(ClientError) -> ScanAnswer
     /// Appends records to a topic and reports what became of each.
     func publishEach(_ topic: String, _ records: [Record]) async -> PublishOutcome
+    /// Applies all of a transaction or none of it.
+    func transact(_ transaction: Transaction, idempotencyKey: String?) async throws(ClientError) -> TransactionResult
     /// Takes a lock.
     func acquire(_ name: String, owner: String, ttlMs: UInt64) async throws(ClientError) -> WriteAnswer
     /// Extends a lock.
@@ -46,6 +48,11 @@ extension ApplicationCluster {
     @discardableResult
     package func publish(_ topic: String, _ records: [Record]) async throws(ClientError) -> [RecordPosition] {
         try await publishEach(topic, records).positions()
+    }
+
+    /// Throws `upgradeRequired` while a node is too old for transactions.
+    package func requireTransactions() async throws(ClientError) {
+        _ = try await transact(Transaction(reads: [Key("transaction_probe")]), idempotencyKey: nil)
     }
 
     /// What follows `prefix` in the names of all keys that begin with it.

@@ -33,7 +33,7 @@ private struct DeliveryWebhooks: Service {
     private static let deadLetterTopic = "delivery_events.dead"
     /// A new URL begins this far back, so that it misses nothing while the processes of a cluster start together.
     private static let lookBackMs: UInt64 = 60_000
-    /// Ids that are remembered for each URL. An event is published twice when two processes find its mark.
+    /// Ids that are remembered for each URL. Releases up to 0.2.0 may publish an event twice.
     private static let sentIDsMax = 50_000
 
     let client: StormoClient

@@ -18,7 +18,7 @@ package enum DispatcherCounter: String, MetricCounter {
         switch self {
         case .assigned: "Deliveries assigned to a drone."
         case .reassigned: "Deliveries moved to another drone before their pickup."
-        case .rolledBack: "Assignments undone because the delivery had changed meanwhile."
+        case .rolledBack: "Always 0, because an assignment is one transaction."
         case .advanced: "Updates of a delivery from its drone's progress."
         case .failed: "Deliveries marked as failed."
         case .repaired: "Inconsistencies repaired between a drone and a delivery."

@@ -25,7 +25,6 @@ import Wire
                 try delivery.applying(change, nowMs: now)
             }
         }
-        await store.publishMarks(of: stored)
     }
 
     @Test func `stored documents of both versions open`() throws {
@@ -39,14 +38,15 @@ import Wire
             return try Delivery.decode(Array(text.utf8), at: Key("k"))
         }
         let first = try read("")
-        #expect(first.terms == DeliveryTerms() && !first.isLate && first.marks.map(\.kind) == [.created])
-        let second = try read(
+        #expect(first.terms == DeliveryTerms() && !first.isLate && first.events.map(\.kind) == [.created])
+        var second = try read(
             """
             ,"version":2,"reference":"A","priority":"high","earliest":"1970-01-01T00:00:02.000Z",\
             "latest":"1970-01-01T00:00:03.000Z","late":true,"tracking_path":"/track/D"
             """)
         #expect(second.terms == DeliveryTerms(reference: "A", priority: .high, earliestMs: 2_000, latestMs: 3_000))
         #expect(second.isLate && second.trackingPath == "/track/D")
+        second.events = []
         #expect(
             try Delivery.decode(DeliveryDocument(second).bytes, at: Key("k"))
                 == second)

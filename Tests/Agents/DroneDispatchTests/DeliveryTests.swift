@@ -34,14 +34,12 @@ struct DeliveryTests {
         delivery = try delivery.applying(.deliver, nowMs: 4_000)
         #expect(delivery.status == .delivered && delivery.deliveredAtMs == 4_000 && delivery.droneID == "d1")
         #expect(
-            delivery.marks == [
-                EventMark(revision: 1, status: .pending, atMs: 1_000),
-                EventMark(revision: 2, status: .assigned, atMs: 2_000),
-                EventMark(revision: 3, status: .inFlight, atMs: 3_000),
-                EventMark(revision: 4, status: .delivered, atMs: 4_000),
+            delivery.events == [
+                ChangeEvent(revision: 1, status: .pending, atMs: 1_000),
+                ChangeEvent(revision: 2, status: .assigned, atMs: 2_000),
+                ChangeEvent(revision: 3, status: .inFlight, atMs: 3_000),
+                ChangeEvent(revision: 4, status: .delivered, atMs: 4_000),
             ])
-        #expect(delivery.withoutMarks(through: 3)?.marks.map(\.revision) == [4])
-        #expect(delivery.withoutMarks(through: 0) == nil)
     }
 
     /// Which changes each status allows, written out apart from the code.
@@ -95,14 +93,14 @@ struct DeliveryTests {
     @Test func aDroneSeenOnlyAtItsEndBringsBothSteps() throws {
         let done = try #require(try Self.assigned().advanced(by: Self.drone(stage: .arrived), nowMs: 5, token: "8"))
         #expect(done.status == .delivered && done.pickedUpAtMs == 5 && done.deliveredAtMs == 5)
-        #expect(done.marks.suffix(2).map(\.status) == [.inFlight, .delivered])
+        #expect(done.events.suffix(2).map(\.status) == [.inFlight, .delivered])
         #expect(done.token == "8")
     }
 
     @Test func reconcileRepairsADroneByItsDelivery() throws {
         let drone = Self.drone()
         #expect(reconcile.drone(drone, delivery: try Self.assigned(), nowMs: 3) == nil)
-        #expect(reconcile.drone(drone, delivery: Self.pending(), nowMs: 3) == .finishAssignment)
+        #expect(reconcile.drone(drone, delivery: Self.pending(), nowMs: 3) == .freeDrone)
         #expect(reconcile.drone(drone, delivery: nil, nowMs: 3) == .freeDrone)
         #expect(reconcile.drone(Self.drone("d2"), delivery: try Self.assigned(), nowMs: 3) == .freeDrone)
         #expect(

@@ -27,7 +27,7 @@ private struct Desk {
 
     mutating func put(_ delivery: Delivery, at nowMs: Int64 = 0) throws {
         var delivery = delivery
-        delivery.marks = []
+        delivery.events = []
         try handle(.delivery(versioned(delivery)), at: nowMs)
     }
 

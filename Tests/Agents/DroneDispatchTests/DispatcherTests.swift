@@ -26,16 +26,16 @@ struct DispatcherTests {
             version: version(at))
     }
 
-    func pending(_ id: String, at: UInt64 = 1, weightKg: Double = 0.5, marked: Bool = false) -> Versioned<Delivery> {
+    func pending(_ id: String, at: UInt64 = 1, weightKg: Double = 0.5) -> Versioned<Delivery> {
         var delivery = Delivery(
             id: id, origin: origin, destination: destination, weightKg: weightKg, timestampMs: 1_000, zone: nil)
-        if !marked { delivery.marks = [] }
+        delivery.events = []
         return Versioned(delivery, version: version(at))
     }
 
     func assigned(_ id: String, to droneID: String, at: UInt64 = 2) throws -> Versioned<Delivery> {
         var delivery = try pending(id).value.applying(.assign(droneID: droneID, etaMs: 9), nowMs: 2)
-        delivery.marks = []
+        delivery.events = []
         return Versioned(delivery, version: version(at))
     }
 
@@ -199,14 +199,14 @@ struct DispatcherTests {
         // It lands before the first step is written: the second follows when the first is done.
         #expect(state.handle(.drone(busy("a", with: "D", .arrived, at: 4)), nowMs: 7).isEmpty)
         var flying = try assigned("D", to: "a").value.applying(.pickUp, nowMs: 7)
-        flying.marks = []
+        flying.events = []
         _ = state.handle(.delivery(Versioned(flying, version: version(10))), nowMs: 7)
         guard case .advance = state.handle(.finished(pickedUp[0]), nowMs: 7).first else {
             Issue.record("not delivered")
             return
         }
         var delivered = try flying.applying(.deliver, nowMs: 8)
-        delivered.marks = []
+        delivered.events = []
         _ = state.handle(.delivery(Versioned(delivered, version: version(11))), nowMs: 8)
         let end = state.handle(
             .finished(
@@ -240,18 +240,11 @@ struct DispatcherTests {
         #expect(outputs == [.fail(pending("D", weightKg: 31), reason: "too_heavy")])
     }
 
-    @Test func marksAreLeftToTheirMakerForAWhile() {
-        var state = leading()
-        _ = state.handle(.delivery(pending("D", marked: true)), nowMs: 1_000)
-        #expect(state.handle(.housekeeping, nowMs: 2_999).isEmpty)
-        #expect(state.handle(.housekeeping, nowMs: 3_000) == [.publish(pending("D", marked: true))])
-    }
-
     @Test func halfDoneWorkOfADeadDispatcherIsFound() throws {
         // Busy, and the delivery was never reported.
         var state = leading()
         _ = state.handle(.drone(busy("a", with: "D")), nowMs: 5)
-        _ = state.handle(.delivery(pending("D", marked: false)), nowMs: 5)
+        _ = state.handle(.delivery(pending("D")), nowMs: 5)
         #expect(state.handle(.housekeeping, nowMs: 6) == [.verifyDrone("a", deliveryID: "D")])
 
         // Assigned to a drone that does not know of it.

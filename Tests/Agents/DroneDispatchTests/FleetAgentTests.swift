@@ -22,7 +22,6 @@ struct FleetAgentTests {
         configuration.housekeepingMs = 50
         configuration.rescanMs = 200
         configuration.leaseMs = 2_000
-        configuration.limits.markGraceMs = 300
         return Dispatcher(store: store(cluster, name), configuration: configuration, logger: logger)
     }
 
@@ -41,16 +40,15 @@ struct FleetAgentTests {
         return (0..<count).map { _ in source.next(using: &generator) }
     }
 
-    /// The statuses a delivery's events reported, in order, each event once.
+    /// The revisions that a delivery's events reported, in the order of their records.
     func story(_ id: String, _ cluster: MemoryCluster) -> [String] {
-        var known: Set<String> = []
         var revisions: [Int] = []
         for record in cluster.records("delivery_requests") + cluster.records("delivery_status")
         where record.key == Array(id.utf8) {
             let eventID = FleetEvent.header("event-id", of: record) ?? ""
-            if known.insert(eventID).inserted { revisions.append(Int(eventID.split(separator: ":")[1]) ?? 0) }
+            revisions.append(Int(eventID.split(separator: ":")[1]) ?? 0)
         }
-        return revisions.sorted().map(String.init)
+        return revisions.map(String.init)
     }
 
     @Test func ordersAreDeliveredEachOnceAndTheFleetIsFreeAgain() async throws {
@@ -69,7 +67,7 @@ struct FleetAgentTests {
         let isDone = try await eventually(within: 60) {
             let page = try await gateway.deliveries(limit: 100)
             let drones = try await gateway.drones()
-            return page.deliveries.allSatisfy { $0.value.status == .delivered && $0.value.marks.isEmpty }
+            return page.deliveries.allSatisfy { $0.value.status == .delivered && $0.value.events.isEmpty }
                 && drones.allSatisfy { $0.value.mission == nil }
         }
         #expect(isDone)
@@ -94,7 +92,7 @@ struct FleetAgentTests {
         #expect(cluster.keys(prefix: "\u{0}lock/").isEmpty)
     }
 
-    @Test func aStandbyTakesOverAndRepairsWhatWasLeft() async throws {
+    @Test func aFailedAssignmentLeavesNothingAndAStandbyTakesOver() async throws {
         let cluster = MemoryCluster()
         let gateway = store(cluster, "gateway")
         let simulator = simulator(cluster, "sim-1", drones: 6)
@@ -107,7 +105,7 @@ struct FleetAgentTests {
         let order = Delivery(
             id: gateway.makeDeliveryID(), origin: City.rome.chargePoints[0].position,
             destination: City.rome.chargePoints[1].position, weightKg: 0.5, timestampMs: gateway.nowMs(), zone: nil)
-        // Once it knows of the order the leader writes drones and no deliveries: its assignment stays half done.
+        // Once it knows of the order the leader can write drones but no deliveries.
         cluster.setFault { operation in
             guard case .write(let key) = operation, key.hasPrefix("delivery:"), first.openDeliveries > 0 else {
                 return nil
@@ -115,10 +113,8 @@ struct FleetAgentTests {
             return .fails(.unreachable("test"))
         }
         _ = try await gateway.insert(order)
-        let isHalfDone = try await eventually {
-            try await gateway.drones().contains { $0.value.deliveryID == order.id }
-        }
-        #expect(isHalfDone)
+        #expect(await eventually { first.counters[.clusterErrors] > 0 })
+        #expect(try await gateway.drones().allSatisfy { $0.value.mission == nil })
         #expect(try await gateway.delivery(order.id)?.value.status == .pending)
         leader.cancel()
         await leader.value
@@ -128,11 +124,40 @@ struct FleetAgentTests {
             try await gateway.delivery(order.id)?.value.status == .delivered
         }
         #expect(isDelivered)
-        #expect(second.counters[.repaired] >= 1)
+        #expect(first.counters[.assigned] == 0 && second.counters[.assigned] >= 1)
         flying.cancel()
         standby.cancel()
         await flying.value
         await standby.value
+    }
+
+    @Test func aDispatcherWaitsForTheUpgradeAndFinishesWhatAReleaseLeft() async throws {
+        let cluster = MemoryCluster()
+        cluster.setOlderNode(isMember: true)
+        let gateway = store(cluster, "gateway")
+        let (origin, destination) = (City.rome.chargePoints[0].position, City.rome.chargePoints[1].position)
+        for (id, status, revision) in [("A", DeliveryStatus.pending, 1), ("B", .cancelled, 2)] {
+            var order = Delivery(
+                id: id, origin: origin, destination: destination, weightKg: 1, timestampMs: gateway.nowMs(), zone: nil)
+            (order.status, order.revision) = (status, revision)
+            let mark = #","unpublished":[{"at":"2026-01-01T00:00:00Z","revision":\#(revision),"status":"\#(status)"}]}"#
+            let bytes = Array(order.storedBytes().dropLast()) + mark.utf8
+            try await cluster.put(FleetNames.delivery(id), bytes, ttlMs: nil, consistency: .quorum)
+        }
+        let drone = Drone(id: "d", type: .medium, status: .idle, battery: 100, position: origin)
+        let mission = Mission(deliveryID: "A", origin: origin, destination: destination, weightKg: 1)
+        _ = try await gateway.registerDrone(drone.assigned(mission, token: nil))
+        let dispatcher = dispatcher(cluster, "dispatcher-1")
+        let work = Task { await dispatcher.run() }
+        #expect(await eventually { dispatcher.counters[.clusterErrors] > 1 })
+        #expect(cluster.keys(prefix: "\u{0}lock/").isEmpty)
+        cluster.setOlderNode(isMember: false)
+        #expect(try await eventually { try await gateway.delivery("A")?.value.droneID == "d" })
+        work.cancel()
+        await work.value
+        #expect(try await gateway.drone("d")?.value.deliveryID == "A")
+        #expect(story("A", cluster).starts(with: ["1", "2"]) && story("B", cluster) == ["2"])
+        #expect(try await gateway.delivery("B")?.value.events == [])
     }
 
     @Test func aDispatcherWhoseRenewalComesLateLeadsOn() async throws {
@@ -241,7 +266,8 @@ struct FleetAgentTests {
             let new = try await gateway.drone("near")?.value
             return old?.mission == nil && old?.status == .idle && new?.deliveryID == id
         }
-        #expect(isSettled && dispatcher.counters[.reassigned] == 1)
+        #expect(isSettled)
+        #expect(await eventually { dispatcher.counters[.reassigned] == 1 })
         await #expect(throws: FleetStoreError.missionGone(id)) {
             try await gateway.advance("far", deliveryID: id, .pickedUp, reason: nil)
         }

@@ -1,4 +1,5 @@
 import ApplicationKit
+import ApplicationTestKit
 import DroneDispatch
 import DroneDispatchRules
 import FoundationEssentials
@@ -51,11 +52,12 @@ struct FleetDocumentTests {
         delivery = try delivery.applying(.pickUp, nowMs: 3_000)
         delivery = try delivery.applying(.fail(reason: "drone_lost"), nowMs: 4_000)
         let bytes = StoredJSON.encode(DeliveryDocument(delivery))
+        delivery.events = []
         #expect(try Delivery.decode(bytes, at: Key("k")) == delivery)
         let shown = StoredJSON.encode(DeliveryDocument.shown(delivery))
-        #expect(try members(shown).contains("unpublished") == false)
-        #expect(try members(bytes).contains("unpublished"))
-        #expect(try Delivery.decode(shown, at: Key("k")).marks.isEmpty)
+        #expect(try members(shown).contains("version") == false)
+        #expect(try members(bytes).contains("version"))
+        #expect(try Delivery.decode(shown, at: Key("k")).events.isEmpty)
     }
 
     @Test func aDroneHasTheFieldsOfTheContractAndComesBack() throws {
@@ -126,25 +128,18 @@ struct FleetDocumentTests {
         #expect(DeliveryID.timeMs(of: "01arYZ6S41TSV4RRFFQ69G5FAV") == nil)
     }
 
-    @Test func eventsCarryIDVersionAndPublisher() throws {
-        let version = Ballot(time: HybridTime(77), node: NodeID(2))
-        let delivery = Delivery(
-            id: "D", origin: destination, destination: destination, weightKg: 1, timestampMs: 1_000, zone: nil)
-        let mark = try #require(delivery.marks.first)
-        let event = FleetEvent.record(
-            Versioned(delivery, version: version), mark: mark, publisher: "p", nowMs: 7)
-        #expect(event.topic == "delivery_requests")
-        #expect(FleetEvent.header("event-id", of: event.record) == "D:1")
-        #expect(FleetEvent.header("by", of: event.record) == "p")
-        guard case .delivery(let read, let readVersion) = try FleetEvent(event.record, topic: event.topic) else {
-            Issue.record("not a delivery")
-            return
+    @Test func eventsCarryIDVersionAndPublisher() async throws {
+        let cluster = MemoryCluster()
+        let store = memoryStore(cluster, publisher: "p")
+        let place = GeoPoint(latitude: 41.905, longitude: 12.47)
+        let placed = try await store.insert(
+            Delivery(id: "D", origin: place, destination: place, weightKg: 1, timestampMs: 1_000, zone: nil))
+        let cancelled = try await store.cancelDelivery("D")
+        for (topic, id, stored) in [("delivery_requests", "D:1", placed), ("delivery_status", "D:2", cancelled)] {
+            let record = try #require(cluster.records(topic).first)
+            #expect(FleetEvent.header("event-id", of: record) == id && FleetEvent.header("by", of: record) == "p")
+            #expect(try FleetEvent(record, topic: topic) == .delivery(stored.value, version: stored.version))
         }
-        #expect(readVersion == version && read.id == "D" && read.marks.isEmpty)
-        let later = try delivery.applying(.cancel(reason: "x"), nowMs: 2)
-        let cancelled = FleetEvent.record(
-            Versioned(later, version: version), mark: later.marks[1], publisher: "p", nowMs: 7)
-        #expect(cancelled.topic == "delivery_status")
         let stranger = Record(key: nil, value: Array("{}".utf8), timestampMs: 0)
         #expect(throws: DocumentError.self) { try FleetEvent(stranger, topic: "delivery_status") }
     }

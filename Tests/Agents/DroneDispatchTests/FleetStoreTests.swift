@@ -26,30 +26,23 @@ struct FleetStoreTests {
         await #expect(throws: FleetStoreError.self) { try await memoryStore(cluster).zones() }
     }
 
-    @Test func anOrderIsStoredReportedAndUnmarked() async throws {
+    @Test func anOrderIsStoredAndReported() async throws {
         let store = memoryStore(cluster)
         let (delivery, isNew) = try await store.createDelivery(demand)
         #expect(isNew)
         #expect(delivery.value.status == .pending && delivery.value.zone == "centro")
-        #expect(delivery.value.marks.isEmpty)
+        #expect(delivery.value.events.isEmpty)
         #expect(cluster.records("delivery_requests").count == 1)
         #expect(try await store.delivery(delivery.value.id) == delivery)
         #expect(DeliveryID.timeMs(of: delivery.value.id) == delivery.value.timestampMs)
     }
 
-    @Test func anOrderWhoseEventIsNotTakenKeepsItsMark() async throws {
-        let store = memoryStore(cluster)
-        cluster.setFault { if case .publish = $0 { .fails(.noQuorum("test")) } else { nil } }
-        let (delivery, _) = try await store.createDelivery(demand)
-        #expect(delivery.value.marks.count == 1)
-        cluster.setFault(nil)
-        let found = try #require(try await store.delivery(delivery.value.id))
-        #expect(await store.publishMarks(of: found).value.marks.isEmpty)
-        #expect(cluster.records("delivery_requests").count == 1)
-        // Reported already: nothing happens again.
-        let after = try #require(try await store.delivery(delivery.value.id))
-        await store.publishMarks(of: after)
-        #expect(cluster.records("delivery_requests").count == 1)
+    @Test func anOrderThatFailsLeavesNothing() async throws {
+        cluster.setFault { $0 == .publish("delivery_requests") ? .fails(.noQuorum("test")) : nil }
+        await #expect(throws: FleetStoreError.cluster(.noQuorum("test"))) {
+            try await memoryStore(cluster).createDelivery(demand, terms: .init(reference: "A"), idempotencyKey: "k")
+        }
+        #expect(cluster.keys(prefix: "delivery").isEmpty && cluster.records("delivery_events").isEmpty)
     }
 
     @Test func badOrdersAreRefusedWithEveryField() async throws {
@@ -93,7 +86,7 @@ struct FleetStoreTests {
         }
     }
 
-    @Test func whoClaimsAnIdempotencyKeyHasMadeTheOrderThoughAnotherStoresIt() async throws {
+    @Test func aRequestThatItsRetryOvertakesGetsTheSameDelivery() async throws {
         let (first, second, demand) = (memoryStore(cluster), memoryStore(cluster, publisher: "other"), demand)
         cluster.holdNextWrite(of: "delivery:")
         async let claimed = first.createDelivery(demand, idempotencyKey: "k")
@@ -101,23 +94,16 @@ struct FleetStoreTests {
         let stored = try await second.createDelivery(demand, idempotencyKey: "k")
         cluster.letGo()
         let made = try await claimed
-        #expect(made.isNew && !stored.isNew && made.delivery.value.id == stored.delivery.value.id)
+        #expect(!made.isNew && stored.isNew && made.delivery.value.id == stored.delivery.value.id)
     }
 
-    @Test func aClaimWhoseMakerDiedIsCarriedOut() async throws {
-        let store = memoryStore(cluster)
-        cluster.setFault { operation in
-            if case .write(let key) = operation, key.hasPrefix("delivery:") {
-                .fails(.unreachable("test"))
-            } else {
-                nil
-            }
-        }
-        await #expect(throws: FleetStoreError.self) { try await store.createDelivery(demand, idempotencyKey: "k") }
-        cluster.setFault(nil)
-        let (delivery, isNew) = try await store.createDelivery(demand, idempotencyKey: "k")
-        #expect(!isNew)
-        #expect(try await store.delivery(delivery.value.id)?.value.status == .pending)
+    @Test func aClaimThatAReleaseLeftWithoutItsDeliveryIsCarriedOut() async throws {
+        let (store, other, key) = (memoryStore(cluster), MemoryCluster(), FleetNames.idempotency("k"))
+        let id = try await memoryStore(other).createDelivery(demand, idempotencyKey: "k").delivery.value.id
+        let claim = try #require(try await other.get(key, consistency: .quorum))
+        try await cluster.put(key, claim.value, ttlMs: nil, consistency: .quorum)
+        for _ in 0..<2 { #expect(try await !store.createDelivery(demand, idempotencyKey: "k").isNew) }
+        #expect(try await store.delivery(id)?.value.status == .pending)
         #expect(cluster.records("delivery_requests").count == 1)
     }
 
@@ -125,7 +111,11 @@ struct FleetStoreTests {
         let store = memoryStore(cluster)
         let lost = LossEveryOther()
         cluster.setFault { operation in
-            if case .write = operation, lost.next() { .losesAnswer } else { nil }
+            if case .write(let key) = operation, !key.hasPrefix("delivery_request:"), lost.next() {
+                .losesAnswer
+            } else {
+                nil
+            }
         }
         for number in 0..<10 {
             let (delivery, _) = try await store.createDelivery(demand, idempotencyKey: "k\(number)")
@@ -135,7 +125,8 @@ struct FleetStoreTests {
         cluster.setFault(nil)
         let page = try await store.deliveries(limit: 100)
         #expect(page.deliveries.count == 10)
-        #expect(page.deliveries.allSatisfy { $0.value.revision == 2 && $0.value.marks.isEmpty })
+        #expect(page.deliveries.allSatisfy { $0.value.revision == 2 })
+        #expect(cluster.records("delivery_events").count == 20)
     }
 
     @Test func aParcelIsPickedUpByTheDroneThatItsDeliveryNames() async throws {
@@ -158,7 +149,7 @@ struct FleetStoreTests {
         #expect(try await !pickUp("b", id))
         #expect(try await !pickUp("a", store.makeDeliveryID()))
         let delivery = try #require(try await store.delivery(id)).value
-        #expect(delivery.status == .inFlight && delivery.revision == 3 && delivery.marks.isEmpty)
+        #expect(delivery.status == .inFlight && delivery.revision == 3 && delivery.events.isEmpty)
         await #expect(throws: FleetStoreError.self) { try await store.cancelDelivery(id) }
     }
 

@@ -13,7 +13,7 @@ struct ServiceLevelsTests {
             id: id, status: status, origin: place, destination: place, weightKg: 1, timestampMs: at, zone: nil,
             droneID: nil,
             assignedAtMs: assigned, pickedUpAtMs: nil, deliveredAtMs: delivered, etaMs: nil, reason: nil, token: nil,
-            revision: revision, marks: [])
+            revision: revision, events: [])
     }
 
     @Test func quantilesByNearestRank() {

@@ -22,7 +22,7 @@ struct DetectorWorld {
     private(set) var documents: [Int: (bytes: [UInt8], version: Ballot)] = [:]
     private(set) var baselines: [Int: LearnedBaseline] = [:]
     private(set) var archived: [Int: MeterSamples] = [:]
-    /// Each change of an alert, once, in the order of its first report.
+    /// The changes of alerts, as often and in the order that they were stored.
     private(set) var reported: [AlertDocument] = []
     private(set) var storedFloors: [Int] = []
     private(set) var conflicts = 0
@@ -139,8 +139,10 @@ struct DetectorWorld {
         case .loadBaselines(let requests):
             let found = requests.map { ($0, LearnedBaseline.adding($1.waiting, to: baselines[$0], settings.rules)) }
             return .loadedBaselines(Dictionary(uniqueKeysWithValues: found))
-        case .store(let floor, let document, let condition):
+        case .store(let floor, let document, let alerts, let condition):
             guard condition == documents[floor].map({ .version($0.version) }) ?? .absent else { return nil }
+            #expect(Set(alerts.map(\.id)).count < 128 && document.alerts == nil)
+            reported += alerts
             storedFloors.append(floor)
             let version = Ballot(time: HybridTime(UInt64(storedFloors.count)), node: NodeID(1))
             documents[floor] = (try JSONDocument.encode(document), version)
@@ -155,22 +157,8 @@ struct DetectorWorld {
         }
     }
 
-    private var firstReports: Set<String> = []
-
     private mutating func deliver(_ delivery: FloorBacklog.Delivery, floor: Int) {
         switch delivery {
-        case .report(let alerts, let isFirst):
-            for alert in alerts {
-                // The store publishes a first report without looking for an earlier one.
-                if isFirst {
-                    #expect(firstReports.insert("\(alert.id) \(alert.revision)").inserted, "doubled: \(alert)")
-                }
-                guard let known = reported.first(where: { $0.id == alert.id && $0.revision == alert.revision }) else {
-                    reported.append(alert)
-                    continue
-                }
-                #expect(known.cause == alert.cause && known.value == alert.value)
-            }
         case .learn(let observations, let past, _):
             lessons.append((floor, observations.count))
             baselines[floor] = LearnedBaseline.adding(observations, past: past, to: baselines[floor], settings.rules)

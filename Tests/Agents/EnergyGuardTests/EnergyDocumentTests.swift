@@ -144,7 +144,6 @@ import Wire
             Alert(piano: 2, type: .dkwhOver, value: 1, threshold: 0.2, severity: .critical, timestampMs: now))
         document.read = true
         document.acknowledgedBy = "anna"
-        document.isUnpublished = true
         document.readings = [AlertDocument.Reading(timestamp: EnergyTime.text(now), value: 0.1 + 0.2)]
         for document in [document, document.resolved(atMs: now + 1_000)] {
             let bytes = try document.encoded()
@@ -155,7 +154,7 @@ import Wire
             let text = #"{"piano":2,"type":"kw_over","value":1,"timestamp":"2024-05-19T11:03:12Z",\#(damage)}"#
             #expect(throws: EnergyInputError.self) { try AlertDocument(stored: JSONValue(input: Array(text.utf8))) }
         }
-        document.isUnpublished = false
+        document.isUnpublished = true
         #expect(try object(document.encoded())["unpublished"] == nil)
     }
 

@@ -32,9 +32,8 @@ struct LiveFloor {
         for received in batch {
             memory.evaluate(received, rules: rules, baselines: &baselines, nowMs: batch[batch.count - 1].receivedMs)
         }
-        _ = memory.beginStore(1)
+        alerts += memory.beginStore(1).alerts
         for delivery in memory.finishStore(1, version: .zero) {
-            if case .report(let changes, _) = delivery { alerts += changes }
             if case .learn(let observations, let past, _) = delivery {
                 learned = LearnedBaseline.adding(observations, past: past, to: learned, settings.rules)
             }

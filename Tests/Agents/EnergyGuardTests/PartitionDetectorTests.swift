@@ -128,6 +128,17 @@ import Wire
         #expect(try world.results(floor: 1).samples.samples.count == 2_000)
     }
 
+    @Test func `readings wait while their floor has as many alerts as one write takes`() throws {
+        var world = DetectorWorld()
+        (world.batchMax, world.settings.alertsStoredTogetherMax) = (80, 4)
+        world.publish((0..<80).map { reading(1, minute: $0 * 15, kw: $0 % 8 < 4 ? 14 : 5) })
+        var largest = 0
+        while try world.step() {
+            for case .store(_, _, let alerts, _) in world.pending { largest = max(largest, alerts.count) }
+        }
+        #expect(largest == 4 && world.reported.count >= 20)
+    }
+
     @Test(arguments: 0..<6)
     func `a silent meter is reported once by whichever detector survives`(crashAt: Int) throws {
         var world = DetectorWorld(seed: UInt64(crashAt))

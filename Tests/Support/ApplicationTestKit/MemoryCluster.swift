@@ -17,6 +17,32 @@ package final class MemoryCluster: ApplicationCluster {
         var renewalDelaysMs: [String: Int] = [:]
         var heldPrefix: String?
         var isHolding = false
+        var hasOlderNode = false
+
+        mutating func write(_ content: Cell.Content, at key: Key) -> Ballot {
+            let version = Ballot(time: HybridTime(nextVersion), node: NodeID(1))
+            nextVersion += 1
+            writes += 1
+            cells[key] = Cell(version: version, base: nil, content: content, expiryMs: nil)
+            return version
+        }
+
+        mutating func append(_ record: Record, to topic: String) -> RecordPosition {
+            let position = RecordPosition(partition: 0, offset: Offset(topics[topic]?.count ?? 0))
+            topics[topic, default: []].append(record)
+            for follower in followers[topic] ?? [] {
+                follower.yield(PositionedRecord(position: position, record: record))
+            }
+            return position
+        }
+
+        func passes(_ check: Transaction.Check) -> Bool {
+            switch check {
+            case .absent(let key): VersionedValue(cells[key]) == nil
+            case .version(let key, let version): VersionedValue(cells[key])?.version == version
+            case .value, .json, .lock: preconditionFailure("a cluster in memory checks only versions")
+            }
+        }
     }
 
     /// What is asked of the cluster, for faults to choose by.
@@ -46,6 +72,9 @@ package final class MemoryCluster: ApplicationCluster {
 
     /// Lets a process of an earlier release join or leave.
     package func setOlderProcess(isConnected: Bool) { state.withLock { $0.hasOlderProcess = isConnected } }
+
+    /// Lets a node without transactions join or leave.
+    package func setOlderNode(isMember: Bool) { state.withLock { $0.hasOlderNode = isMember } }
 
     /// Refuses every format while an older process is connected.
     package func require(_ format: StoredFormat) async throws(ClientError) {
@@ -131,10 +160,7 @@ package final class MemoryCluster: ApplicationCluster {
             guard holds else {
                 return WriteAnswer(applied: false, version: nil, expiryMs: nil, current: state.cells[key])
             }
-            let version = Ballot(time: HybridTime(state.nextVersion), node: NodeID(1))
-            state.nextVersion += 1
-            state.writes += 1
-            state.cells[key] = Cell(version: version, base: nil, content: content, expiryMs: nil)
+            let version = state.write(content, at: key)
             return WriteAnswer(applied: true, version: version, expiryMs: nil, current: nil)
         }
         if losesAnswer { throw .outcomeUnknown("the answer was lost") }
@@ -164,21 +190,52 @@ package final class MemoryCluster: ApplicationCluster {
         do throws(ClientError) { losesAnswer = try fault(.publish(topic)) } catch {
             return PublishOutcome(count: records.count, error: error)
         }
-        let positions = state.withLock { state in
-            records.map { record in
-                let offset = state.topics[topic]?.count ?? 0
-                state.topics[topic, default: []].append(record)
-                let position = RecordPosition(partition: 0, offset: Offset(offset))
-                for follower in state.followers[topic] ?? [] {
-                    follower.yield(PositionedRecord(position: position, record: record))
-                }
-                return position
-            }
-        }
+        let positions = state.withLock { state in records.map { state.append($0, to: topic) } }
         if losesAnswer {
             return PublishOutcome(count: records.count, error: .outcomeUnknown("the answer was lost"))
         }
         return PublishOutcome(places: positions)
+    }
+
+    /// Supports what `DocumentStore` uses. A fault of any write or record is a fault of the whole transaction.
+    package func transact(_ transaction: Transaction, idempotencyKey: String?) async throws(ClientError)
+        -> TransactionResult
+    {
+        precondition(idempotencyKey == nil && transaction.acks.isEmpty, "a cluster in memory has neither")
+        if state.withLock({ $0.hasOlderNode }) { throw .refused(.upgradeRequired, "transactions") }
+        let writes = transaction.writes.map { write -> (key: Key, content: Cell.Content) in
+            switch write {
+            case .put(let key, let value, _): (key, .value(value))
+            case .delete(let key): (key, .tombstone)
+            case .increment: preconditionFailure("a cluster in memory has no counters")
+            }
+        }
+        precondition(Set(writes.map(\.key)).count == writes.count && writes.count <= 128, "a node would refuse this")
+        let operations =
+            writes.map { Operation.write($0.key.description) } + transaction.records.map { .publish($0.topic) }
+        var losesAnswer = false
+        for operation in operations where try fault(operation) { losesAnswer = true }
+        await Task.yield()
+        for write in writes { await waitWhileHeld(write.key) }
+        let answer = state.withLock { state in
+            var answer = Transacted(reads: transaction.reads.map { .init(cell: state.cells[$0]) })
+            for (index, check) in transaction.checks.enumerated() where !state.passes(check) {
+                answer.failures.append(.init(reason: .comparisonFailed, index: UInt16(index)))
+            }
+            guard answer.failures.isEmpty else { return answer }
+            answer.writes = writes.map {
+                .init(version: state.write($0.content, at: $0.key), expiryMs: nil, number: nil)
+            }
+            for var entry in transaction.records {
+                if let version = entry.versionOf.flatMap({ state.cells[$0]?.version }) {
+                    entry.record.headers.append(.init(name: "version", value: Array(version.description.utf8)))
+                }
+                _ = state.append(entry.record, to: entry.topic)
+            }
+            return answer
+        }
+        if losesAnswer { throw .outcomeUnknown("the answer was lost") }
+        return TransactionResult(answer)
     }
 
     package func acquire(_ name: String, owner: String, ttlMs: UInt64) async throws(ClientError) -> WriteAnswer {

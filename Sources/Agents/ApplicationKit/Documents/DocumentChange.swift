@@ -16,6 +16,8 @@ package struct DocumentChange: Sendable {
     /// The keys whose format a read has checked.
     private var checked: [Key] = []
     private(set) var writes: [Write] = []
+    /// The records to publish with the writes. Only ``DocumentStore/transact(assuming:_:)`` accepts any.
+    package var records: [Transaction.Publish] = []
     /// Whether an earlier attempt had a conflict. Reading the contested key then takes no request.
     package let isRetry: Bool
 
@@ -57,6 +59,19 @@ package struct DocumentChange: Sendable {
         if !checked.contains(key) { try store.requireFormat(of: present?.value, at: key, upTo: formatVersion) }
         let condition = condition ?? present.map { .version($0.version) } ?? .absent
         writes.append(Write(key: key, value: bytes, condition: condition, ttlMs: ttlMs))
+    }
+
+    var transaction: Transaction {
+        var transaction = Transaction(records: records)
+        for write in writes {
+            transaction.writes.append(write.value.map { .put(write.key, $0, ttlMs: write.ttlMs) } ?? .delete(write.key))
+            switch write.condition {
+            case .none: break
+            case .absent: transaction.checks.append(.absent(write.key))
+            case .version(let version): transaction.checks.append(.version(write.key, version))
+            }
+        }
+        return transaction
     }
 }
 

@@ -42,6 +42,14 @@ package struct DocumentStore: Sendable {
         try await cluster.get(key, consistency: .quorum)
     }
 
+    /// Reads the few keys of one change concurrently.
+    package func values(at keys: [Key]) async throws(ClientError) -> [Key: VersionedValue?] {
+        let found = try await pipelined(keys, inFlightMax: keys.count) { key throws(ClientError) in
+            try await value(at: key)
+        }
+        return Dictionary(zip(keys, found)) { first, _ in first }
+    }
+
     /// Returns a document; nil if it is absent or damaged.
     package func read<Document: StoredDocument>(_ type: Document.Type, at key: Key) async throws(ClientError)
         -> Document?
@@ -141,16 +149,39 @@ package struct DocumentStore: Sendable {
     package func change<Result, Failure: ChangeFailure>(
         assuming assumed: [Key: VersionedValue?] = [:], _ body: (inout DocumentChange) async throws(Failure) -> Result
     ) async throws(Failure) -> Outcome<Result> {
+        try await retry(assuming: assumed, body, applyInOrder)
+    }
+
+    /// Like ``change(assuming:_:)``, but applies the writes and records as one transaction, and returns the new versions. A key
+    /// that is only read is not checked. After a lost response `body` may run again and find its own writes.
+    package func transact<Result, Failure: ChangeFailure>(
+        assuming assumed: [Key: VersionedValue?] = [:], _ body: (inout DocumentChange) async throws(Failure) -> Result
+    ) async throws(Failure) -> (result: Result, written: [Key: Ballot]) {
+        try await retry(assuming: assumed, body, commit)
+    }
+
+    private enum Attempt<Written> {
+        case applied(Written)
+        case conflict(Key, found: [Key: VersionedValue?])
+    }
+
+    private func retry<Result, Written, Failure: ChangeFailure>(
+        assuming assumed: [Key: VersionedValue?], _ body: (inout DocumentChange) async throws(Failure) -> Result,
+        _ apply: (DocumentChange) async throws(ClientError) -> Attempt<Written>
+    ) async throws(Failure) -> (result: Result, written: Written) {
         var known = assumed
         var attempt = 1
         while true {
             var change = DocumentChange(store: self, known: known, isRetry: attempt > 1)
             let result = try await body(&change)
-            let last: (key: Key, answer: WriteAnswer)?
-            do throws(ClientError) { last = try await apply(change.writes) } catch { throw Failure.cluster(error) }
-            guard let last, !last.answer.applied else { return (result, last?.answer) }
-            guard attempt < limits.attemptsMax else { throw Failure.contended(last.key.description) }
-            known = [last.key: VersionedValue(last.answer.current)]
+            let outcome: Attempt<Written>
+            do throws(ClientError) { outcome = try await apply(change) } catch { throw Failure.cluster(error) }
+            switch outcome {
+            case .applied(let written): return (result, written)
+            case .conflict(let key, let found):
+                guard attempt < limits.attemptsMax else { throw Failure.contended(key.description) }
+                known = found
+            }
             // One conflict is chance. A second one means several writers, which random pauses spread out.
             if attempt > 1 { try? await Task.sleep(for: .milliseconds(UInt64.random(in: 0...limits.retryPauseMs))) }
             attempt += 1
@@ -170,17 +201,50 @@ package struct DocumentStore: Sendable {
     }
 
     /// Applies writes until one is refused, and returns the last response.
-    private func apply(_ writes: [DocumentChange.Write]) async throws(ClientError) -> (key: Key, answer: WriteAnswer)? {
-        var last: (key: Key, answer: WriteAnswer)?
-        for write in writes where last?.answer.applied ?? true {
+    private func applyInOrder(_ change: DocumentChange) async throws(ClientError) -> Attempt<WriteAnswer?> {
+        precondition(change.records.isEmpty, "only a transaction publishes records")
+        var last: WriteAnswer?
+        for write in change.writes {
             if let value = write.value {
-                let answer = try await self.write(value, at: write.key, if: write.condition, ttlMs: write.ttlMs)
-                last = (write.key, answer)
+                last = try await self.write(value, at: write.key, if: write.condition, ttlMs: write.ttlMs)
             } else {
-                let answer = try await cluster.delete(write.key, if: write.condition)
-                last = (write.key, answer)
+                last = try await cluster.delete(write.key, if: write.condition)
+            }
+            if let last, !last.applied { return .conflict(write.key, found: [write.key: VersionedValue(last.current)]) }
+        }
+        return .applied(last)
+    }
+
+    private func commit(_ change: DocumentChange) async throws(ClientError) -> Attempt<[Key: Ballot]> {
+        let (keys, transaction) = (change.writes.map(\.key), change.transaction)
+        precondition(change.records.isEmpty || !transaction.checks.isEmpty, "a retry would repeat the records")
+        guard let first = keys.first else { return .applied([:]) }
+        let (result, wasLost) = try await send(transaction)
+        if result.isCommitted {
+            return .applied(Dictionary(uniqueKeysWithValues: zip(keys, result.writes.map(\.version))))
+        }
+        let found = try await values(at: keys)
+        let isOwn = wasLost && change.writes.allSatisfy { found[$0.key]??.value == $0.value }
+        return isOwn ? .applied(found.compactMapValues { $0?.version }) : .conflict(first, found: found)
+    }
+
+    /// Repeats a transaction whose response is lost, which its checks make safe. Creates missing topics, as publishing does.
+    private func send(_ transaction: Transaction) async throws(ClientError) -> (TransactionResult, wasLost: Bool) {
+        var lost: ClientError?
+        var attempt = 1
+        while true {
+            do throws(ClientError) {
+                return (try await cluster.transact(transaction, idempotencyKey: nil), lost != nil)
+            } catch {
+                guard attempt < limits.unansweredMax else { throw lost ?? error }
+                attempt += 1
+                if case .refused(.unknownTopic, _) = error {
+                    for topic in Set(transaction.records.map(\.topic)) { try await cluster.ensureTopic(topic, .init()) }
+                } else {
+                    guard error.isOutcomeUnknown else { throw lost ?? error }
+                    lost = error
+                }
             }
         }
-        return last
     }
 }

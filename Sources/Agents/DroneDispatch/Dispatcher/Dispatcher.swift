@@ -14,7 +14,7 @@ package struct DispatcherConfiguration: Sendable {
     package var limits = DispatcherLimits()
     /// How often waiting deliveries are looked at, in ms.
     package var roundMs: UInt64 = 250
-    /// How often marks, charging, fleet size and disagreements are looked at, in ms.
+    /// How often charging, fleet size and disagreements are looked at, in ms.
     package var housekeepingMs: UInt64 = 1_000
     /// How often drones and open deliveries are listed again, in ms: it bounds how long a lost event is missed.
     package var rescanMs: UInt64 = 15_000
@@ -35,7 +35,7 @@ package struct DispatcherConfiguration: Sendable {
 /// Assigns deliveries to drones and follows them to their end.
 ///
 /// Several may run: one holds the lease and decides, the others keep their picture of the fleet up to date and take
-/// over within the lease. Safety does not rest on the lease: every decision is a compare-and-set on the version it was
+/// over within the lease. Safety does not rest on the lease: every decision is conditional on the versions it was
 /// made on.
 package final class Dispatcher<Cluster: ApplicationCluster>: Service {
     let store: FleetStore<Cluster>
@@ -180,13 +180,24 @@ package final class Dispatcher<Cluster: ApplicationCluster>: Service {
             let recent = DeliveryID.lowerBound(timeMs: store.nowMs() - 60_000)
             // A few that have been open for long are read one by one, so that not everything since them has to be listed.
             let from = isFirst ? "" : min(known.1.dropFirst(Self.readSingly).first ?? recent, recent)
-            for id in known.1.prefix(Self.readSingly) where id < from { try await look(at: id, takesDamaged: true) }
+            var unpublished: [Versioned<Delivery>] = []
+            for id in known.1.prefix(Self.readSingly) where id < from {
+                if let old = try await look(at: id, takesDamaged: true), !old.value.events.isEmpty {
+                    unpublished.append(old)
+                }
+            }
             var found: Set<String> = []
             try await store.forEachDelivery(from: from, isPaced: !isFirst) { delivery in
                 found.insert(delivery.value.id)
                 newest.withLock { $0.insert(delivery.value.id) }
-                let isSettled = delivery.value.status.isClosed && delivery.value.marks.isEmpty
-                if !isSettled || knownDeliveries.contains(delivery.value.id) { feed(.delivery(delivery)) }
+                if !delivery.value.events.isEmpty { unpublished.append(delivery) }
+                if !delivery.value.status.isClosed || knownDeliveries.contains(delivery.value.id) {
+                    feed(.delivery(delivery))
+                }
+            }
+            // Releases up to 0.2.0 left these events in the documents. Any write publishes them.
+            for delivery in unpublished where isFirst || isLeading {
+                feed(.delivery(try await store.update(delivery, with: []) { _, _ in }.delivery))
             }
             for id in known.1 where id >= from && !found.contains(id) { feed(.deliveryGone(id)) }
             try await writeIndex()

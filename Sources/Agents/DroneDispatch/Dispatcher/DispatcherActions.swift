@@ -31,7 +31,6 @@ extension Dispatcher {
                 try await write(drone, order.carriedOut(by: drone.value))
             case .stand(let drone, let isForbidden):
                 try await write(drone, drone.value.standing(inNoFlyArea: isForbidden))
-            case .publish(let delivery): feed(.delivery(await store.publishMarks(of: delivery)))
             case .verifyDrone(let id, _): try await verifyDrone(id)
             case .verifyDelivery(let id, _): try await verifyDelivery(id)
             case .stepDown(let token): stopLeading("another dispatcher leads under token \(token)")
@@ -45,8 +44,11 @@ extension Dispatcher {
 
     private func handle(_ error: FleetStoreError, of output: DispatcherState.Output) async {
         switch error {
-        case .refused, .notFound, .contended, .invalid, .idempotencyKeyReused, .notAVehicle, .onMission,
-            .missionGone, .closure:
+        case .notFound(let key):
+            let (droneIDs, deliveryID) = output.documents
+            for id in droneIDs where key == FleetNames.dronePrefix + id { feed(.droneGone(id)) }
+            if let deliveryID, key == FleetNames.deliveryPrefix + deliveryID { feed(.deliveryGone(deliveryID)) }
+        case .refused, .contended, .invalid, .idempotencyKeyReused, .notAVehicle, .onMission, .missionGone, .closure:
             counters.add(.refused)
             logger.debug("refused", metadata: ["action": "\(output)", "reason": "\(error)"])
         case .damaged:
@@ -66,26 +68,10 @@ extension Dispatcher {
         _ delivery: Versioned<Delivery>, to drone: Versioned<Drone>, etaMs: Int64
     ) async throws(FleetStoreError) {
         guard let token else { return }
-        let wanted = delivery.value
-        var next = drone.value.assigned(mission(of: wanted, for: drone.value), token: token)
-        next.updatedAtMs = store.nowMs()
-        let (outcome, document) = try await store.replaceDrone(drone, with: next)
-        let busy: Versioned<Drone>
-        switch outcome {
-        case .applied(let written):
-            busy = written
-        case .refused(.some(let found)) where found.value.deliveryID == wanted.id && found.value.token == token:
-            // Ours, and moved on by the simulator since.
-            busy = found
-        case .refused(.some(let found)):
-            counters.add(.refused)
-            return feed(.drone(found))
-        case .refused(nil):
-            return feed(.droneGone(drone.value.id))
+        let isAssigned = try await change(delivery, .assign(droneID: drone.value.id, etaMs: etaMs), with: [drone]) {
+            $0 == [drone.value] ? [$0[0].assigned(mission(of: delivery.value, for: $0[0]), token: token)] : nil
         }
-        feed(.drone(busy))
-        try await finishAssignment(delivery, busy, etaMs: etaMs, token: token)
-        await store.publishDrone(busy, document: document)
+        counters.add(isAssigned ? .assigned : .refused)
     }
 
     private func mission(of delivery: Delivery, for drone: Drone) -> Mission {
@@ -94,79 +80,47 @@ extension Dispatcher {
             weightKg: delivery.weightKg, givenAtMs: store.nowMs(), isAccepted: !drone.isVehicle)
     }
 
-    /// Names the new drone in the delivery first: from then on the one that flies to the pick-up gets no parcel there. When this process
-    /// dies in between, the delivery waits for a drone again.
     private func reassign(
         _ delivery: Versioned<Delivery>, from old: Versioned<Drone>, to new: Versioned<Drone>, etaMs: Int64
     ) async throws(FleetStoreError) {
         guard let token else { return }
-        let id = delivery.value.id
-        let named = try await change(delivery, .reassign(droneID: new.value.id, etaMs: etaMs))
-        guard named.value.status == .assigned, named.value.droneID == new.value.id else { return }
-        feed(.drone(try await store.takeBack(id, from: old)))
-        let (taken, isTaken) = try await store.updateDrone(new) { drone in
-            drone.status == .idle ? drone.assigned(mission(of: delivery.value, for: drone), token: token) : nil
+        let isMoved = try await change(delivery, .reassign(droneID: new.value.id, etaMs: etaMs), with: [old, new]) {
+            guard approaches($0[0], delivery), $0[1].status == .idle else { return nil }
+            return [$0[0].freed(), $0[1].assigned(mission(of: delivery.value, for: $0[1]), token: token)]
         }
-        feed(.drone(taken))
-        guard isTaken else {
-            try await change(named, .release(reason: "reassigned"))
-            return
-        }
-        counters.add(.reassigned)
+        counters.add(isMoved ? .reassigned : .refused)
     }
 
-    /// Frees the drone first. A drone that has reached the pick-up in the meantime keeps its delivery.
     private func withdraw(_ delivery: Versioned<Delivery>, from drone: Versioned<Drone>) async throws(FleetStoreError) {
-        let freed = try await store.takeBack(delivery.value.id, from: drone)
-        feed(.drone(freed))
-        guard freed.value.deliveryID != delivery.value.id else { return }
-        try await change(delivery, .release(reason: WaitReason.areaClosed.rawValue))
+        try await change(delivery, .release(reason: WaitReason.areaClosed.rawValue), with: [drone]) {
+            approaches($0[0], delivery) ? [$0[0].freed()] : nil
+        }
     }
 
-    /// Changes a delivery unless it has got on since it was judged, and reports it.
-    /// - Returns: the delivery as it is afterwards.
+    private func approaches(_ drone: Drone, _ delivery: Versioned<Delivery>) -> Bool {
+        drone.deliveryID == delivery.value.id && drone.mission?.stage == .toOrigin
+    }
+
+    /// Changes a delivery and drones together, and returns whether it did. It does not if the delivery has another status or
+    /// drone by now, or if `next` returns nil for the present drones.
     @discardableResult
-    func change(
-        _ delivery: Versioned<Delivery>, _ change: DeliveryChange
-    ) async throws(FleetStoreError) -> Versioned<Delivery> {
-        let (now, token) = (store.nowMs(), token)
-        let judged = delivery.value
-        let changed = try await store.updateDelivery(delivery) { present throws(DeliveryRefusal) in
-            guard present.status == judged.status, present.droneID == judged.droneID else { return nil }
-            return try present.applying(change, nowMs: now, token: token)
+    private func change(
+        _ judged: Versioned<Delivery>, _ change: DeliveryChange, with drones: [Versioned<Drone>] = [],
+        _ next: ([Drone]) -> [Drone]? = { $0 }
+    ) async throws(FleetStoreError) -> Bool {
+        let token = token
+        var isChanged = false
+        let stored = try await store.update(judged, with: drones) { delivery, drones in
+            isChanged = false
+            guard delivery.status == judged.value.status, delivery.droneID == judged.value.droneID,
+                let changed = next(drones)
+            else { return }
+            delivery = try delivery.applying(change, nowMs: store.nowMs(), token: token)
+            (drones, isChanged) = (changed, true)
         }
-        feed(.delivery(changed))
-        let published = await store.publishMarks(of: changed)
-        feed(.delivery(published))
-        return published
-    }
-
-    /// The second half: delivery pending → assigned; when that is refused the drone is given back.
-    private func finishAssignment(
-        _ delivery: Versioned<Delivery>, _ busy: Versioned<Drone>, etaMs: Int64, token: String
-    ) async throws(FleetStoreError) {
-        let now = store.nowMs()
-        let droneID = busy.value.id
-        do throws(FleetStoreError) {
-            let assigned = try await store.updateDelivery(delivery) { delivery throws(DeliveryRefusal) in
-                // Another dispatcher may have finished what we began, and the drone have the parcel by now.
-                if delivery.isCarried(by: droneID) { return nil }
-                return try delivery.applying(.assign(droneID: droneID, etaMs: etaMs), nowMs: now, token: token)
-            }
-            counters.add(.assigned)
-            feed(.delivery(assigned))
-            feed(.delivery(await store.publishMarks(of: assigned)))
-        } catch {
-            switch error {
-            case .refused, .notFound:
-                counters.add(.rolledBack)
-                try await write(busy, busy.value.freed())
-                try await look(at: delivery.value.id)
-            default:
-                // Not known: the drone is busy with a delivery that may or may not know of it. Reconciling finds out.
-                throw error
-            }
-        }
+        for drone in stored.drones { feed(.drone(drone)) }
+        feed(.delivery(stored.delivery))
+        return isChanged
     }
 
     // MARK: Advancing and failing
@@ -220,18 +174,12 @@ extension Dispatcher {
         case .takeAsRefused:
             guard let delivery else { return }
             logRepair(drone: id, delivery: delivery.value.id, "mission not accepted in time")
-            try await write(drone, reconcile.withdrawingOffer(from: drone.value, nowMs: store.nowMs()))
-            try await change(delivery, .release(reason: "refused", refusedBy: id))
+            try await change(delivery, .release(reason: "refused", refusedBy: id), with: [drone]) {
+                $0 == [drone.value] ? [reconcile.withdrawingOffer(from: $0[0], nowMs: store.nowMs())] : nil
+            }
         case .raiseAlerts:
             let now = store.nowMs()
             feed(.drone(try await store.changeSilent(drone) { reconcile.raisingOverdueAlerts(of: $0, nowMs: now) }))
-        case .finishAssignment:
-            guard let delivery, let token else { return }
-            logRepair(drone: id, delivery: delivery.value.id, "assignment finished")
-            let city = try await store.zones()
-            let left = Assignment(settings: store.rules, city: city).remainingMs(of: drone.value) ?? 0
-            let eta = store.nowMs() + Int64(left / max(configuration.limits.speedFactor, 1e-6))
-            try await finishAssignment(delivery, drone, etaMs: eta, token: token)
         case .releaseDelivery, .failDelivery, nil:
             break
         }
@@ -250,7 +198,7 @@ extension Dispatcher {
         switch Reconcile(store.rules).delivery(delivery.value, drone: drone?.value) {
         case .releaseDelivery(let reason): change = .release(reason: reason)
         case .failDelivery(let reason): change = .fail(reason: reason)
-        case .freeDrone, .stopDrone, .takeAsRefused, .raiseAlerts, .finishAssignment, nil: return
+        case .freeDrone, .stopDrone, .takeAsRefused, .raiseAlerts, nil: return
         }
         logRepair(drone: delivery.value.droneID, delivery: id, change.name)
         let now = store.nowMs()
@@ -260,7 +208,6 @@ extension Dispatcher {
             present == delivery.value ? try present.applying(change, nowMs: now, token: token) : nil
         }
         feed(.delivery(changed))
-        feed(.delivery(await store.publishMarks(of: changed)))
     }
 
     /// Reads a document. One that is damaged is as good as none: whatever goes with it must not wait for somebody to repair it.

@@ -8,9 +8,6 @@ package struct DispatcherLimits: Sendable, Hashable {
     package var consideredPerRound = RoundLimits().consideredMax
     /// Routes that one job plans around no-fly areas in a round.
     package var searchesPerRound = RoundLimits().searchesMax
-    /// How old a mark gets, in ms, before the dispatcher publishes its event itself: whoever made the change comes
-    /// first.
-    package var markGraceMs: Int64 = 2_000
     /// Ids of closed deliveries that are remembered so that late events about them are known to be old.
     package var closedRemembered = 50_000
     /// Recorded seconds in one real second: what the simulator flies at, for expected times.

@@ -19,13 +19,13 @@ extension DispatcherState {
         case finished(Output)
         /// A quarter of a second has passed: assign what waits.
         case round
-        /// A second has passed: look after marks, charging, fleet size and whatever disagrees.
+        /// A second has passed: look after charging, fleet size and whatever disagrees.
         case housekeeping
     }
 
     /// What is to be done. Until ``Input/finished(_:)`` nothing else is asked about the same drone and delivery.
     package enum Output: Sendable, Hashable {
-        /// Give the delivery to the drone: drone idle → busy, then delivery pending → assigned, or roll back.
+        /// Give the delivery to the drone: drone idle → busy and delivery pending → assigned.
         case assign(Versioned<Delivery>, to: Versioned<Drone>, etaMs: Int64)
         /// Take the delivery from the drone that flies to its pick-up, and give it to one that is there sooner.
         case reassign(Versioned<Delivery>, from: Versioned<Drone>, to: Versioned<Drone>, etaMs: Int64)
@@ -45,8 +45,6 @@ extension DispatcherState {
         case order(Versioned<Drone>, DroneOrder)
         /// Take a drone out of service that stands in an area where nobody flies, or put it back when that has gone.
         case stand(Versioned<Drone>, inNoFlyArea: Bool)
-        /// Publish what the marks of a delivery say.
-        case publish(Versioned<Delivery>)
         /// Read the drone and then its delivery, and repair what disagrees.
         case verifyDrone(String, deliveryID: String?)
         /// Read the delivery and then its drone, and repair what disagrees.
@@ -67,7 +65,7 @@ extension DispatcherState.Output {
         case .assign(let delivery, let drone, _), .withdraw(let delivery, let drone):
             ([drone.value.id], delivery.value.id)
         case .reassign(let delivery, let old, let new, _): ([old.value.id, new.value.id], delivery.value.id)
-        case .advance(let delivery, _), .fail(let delivery, _), .publish(let delivery), .explain(let delivery, _),
+        case .advance(let delivery, _), .fail(let delivery, _), .explain(let delivery, _),
             .markLate(let delivery):
             ([], delivery.value.id)
         case .free(let drone): ([drone.value.id], drone.value.deliveryID)

@@ -15,7 +15,6 @@ extension DispatcherState.Output: CustomStringConvertible {
         case .free(let drone): "free drone \(drone.value.id)"
         case .order(let drone, _): "send an order to drone \(drone.value.id)"
         case .stand(let drone, _): "record where drone \(drone.value.id) stands"
-        case .publish(let delivery): "publish delivery \(delivery.value.id)"
         case .verifyDrone(let id, _): "verify drone \(id)"
         case .verifyDelivery(let id, _): "verify delivery \(id)"
         case .record: "record the fleet"

@@ -72,10 +72,6 @@ struct FleetUpkeep: Sendable {
         let permanent = city.permanent
         for id in view.openDeliveryIDs {
             guard let delivery = view.unheldDelivery(id) else { continue }
-            if let mark = delivery.value.marks.first, nowMs - mark.atMs >= limits.markGraceMs {
-                view.start(.publish(delivery))
-                continue
-            }
             follow(id, in: &view, token: token, nowMs: nowMs)
             if delivery.value.isOverdue(nowMs: nowMs) {
                 view.start(.markLate(delivery))

@@ -119,9 +119,9 @@ struct FleetView: Sendable {
         pending.remove(id)
     }
 
-    /// Removes a closed delivery once its events are published and its drone is free.
+    /// Removes a closed delivery once its drone is free.
     private mutating func settle(_ id: String) {
-        guard let delivery = unheldDelivery(id)?.value, delivery.status.isClosed, delivery.marks.isEmpty,
+        guard let delivery = unheldDelivery(id)?.value, delivery.status.isClosed,
             delivery.droneID.flatMap({ drone($0) })?.deliveryID != id
         else { return }
         closed.insert(id)

@@ -61,7 +61,7 @@ struct WaitExplainer: Sendable {
 
         var written = 0
         for id in view.pendingIDs where written < limits.explainedAtOnce && !assigned.contains(id) {
-            guard let delivery = view.unheldDelivery(id), delivery.value.marks.isEmpty,
+            guard let delivery = view.unheldDelivery(id),
                 let reason = reason(for: delivery.value), reason.rawValue != delivery.value.reason
             else { continue }
             let isNews =

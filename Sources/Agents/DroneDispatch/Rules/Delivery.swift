@@ -36,8 +36,8 @@ package enum DeliveryEventKind: String, Sendable, Hashable, CaseIterable {
     }
 }
 
-/// The note on a document that an event about one of its changes has not been published for certain.
-package struct EventMark: Sendable, Hashable {
+/// One change of a delivery, as its event reports it.
+package struct ChangeEvent: Sendable, Hashable {
     /// The delivery's revision that the event reports; with the delivery's id it names the event.
     package var revision: Int
     /// The status the change led to.
@@ -46,7 +46,7 @@ package struct EventMark: Sendable, Hashable {
     package var atMs: Int64
     package var kind: DeliveryEventKind
 
-    /// Makes a mark for one change. Without a `kind`, the status decides it.
+    /// Without a `kind`, the status decides it.
     package init(revision: Int, status: DeliveryStatus, atMs: Int64, kind: DeliveryEventKind? = nil) {
         self.kind = kind ?? DeliveryEventKind(reaching: status, revision: revision)
         self.revision = revision
@@ -95,10 +95,10 @@ package struct Delivery: Sendable, Hashable {
     package var token: String?
     /// Counts its changes from 1.
     package var revision: Int
-    /// Changes whose events may not have been published yet, oldest first.
-    package var marks: [EventMark]
+    /// The events that the delivery's next write publishes, oldest first. They are not stored.
+    package var events: [ChangeEvent]
 
-    /// Makes a new order; it carries the mark of its creation.
+    /// Makes a new order; it carries the event of its creation.
     package init(
         id: String, origin: GeoPoint, destination: GeoPoint, weightKg: Double, timestampMs: Int64, zone: String?,
         terms: DeliveryTerms = DeliveryTerms()
@@ -112,7 +112,7 @@ package struct Delivery: Sendable, Hashable {
         self.zone = zone
         self.terms = terms
         revision = 1
-        marks = [EventMark(revision: 1, status: .pending, atMs: timestampMs)]
+        events = [ChangeEvent(revision: 1, status: .pending, atMs: timestampMs)]
         if readyMs > timestampMs { reason = Self.scheduled }
     }
 
@@ -121,7 +121,7 @@ package struct Delivery: Sendable, Hashable {
         id: String, status: DeliveryStatus, origin: GeoPoint, destination: GeoPoint, weightKg: Double,
         timestampMs: Int64, zone: String?, droneID: String?, assignedAtMs: Int64?, pickedUpAtMs: Int64?,
         deliveredAtMs: Int64?, etaMs: Int64?, reason: String?, refusedBy: [String] = [], token: String?, revision: Int,
-        marks: [EventMark]
+        events: [ChangeEvent]
     ) {
         self.id = id
         self.status = status
@@ -139,6 +139,6 @@ package struct Delivery: Sendable, Hashable {
         self.refusedBy = refusedBy
         self.token = token
         self.revision = revision
-        self.marks = marks
+        self.events = events
     }
 }

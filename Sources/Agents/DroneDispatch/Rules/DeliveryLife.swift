@@ -66,7 +66,7 @@ package struct DeliveryRefusal: Error, Sendable, Hashable, CustomStringConvertib
 }
 
 extension Delivery {
-    /// The delivery after a change, with the change's event marked as unpublished.
+    /// The delivery after a change, with the change's event added to `events`.
     ///
     /// `pending → assigned → in_flight → delivered`; `cancelled` from the first two, `failed` from the first three, and
     /// `assigned → pending` when a drone is lost. Everything else is refused. Three changes keep the status: why a pending one
@@ -131,7 +131,8 @@ extension Delivery {
         }
         if let token { next.token = token }
         next.revision += 1
-        next.marks.append(EventMark(revision: next.revision, status: next.status, atMs: nowMs, kind: change.eventKind))
+        next.events.append(
+            ChangeEvent(revision: next.revision, status: next.status, atMs: nowMs, kind: change.eventKind))
         return next
     }
 
@@ -146,7 +147,7 @@ extension Delivery {
     /// What the drone that carries this delivery has done for it so far, as the delivery's next state; nil when the
     /// delivery already says so or the drone does not carry it.
     ///
-    /// A drone seen only after its drop-off brings the pick-up and the drop-off together, each with its own mark.
+    /// A drone seen only after its drop-off brings the pick-up and the drop-off together, each with its own event.
     package func advanced(by drone: Drone, nowMs: Int64, token: String?) -> Delivery? {
         guard droneID == drone.id, let mission = drone.mission, mission.deliveryID == id else { return nil }
         var next = self
@@ -161,13 +162,5 @@ extension Delivery {
             next = changed
         }
         return next == self ? nil : next
-    }
-
-    /// The delivery without the marks up to and including `revision`; nil when it has none of them.
-    package func withoutMarks(through revision: Int) -> Delivery? {
-        guard marks.contains(where: { $0.revision <= revision }) else { return nil }
-        var next = self
-        next.marks.removeAll { $0.revision <= revision }
-        return next
     }
 }

@@ -8,15 +8,13 @@ package enum Repair: Sendable, Hashable {
     case takeAsRefused
     /// The vehicle has not sent a report that was due: raise the alerts that this causes.
     case raiseAlerts
-    /// The drone was given the delivery and the delivery was not reported: finish the assignment.
-    case finishAssignment
     /// The delivery counts on a drone that does not carry it, and was not picked up: let it wait for another.
     case releaseDelivery(reason: String)
     /// The delivery was picked up by a drone that no longer carries it: it failed, `reason` says why.
     case failDelivery(reason: String)
 }
 
-/// Finds what a dispatcher that died between two writes left behind, and who cannot keep what was promised.
+/// Finds the drones that cannot finish their missions, and the deliveries that have lost their drones.
 ///
 /// Whether a drone goes on with its mission is decided by looking at the drone alone, and a delivery follows its drone: two
 /// rules about one thing could undo each other for ever. Each change is a CAS on the document that was read *first*, so that a
@@ -43,7 +41,7 @@ package struct Reconcile: Sendable {
         guard drone.status == .busy, let delivery, delivery.id == mission.deliveryID, !delivery.status.isClosed else {
             return .freeDrone
         }
-        guard delivery.status == .pending || delivery.droneID == drone.id else { return .freeDrone }
+        guard delivery.droneID == drone.id else { return .freeDrone }
         if mission.stage != .arrived {
             if drone.isStranded { return .stopDrone(.batteryEmpty) }
             let patienceMs = mission.stage == .toOrigin ? settings.silentAfterMs : settings.lostAfterMs
@@ -54,7 +52,7 @@ package struct Reconcile: Sendable {
                 return isSilent ? .stopDrone(.silent) : .takeAsRefused
             }
         }
-        return delivery.status == .pending ? .finishAssignment : overdueAlerts(of: drone, nowMs: nowMs)
+        return overdueAlerts(of: drone, nowMs: nowMs)
     }
 
     private func overdueAlerts(of drone: Drone, nowMs: Int64) -> Repair? {

@@ -6,23 +6,22 @@ import JSON
 /// over HTTP.
 ///
 /// Beside the fields of the HTTP contract it holds `revision`, `token` (the fencing token of the dispatcher that last
-/// decided on it) and, in the cluster only, `unpublished`: the changes whose events may still have to be published.
+/// decided on it) and, in the cluster only, the format's `version`.
 package struct DeliveryDocument: Sendable, Hashable {
     /// The delivery.
     package var delivery: Delivery
-    /// Whether the marks of unpublished changes are written: in the cluster yes, to everybody else no.
-    package var showsMarks: Bool
+    private var showsVersion: Bool
 
     /// The document of a delivery as it is stored.
     package init(_ delivery: Delivery) {
         self.delivery = delivery
-        showsMarks = true
+        showsVersion = true
     }
 
-    /// The document of a delivery for events and answers, without the marks.
+    /// The document of a delivery for events and answers, without the format's version.
     package static func shown(_ delivery: Delivery) -> DeliveryDocument {
         var document = DeliveryDocument(delivery)
-        document.showsMarks = false
+        document.showsVersion = false
         return document
     }
 
@@ -55,20 +54,7 @@ package struct DeliveryDocument: Sendable, Hashable {
             writer.member("timestamp", text(delivery.timestampMs))
             if let token = delivery.token { writer.member("token", token) }
             if let path = delivery.trackingPath { writer.member("tracking_path", path) }
-            if showsMarks && !delivery.marks.isEmpty {
-                writer.name("unpublished")
-                writer.array { writer in
-                    for mark in delivery.marks {
-                        writer.object {
-                            $0.member("at", text(mark.atMs))
-                            $0.member("event", mark.kind.rawValue)
-                            $0.member("revision", mark.revision)
-                            $0.member("status", mark.status.rawValue)
-                        }
-                    }
-                }
-            }
-            if showsMarks { writer.member("version", Delivery.formatVersion) }
+            if showsVersion { writer.member("version", Delivery.formatVersion) }
             writer.member("weight", delivery.weightKg)
             writer.member("zone", delivery.zone)
         }
@@ -113,10 +99,10 @@ extension Delivery: FleetDocument {
     /// Version 1 has no `version`, terms or tracking link, and is read with their defaults.
     package static var formatVersion: Int { 2 }
 
-    /// Reads a delivery back, with or without its marks.
+    /// Reads a delivery back. Releases up to 0.2.0 stored events that were still to be published as `unpublished`.
     package init(storedBytes: [UInt8]) throws { self = try FieldReader.parse(storedBytes) { $0.delivery() } }
 
-    /// The document with the marks of unpublished changes.
+    /// The document with its format's version.
     package func storedBytes() -> [UInt8] { DeliveryDocument(self).bytes }
 }
 
@@ -131,7 +117,7 @@ extension FieldReader {
             has(name) ? read(&self, name) : nil
         }
         if has("version") { _ = whole("version", 1...Delivery.formatVersion) }
-        let marks = has("unpublished") ? self.marks() : []
+        let events = has("unpublished") ? self.events() : []
         guard let id, let status, let origin, let destination, let weight, let timestampMs else { return nil }
         var delivery = Delivery(
             id: id, status: status, origin: origin, destination: destination, weightKg: weight,
@@ -142,7 +128,7 @@ extension FieldReader {
             reason: optional("reason") { $0.text($1) },
             refusedBy: optional("refused_by") { $0.texts($1, most: 10_000) } ?? [],
             token: optional("token") { $0.text($1) }, revision: optional("revision") { $0.whole($1, 1...Int.max) } ?? 1,
-            marks: marks)
+            events: events)
         delivery.terms = DeliveryTerms(
             reference: optional("reference") { $0.string($1) },
             priority: optional("priority") { $0.word($1, DeliveryPriority.self) } ?? .normal,
@@ -152,7 +138,7 @@ extension FieldReader {
         return delivery
     }
 
-    private mutating func marks() -> [EventMark] {
+    private mutating func events() -> [ChangeEvent] {
         (elements("unpublished") ?? []).compactMap { element in
             guard case .object(let object) = element else {
                 add("unpublished", "expected objects, found \(element.kind)")
@@ -165,7 +151,7 @@ extension FieldReader {
             let kind = fields.has("event") ? fields.word("event", DeliveryEventKind.self) : nil
             addErrors(of: fields)
             guard let revision, let status, let atMs else { return nil }
-            return EventMark(revision: revision, status: status, atMs: atMs, kind: kind)
+            return ChangeEvent(revision: revision, status: status, atMs: atMs, kind: kind)
         }
     }
 }

@@ -8,23 +8,23 @@ import Wire
 enum DeliveryEvent {
     private static let version = 1
 
-    /// `delivery` may be ahead of the mark, when several changes are published together.
-    static func record(of mark: EventMark, _ delivery: Delivery) -> Record {
-        let id = "\(delivery.id):\(mark.revision)"
+    /// `delivery` may be ahead of the event, when several changes are published together.
+    static func record(of event: ChangeEvent, _ delivery: Delivery) -> Record {
+        let id = "\(delivery.id):\(event.revision)"
         var writer = JSONWriter(capacity: 1_024)
         writer.object {
             $0.member("version", version)
             $0.member("id", id)
-            $0.member("type", "delivery.\(mark.kind.rawValue)")
-            $0.member("timestamp", Moment(mark.atMs).text)
-            $0.member("revision", mark.revision)
-            $0.member("status", mark.status.rawValue)
+            $0.member("type", "delivery.\(event.kind.rawValue)")
+            $0.member("timestamp", Moment(event.atMs).text)
+            $0.member("revision", event.revision)
+            $0.member("status", event.status.rawValue)
             $0.name("delivery")
             $0.raw(DeliveryDocument.shown(delivery).bytes)
         }
         return Record(
             key: Array(delivery.id.utf8), value: writer.bytes,
             headers: [Record.Header(name: FleetEvent.idHeader, value: Array(id.utf8))],
-            timestampMs: UInt64(max(0, mark.atMs)))
+            timestampMs: UInt64(max(0, event.atMs)))
     }
 }

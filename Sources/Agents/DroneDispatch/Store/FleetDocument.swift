@@ -19,6 +19,15 @@ extension Versioned where Value: FleetDocument {
         self.init(try Value.decode(stored.value, at: key), version: stored.version)
         guard value.key == key else { throw DocumentError(key: key.description, problem: "its id is \(value.id)") }
     }
+
+    /// A stand-in for the stored value. This version has been parsed, so a change needs neither a read nor the bytes.
+    var assumed: (Key, VersionedValue?) { (value.key, VersionedValue(value: [], version: version)) }
+
+    /// Returns the document as an attempt of a change finds it.
+    func current(in attempt: inout DocumentChange) async throws -> Versioned {
+        guard let found = try await attempt.value(at: value.key) else { throw FleetStoreError.notFound("\(value.key)") }
+        return found.version == version ? self : try Versioned(found, at: value.key)
+    }
 }
 
 extension FieldReader {

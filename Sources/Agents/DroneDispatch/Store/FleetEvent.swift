@@ -1,5 +1,6 @@
 package import ApplicationKit
 package import DroneDispatchRules
+import StormoClient
 package import Wire
 
 /// Events of the fleet as records of its topics, and back.
@@ -62,32 +63,33 @@ package enum FleetEvent: Sendable, Hashable {
         droneID: String, document: [UInt8], version: Ballot, publisher: String, nowMs: Int64, movement: Movement? = nil
     ) -> Record {
         var record = record(
-            key: droneID, value: document, eventID: "\(droneID):\(version)", version: version, publisher: publisher,
-            nowMs: nowMs)
+            key: droneID, value: document, eventID: "\(droneID):\(version)", publisher: publisher, nowMs: nowMs)
+        record.headers.append(Record.Header(name: versionHeader, value: Array(version.description.utf8)))
         if let movement { record.headers.append(Record.Header(name: movedHeader, value: movement.text)) }
         return record
     }
 
-    /// The topic and record that report one marked change of a delivery.
-    package static func record(
-        _ delivery: Versioned<Delivery>, mark: EventMark, publisher: String, nowMs: Int64
-    ) -> (topic: String, record: Record) {
-        let topic = mark.revision == 1 ? FleetNames.deliveryRequests : FleetNames.deliveryStatus
-        let record = record(
-            key: delivery.value.id, value: StoredJSON.encode(DeliveryDocument.shown(delivery.value)),
-            eventID: "\(delivery.value.id):\(mark.revision)", version: delivery.version, publisher: publisher,
-            nowMs: nowMs)
-        return (topic, record)
+    /// The records of a delivery's events, for the transaction that writes it.
+    static func records(of delivery: Delivery, publisher: String, nowMs: Int64) -> [Transaction.Publish] {
+        delivery.events.flatMap { event -> [Transaction.Publish] in
+            let topic = event.revision == 1 ? FleetNames.deliveryRequests : FleetNames.deliveryStatus
+            let record = record(
+                key: delivery.id, value: DeliveryDocument.shown(delivery).bytes,
+                eventID: "\(delivery.id):\(event.revision)", publisher: publisher, nowMs: nowMs)
+            return [
+                .init(FleetNames.deliveryEvents, DeliveryEvent.record(of: event, delivery)),
+                .init(topic, record, versionOf: delivery.key),
+            ]
+        }
     }
 
     private static func record(
-        key: String, value: [UInt8], eventID: String, version: Ballot, publisher: String, nowMs: Int64
+        key: String, value: [UInt8], eventID: String, publisher: String, nowMs: Int64
     ) -> Record {
         Record(
             key: Array(key.utf8), value: value,
             headers: [
                 Record.Header(name: idHeader, value: Array(eventID.utf8)),
-                Record.Header(name: versionHeader, value: Array(version.description.utf8)),
                 Record.Header(name: publisherHeader, value: Array(publisher.utf8)),
             ],
             timestampMs: UInt64(max(0, nowMs)))

@@ -80,17 +80,16 @@ extension FleetStore {
     package func cancelDelivery(_ id: String) async throws(FleetStoreError) -> Versioned<Delivery> {
         guard let start = try await delivery(id) else { throw .notFound(FleetNames.delivery(id).description) }
         let now = nowMs()
-        let changed = try await updateDelivery(start) { delivery throws(DeliveryRefusal) in
+        return try await updateDelivery(start) { delivery throws(DeliveryRefusal) in
             if delivery.status == .cancelled { return nil }
             return try delivery.applying(.cancel(reason: "cancelled_by_client"), nowMs: now)
         }
-        return await publishMarks(of: changed)
     }
 
     /// Brings a delivery on as far as its drone has come, and says whether it is that drone's: the parcel at the pick-up belongs to the
     /// drone that the delivery names.
     ///
-    /// A drone may have been given its mission by a dispatcher that was away while another one gave the delivery to somebody else. From
+    /// The caller may not know yet that the delivery has gone to another drone. From
     /// the pick-up on nobody takes it from its drone. Asking again changes nothing.
     package func advanceDelivery(_ id: String, by drone: Drone) async throws(FleetStoreError) -> Bool {
         guard let found = try await delivery(id) else { return false }
@@ -104,13 +103,12 @@ extension FleetStore {
         _ delivery: Versioned<Delivery>, by drone: Drone, token: String?
     ) async throws(FleetStoreError) -> Versioned<Delivery> {
         let now = nowMs()
-        let changed = try await updateDelivery(delivery) { delivery throws(DeliveryRefusal) in
+        return try await updateDelivery(delivery) { delivery throws(DeliveryRefusal) in
             delivery.advanced(by: drone, nowMs: now, token: token)
         }
-        return changed.version == delivery.version ? changed : await publishMarks(of: changed)
     }
 
-    /// Changes a delivery by compare-and-set; when somebody else was first, `change` is asked again about what is
+    /// Changes a delivery and publishes its events; when somebody else was first, `change` is asked again about what is
     /// there.
     /// - Parameters:
     ///   - start: the delivery as last seen.
@@ -119,37 +117,41 @@ extension FleetStore {
     package func updateDelivery(
         _ start: Versioned<Delivery>, _ change: (Delivery) throws(DeliveryRefusal) -> Delivery?
     ) async throws(FleetStoreError) -> Versioned<Delivery> {
-        try await update(start) { delivery in
-            guard let next = try change(delivery) else { return nil }
-            return (next, next.storedBytes(), next.status.isClosed ? settings.closedDeliveryTtlMs : nil)
-        }
+        try await update(start, with: []) { delivery, _ in delivery = try change(delivery) ?? delivery }.delivery
     }
 
-    /// Publishes what the delivery's marks say is unpublished, then takes the marks away.
-    ///
-    /// A failure is no error to the caller: the mark stays, and the dispatcher finds it later.
-    /// - Returns: the delivery as it is afterwards.
-    @discardableResult
-    package func publishMarks(of delivery: Versioned<Delivery>) async -> Versioned<Delivery> {
-        guard let last = delivery.value.marks.last else { return delivery }
-        do throws(FleetStoreError) {
-            do throws(ClientError) {
-                // This topic comes first. A dispatcher that has read one of the others overwrites the marks with its next change.
-                let events = delivery.value.marks.map { DeliveryEvent.record(of: $0, delivery.value) }
-                try await cluster.publish(FleetNames.deliveryEvents, events)
-                for mark in delivery.value.marks {
-                    let event = FleetEvent.record(delivery, mark: mark, publisher: publisher, nowMs: nowMs())
-                    try await cluster.publish(event.topic, [event.record])
-                }
-            } catch {
-                throw FleetStoreError.cluster(error)
+    /// Changes a delivery and drones in one transaction, which also publishes the delivery's events. After a conflict `change`
+    /// gets the present documents. Returns them as they are afterwards.
+    func update(
+        _ start: Versioned<Delivery>, with drones: [Versioned<Drone>],
+        _ change: (inout Delivery, inout [Drone]) throws -> Void
+    ) async throws(FleetStoreError) -> (delivery: Versioned<Delivery>, drones: [Versioned<Drone>]) {
+        var (delivery, drones, next) = (start, drones, [Drone]())
+        let written = try await transact(assuming: [start.assumed] + drones.map(\.assumed)) { attempt in
+            delivery = try await start.current(in: &attempt)
+            for index in drones.indices { drones[index] = try await drones[index].current(in: &attempt) }
+            next = drones.map(\.value)
+            try change(&delivery.value, &next)
+            if !delivery.value.events.isEmpty { try stage(&delivery.value, in: &attempt) }
+            for index in next.indices where next[index] != drones[index].value {
+                try stage(&next[index], over: drones[index].value, in: &attempt)
             }
-            return try await updateDelivery(delivery) { delivery throws(DeliveryRefusal) in
-                delivery.withoutMarks(through: last.revision)
-            }
-        } catch {
-            warnUnpublished(delivery.value, error)
-            return delivery
+        }.written
+        delivery.version = written[start.value.key] ?? delivery.version
+        for (index, drone) in next.enumerated() {
+            guard let version = written[drone.key] else { continue }
+            await publishAlerts(of: drone.id, from: drones[index].value.alerts, to: drone.alerts)
+            drones[index] = Versioned(drone, version: version)
+            await publishDrone(drones[index], document: drone.storedBytes())
         }
+        return (delivery, drones)
+    }
+
+    /// Adds a delivery's write to an attempt, and moves its events there.
+    func stage(_ delivery: inout Delivery, in attempt: inout DocumentChange) throws {
+        let ttlMs = delivery.status.isClosed ? settings.closedDeliveryTtlMs : nil
+        try attempt.set(delivery.storedBytes(), formatVersion: Delivery.formatVersion, at: delivery.key, ttlMs: ttlMs)
+        attempt.records += FleetEvent.records(of: delivery, publisher: publisher, nowMs: nowMs())
+        delivery.events = []
     }
 }

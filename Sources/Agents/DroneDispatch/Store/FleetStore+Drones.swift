@@ -63,33 +63,34 @@ extension FleetStore {
     package func updateDrone(
         _ start: Versioned<Drone>, keepsTime: Bool = false, _ change: (Drone) throws(FleetStoreError) -> Drone?
     ) async throws(FleetStoreError) -> (drone: Versioned<Drone>, isChanged: Bool) {
-        var written: (document: [UInt8], oldAlerts: [DroneAlert], alerts: [DroneAlert])?
-        let stored = try await update(start) { drone in
-            written = nil
-            guard var next = try change(drone) else { return nil }
-            let now = nowMs()
-            if !keepsTime { next.updatedAtMs = now }
-            next.updateFaultAlert(previous: drone.fault, nowMs: now)
-            let bytes = next.storedBytes()
-            written = (bytes, drone.alerts, next.alerts)
-            return (next, bytes, nil)
+        let (key, assumed) = start.assumed
+        let ((old, next, document), written) = try await documents.change(assuming: [key: assumed]) {
+            attempt throws(FleetStoreError) -> (Versioned<Drone>, Drone, [UInt8]) in
+            do {
+                let old = try await start.current(in: &attempt)
+                guard var next = try change(old.value) else { return (old, old.value, []) }
+                let document = try stage(&next, over: old.value, keepsTime: keepsTime, in: &attempt)
+                return (old, next, document)
+            } catch { throw Self.storeError(error) }
         }
-        guard let written else { return (stored, false) }
-        await publishAlerts(of: start.value.id, from: written.oldAlerts, to: written.alerts)
-        await publishDrone(stored, document: written.document)
+        guard let written else { return (old, false) }
+        guard let stored = try await versioned(next, by: written) else { throw .notFound("\(key)") }
+        await publishAlerts(of: next.id, from: old.value.alerts, to: next.alerts)
+        await publishDrone(stored, document: document)
         return (stored, true)
     }
 
-    /// Takes a delivery's mission from a drone and publishes that. A drone that has another mission by now keeps it, and so does, unless
-    /// `evenPickedUp`, one that was at the pick-up.
-    /// - Returns: the drone as it is afterwards.
-    func takeBack(
-        _ deliveryID: String, from drone: Versioned<Drone>, evenPickedUp: Bool = false
-    ) async throws(FleetStoreError) -> Versioned<Drone> {
-        try await updateDrone(drone) { drone in
-            guard drone.deliveryID == deliveryID else { return nil }
-            return evenPickedUp || drone.mission?.stage == .toOrigin ? drone.freed() : nil
-        }.drone
+    /// Updates a changed drone's time and fault alert, adds its write to an attempt, and returns its document.
+    @discardableResult
+    func stage(_ next: inout Drone, over old: Drone, keepsTime: Bool = false, in attempt: inout DocumentChange) throws
+        -> [UInt8]
+    {
+        let now = nowMs()
+        if !keepsTime { next.updatedAtMs = now }
+        next.updateFaultAlert(previous: old.fault, nowMs: now)
+        let document = next.storedBytes()
+        try attempt.set(document, formatVersion: Drone.formatVersion, at: next.key)
+        return document
     }
 
     /// Stores a drone that does not exist yet; refused when it does.

@@ -47,7 +47,6 @@ extension FleetStore {
                 case .delivered, .cancelled, .failed: nil
                 }
             }
-            await publishMarks(of: closed)
             // A dispatcher would free the drone too; none need be running.
             guard let droneID = closed.value.droneID, let drone = try await drone(droneID),
                 drone.value.deliveryID == closed.value.id, drone.value.status == .busy

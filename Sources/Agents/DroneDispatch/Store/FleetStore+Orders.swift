@@ -52,22 +52,25 @@ extension FleetStore {
             throw .invalid(problems + [FieldError(field: "Idempotency-Key", detail: problem)])
         }
         let order = OrderRecord(id: makeDeliveryID(), content: OrderContent(demand, terms))
-        guard problems.isEmpty else {
-            // A retry gets its delivery even though the window has passed since the first request.
-            guard let idempotencyKey, let first = try await record(of: idempotencyKey), first.content == order.content
-            else { throw .invalid(problems) }
-            return try await repeated(first, in: city)
+        if problems.isEmpty, terms != DeliveryTerms() { try await require(.orderTerms) }
+        let claim = idempotencyKey.map(FleetNames.idempotency)
+        // A valid order is most likely new, so its first attempt reads nothing.
+        let absent = problems.isEmpty ? [FleetNames.delivery(order.id), claim].compactMap(\.self) : []
+        let stored = try await insert(assumingAbsent: absent) { attempt in
+            if let idempotencyKey, let claim, let found = try await attempt.value(at: claim) {
+                let first = try StoredJSON.decode(OrderRecord.self, from: found.value, key: claim.description)
+                // A retry gets its delivery even though the window has passed since the first request.
+                if first.content == order.content { return makeDelivery(first.id, first.content, in: city) }
+                if problems.isEmpty { throw FleetStoreError.idempotencyKeyReused(idempotencyKey) }
+            }
+            guard problems.isEmpty else { throw FleetStoreError.invalid(problems) }
+            if let claim {
+                try attempt.set(
+                    StoredJSON.encode(order), formatVersion: 1, at: claim, ttlMs: IdempotencyClaim.lifetimeMs)
+            }
+            return makeDelivery(order.id, order.content, in: city)
         }
-        if terms != DeliveryTerms() { try await require(.orderTerms) }
-        guard let idempotencyKey else {
-            return try await insert(makeDelivery(order.id, order.content, in: city), mayExist: false)
-        }
-        guard let first = try await claim(idempotencyKey, for: order) else {
-            // A repetition may have stored the delivery already. It is still this call's, so that exactly one call reports it as new.
-            return (try await insert(makeDelivery(order.id, order.content, in: city), mayExist: true).delivery, true)
-        }
-        guard first.content == order.content else { throw .idempotencyKeyReused(idempotencyKey) }
-        return try await repeated(first, in: city)
+        return (stored, stored.value.id == order.id)
     }
 
     /// Stores a delivery made with ``makeDeliveryID()`` and publishes its order; storing it again changes nothing. Throws
@@ -77,7 +80,7 @@ extension FleetStore {
         let problems = entrance.problems(of: DeliveryDemand(delivery), terms: delivery.terms)
         guard problems.isEmpty else { throw .invalid(problems) }
         if delivery.terms != DeliveryTerms() { try await require(.orderTerms) }
-        return try await insert(delivery, mayExist: true).delivery
+        return try await insert(assumingAbsent: [delivery.key]) { _ in delivery }
     }
 
     /// A new delivery with a tracking link.
@@ -91,45 +94,22 @@ extension FleetStore {
         return delivery
     }
 
-    /// The delivery of an earlier request, which is stored now if that request has not got so far.
-    private func repeated(_ first: OrderRecord, in city: City) async throws(FleetStoreError) -> Placement {
-        if let found = try await delivery(first.id) { return (found, false) }
-        return (try await insert(makeDelivery(first.id, first.content, in: city), mayExist: true).delivery, false)
-    }
-
-    private func record(of key: String) async throws(FleetStoreError) -> OrderRecord? {
-        try await get(FleetNames.idempotency(key)).flatMap {
-            try? StoredJSON.decode(OrderRecord.self, from: $0.value, key: key)
+    /// Stores the delivery that `make` returns, with its index entry and its events. If it exists, returns the stored one.
+    private func insert(
+        assumingAbsent keys: [Key], _ make: (inout DocumentChange) async throws -> Delivery
+    ) async throws(FleetStoreError) -> Versioned<Delivery> {
+        let (stored, written) = try await transact(assuming: keys.map { ($0, nil) }) { attempt -> Versioned<Delivery> in
+            var delivery = try await make(&attempt)
+            if let found = try await attempt.value(at: delivery.key) { return try Versioned(found, at: delivery.key) }
+            try stage(&delivery, in: &attempt)
+            if let reference = delivery.terms.reference {
+                try attempt.set(
+                    Array("1".utf8), formatVersion: 1, at: Key(ReferenceIndex.prefix(of: reference) + delivery.id),
+                    if: Condition.none, ttlMs: ReferenceIndex.lifetimeMs)
+            }
+            return Versioned(delivery, version: .zero)
         }
-    }
-
-    /// Claims a key for an order. Returns the order that claimed it first, or nil if that is this one.
-    private func claim(_ key: String, for order: OrderRecord) async throws(FleetStoreError) -> OrderRecord? {
-        let register = FleetNames.idempotency(key)
-        do {
-            let claim = try await cluster.claim(
-                register, for: StoredJSON.encode(order), attemptsMax: settings.changes.unansweredMax)
-            guard case .repeated(let stored) = claim else { return nil }
-            guard let stored else { throw FleetStoreError.contended(register.description) }
-            return try StoredJSON.decode(OrderRecord.self, from: stored.value, key: register.description)
-        } catch {
-            throw Self.storeError(error)
-        }
-    }
-
-    private func insert(_ delivery: Delivery, mayExist: Bool) async throws(FleetStoreError) -> Placement {
-        // The index comes first: an entry without a delivery is skipped, while a delivery without one could not be found.
-        if let reference = delivery.terms.reference {
-            let key = Key(ReferenceIndex.prefix(of: reference) + delivery.id)
-            do {
-                try await cluster.put(key, Array("1".utf8), ttlMs: ReferenceIndex.lifetimeMs, consistency: .quorum)
-            } catch { throw .cluster(error) }
-        }
-        switch try await write(delivery, as: delivery.storedBytes(), if: .absent) {
-        case .applied(let stored): return (await publishMarks(of: stored), true)
-        case .refused(.some(let found)) where mayExist: return (found, false)
-        case .refused: throw .contended(FleetNames.delivery(delivery.id).description)
-        }
+        return Versioned(stored.value, version: written[stored.value.key] ?? stored.version)
     }
 }
 

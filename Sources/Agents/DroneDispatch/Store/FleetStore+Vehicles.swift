@@ -89,9 +89,12 @@ extension FleetStore {
             mission = drone.mission
             return watch.applying(new, to: drone, nowMs: now)
         }.drone
-        if let mission, stored.value.mission == nil {
+        // The vehicle is written by itself, so that its recall never waits for a transaction.
+        if let mission, stored.value.mission == nil, let delivery = try await delivery(mission.deliveryID) {
             let reason = mission.stage == .toOrigin ? nil : stored.value.fault?.rawValue
-            try await giveUp(mission, of: stored.value.id, reason: reason ?? "low_energy", isRefusal: false)
+            _ = try await update(delivery, with: []) { delivery, _ in
+                try giveUp(&delivery, mission, of: stored.value.id, reason: reason ?? "low_energy", isRefusal: false)
+            }
         }
         return stored
     }
@@ -123,29 +126,39 @@ extension FleetStore {
     ) async throws(FleetStoreError) -> Versioned<Drone> {
         let start = try await vehicle(id)
         if start.value.deliveryID != deliveryID, try await isKnown(event, of: id, deliveryID) { return start }
-        guard event != .refused else { return try await refuse(start, deliveryID, reason: reason) }
         let watch = try await watch()
-        let stored = try await updateDrone(start) { drone throws(FleetStoreError) in
+        func mission(of drone: Drone) throws(FleetStoreError) -> Mission {
             guard let mission = drone.mission, mission.deliveryID == deliveryID else { throw .missionGone(deliveryID) }
-            var stage = mission.stage
-            switch (event, stage) {
-            case (.pickedUp, .toOrigin): stage = .toDestination
-            case (.delivered, .toDestination): stage = .arrived
-            case (.delivered, .toOrigin):
-                throw .invalid([FieldError(field: "event", detail: "report picked_up before delivered")])
-            default: break
-            }
-            let next = watch.advancing(drone, to: stage, nowMs: nowMs())
-            return next == drone ? nil : next
-        }.drone
-        // Written after the vehicle: if somebody has taken its mission away, the pick-up is refused and the delivery unchanged.
-        guard event != .accepted else { return stored }
-        let isItsOwn = try await advanceDelivery(deliveryID, by: stored.value)
-        guard isItsOwn || event == .delivered else {
-            _ = try await takeBack(deliveryID, from: stored, evenPickedUp: true)
+            return mission
+        }
+        if event == .accepted {
+            return try await updateDrone(start) { drone throws(FleetStoreError) in
+                let next = watch.advancing(drone, to: try mission(of: drone).stage, nowMs: nowMs())
+                return next == drone ? nil : next
+            }.drone
+        }
+        guard let delivery = try await delivery(mission(of: start.value).deliveryID) else {
             throw .missionGone(deliveryID)
         }
-        return stored
+        let stored = try await update(delivery, with: [start]) { delivery, drones in
+            let mission = try mission(of: drones[0])
+            switch (event, mission.stage) {
+            case (.refused, _):
+                drones[0] = drones[0].freed()
+                drones[0].ignoredOffers = 0
+                try giveUp(&delivery, mission, of: id, reason: reason ?? "refused", isRefusal: true)
+            case (.delivered, .toOrigin):
+                throw FleetStoreError.invalid([FieldError(field: "event", detail: "report picked_up before delivered")])
+            case (.pickedUp, _) where !delivery.isCarried(by: id): drones[0] = drones[0].freed()
+            case (.pickedUp, .toOrigin): drones[0] = watch.advancing(drones[0], to: .toDestination, nowMs: nowMs())
+            default:
+                drones[0] = watch.advancing(
+                    drones[0], to: event == .delivered ? .arrived : mission.stage, nowMs: nowMs())
+            }
+            delivery = delivery.advanced(by: drones[0], nowMs: nowMs(), token: nil) ?? delivery
+        }
+        if event == .pickedUp, !stored.delivery.value.isCarried(by: id) { throw .missionGone(deliveryID) }
+        return stored.drones[0]
     }
 
     /// Whether a delivery that the vehicle has no more says the same already: the answer to the first report was lost.
@@ -162,38 +175,15 @@ extension FleetStore {
         }
     }
 
-    private func refuse(
-        _ start: Versioned<Drone>, _ deliveryID: String, reason: String?
-    ) async throws(FleetStoreError) -> Versioned<Drone> {
-        var mission: Mission?
-        let stored = try await updateDrone(start) { drone throws(FleetStoreError) in
-            guard drone.deliveryID == deliveryID else { throw .missionGone(deliveryID) }
-            mission = drone.mission
-            var next = drone.freed()
-            next.ignoredOffers = 0
-            return next
-        }.drone
-        if let mission { try await giveUp(mission, of: stored.value.id, reason: reason ?? "refused", isRefusal: true) }
-        return stored
-    }
-
     /// Releases the delivery of a mission that a vehicle no longer has, or fails it if the parcel is on board.
-    ///
-    /// The vehicle is written first: then a dispatcher that reads both finds a delivery without its drone, and no drone with
-    /// another's.
     private func giveUp(
-        _ mission: Mission, of droneID: String, reason: String, isRefusal: Bool
-    ) async throws(FleetStoreError) {
-        guard let delivery = try await delivery(mission.deliveryID) else { return }
-        let now = nowMs()
-        let changed = try await updateDelivery(delivery) { delivery throws(DeliveryRefusal) in
-            guard delivery.droneID == droneID, !delivery.status.isClosed else { return nil }
-            let isLoaded = delivery.status == .inFlight || mission.stage != .toOrigin
-            return try delivery.applying(
-                isLoaded ? .fail(reason: reason) : .release(reason: reason, refusedBy: isRefusal ? droneID : nil),
-                nowMs: now)
-        }
-        await publishMarks(of: changed)
+        _ delivery: inout Delivery, _ mission: Mission, of droneID: String, reason: String, isRefusal: Bool
+    ) throws {
+        guard delivery.droneID == droneID, !delivery.status.isClosed else { return }
+        let isLoaded = delivery.status == .inFlight || mission.stage != .toOrigin
+        delivery = try delivery.applying(
+            isLoaded ? .fail(reason: reason) : .release(reason: reason, refusedBy: isRefusal ? droneID : nil),
+            nowMs: nowMs())
     }
 
     private func watch() async throws(FleetStoreError) -> VehicleWatch {

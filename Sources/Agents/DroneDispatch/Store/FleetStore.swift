@@ -76,9 +76,8 @@ package enum FleetStoreError: ChangeFailure, Sendable, Hashable, CustomStringCon
 
 /// The fleet's documents in the cluster: what the gateway and the agents share.
 ///
-/// Every change is a compare-and-set on the version that was read. A change of a delivery carries a mark in the
-/// document until its event is published: whoever finds a mark publishes (``publishMarks(of:)``), so an event is reported
-/// at least once, and its `event-id` header distinguishes a second copy from a second event.
+/// Every write is conditional on the version that was read. A delivery changes in one transaction with its events and with the
+/// drones that gain or lose it. A drone alone changes by compare-and-set.
 package final class FleetStore<Cluster: ApplicationCluster>: Sendable {
     /// The cluster the documents are in.
     package let cluster: Cluster
@@ -126,11 +125,13 @@ package final class FleetStore<Cluster: ApplicationCluster>: Sendable {
 
     // MARK: Starting and following
 
-    /// Waits until the city can be read and the fleet's topics exist, and returns the city. Every agent starts with it.
+    /// Waits for the city, the fleet's topics and transactions, and returns the city. Every agent starts with it, so that during an
+    /// upgrade it takes no lease from an older agent that can still work.
     func waitUntilReady(pausesMs: ClosedRange<UInt64>, onFailure: () -> Void) async throws -> City {
         try await untilReachable(pausesMs: pausesMs, logger, onFailure: onFailure) {
             let city = try await zones()
             try await cluster.ensureFleetTopics()
+            try await cluster.requireTransactions()
             return city
         }
     }
@@ -214,34 +215,17 @@ package final class FleetStore<Cluster: ApplicationCluster>: Sendable {
         }
     }
 
-    /// Changes a document by compare-and-set, beginning with what was read; when others were first, `change` is asked again
-    /// about what is there.
-    /// - Parameters:
-    ///   - change: the next value with its bytes, or nil to leave the document.
-    /// - Returns: the document as it is afterwards.
-    func update<Value: FleetDocument>(
-        _ start: Versioned<Value>, _ change: (Value) throws -> (value: Value, bytes: [UInt8], ttlMs: UInt64?)?
-    ) async throws(FleetStoreError) -> Versioned<Value> {
-        let key = start.value.key
-        // This version has been parsed, so the first attempt needs neither a read nor the bytes.
-        let assumed = VersionedValue(value: [], version: start.version)
-        let (result, written) = try await documents.change(assuming: [key: assumed]) {
-            attempt throws(FleetStoreError) -> Versioned<Value> in
-            do {
-                guard let found = try await attempt.value(at: key) else { throw FleetStoreError.notFound("\(key)") }
-                let present = found.version == start.version ? start : try Versioned<Value>(found, at: key)
-                guard let next = try change(present.value) else { return present }
-                try attempt.set(next.bytes, formatVersion: Value.formatVersion, at: key, ttlMs: next.ttlMs)
-                return Versioned(next.value, version: present.version)
-            } catch { throw Self.storeError(error) }
+    /// See ``DocumentStore/transact(assuming:_:)``.
+    func transact<Result>(
+        assuming assumed: [(Key, VersionedValue?)], _ body: (inout DocumentChange) async throws -> Result
+    ) async throws(FleetStoreError) -> (result: Result, written: [Key: Ballot]) {
+        try await documents.transact(assuming: Dictionary(assumed) { $1 }) { attempt throws(FleetStoreError) in
+            do { return try await body(&attempt) } catch { throw Self.storeError(error) }
         }
-        guard let written else { return result }
-        guard let stored = try await versioned(result.value, by: written) else { throw .notFound("\(key)") }
-        return stored
     }
 
     /// Returns a value that has been written with its version, or the key's present document if it has been replaced already.
-    private func versioned<Value: FleetDocument>(
+    func versioned<Value: FleetDocument>(
         _ value: Value, by answer: WriteAnswer
     ) async throws(FleetStoreError) -> Versioned<Value>? {
         guard let version = answer.version else { return try await read(value.key) }
@@ -262,12 +246,5 @@ package final class FleetStore<Cluster: ApplicationCluster>: Sendable {
     func warn(_ error: DocumentError) {
         logger.warning(
             "skipped an unreadable document", metadata: ["key": "\(error.key)", "problem": "\(error.problem)"])
-    }
-
-    /// Says that an event will be published later, by whoever finds its mark.
-    func warnUnpublished(_ delivery: Delivery, _ error: FleetStoreError) {
-        logger.warning(
-            "event not published yet; it stays pending",
-            metadata: ["delivery": "\(delivery.id)", "reason": "\(error)"])
     }
 }

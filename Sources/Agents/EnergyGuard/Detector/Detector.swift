@@ -89,6 +89,8 @@ package final class Detector: Service, Sendable {
         let settings = store.settings
         try await untilReachable(pausesMs: settings.pausesMs, logger) { () throws(ClientError) in
             try await store.makeTopics()
+            // During an upgrade the older detectors keep their partitions until this one can store alerts.
+            try await client.requireTransactions()
             guard let thresholds = configuration.initialThresholds else { return }
             let answer = try await store.setThresholds(thresholds, if: .absent)
             if answer.applied { logger.notice("the initial thresholds are in force") }
@@ -99,7 +101,6 @@ package final class Detector: Service, Sendable {
         let chores: [(Logger.Message, UInt64, @Sendable () async throws(ClientError) -> Void)] = [
             ("could not record that meters are watched", settings.silenceCheckMs, extendWatch),
             ("could not list the meters", settings.silenceCheckMs, listMeters),
-            ("could not mark alerts as published", settings.statesEveryMs, effects.clearMarks),
             ("could not remove the oldest alerts", settings.trimCheckMs, effects.trimAlerts),
         ]
         try await withThrowingTaskGroup { group in

@@ -14,8 +14,6 @@ final class DetectorEffects: Sendable {
         var counters = Detector.Counters()
         /// Alerts stored since the oldest were removed.
         var storedAlerts = 0
-        /// Alerts whose events are durable, and whose documents do not say so yet.
-        var published: [AlertDocument] = []
     }
 
     let store: EnergyStore
@@ -46,10 +44,8 @@ final class DetectorEffects: Sendable {
     /// Retries an output until it succeeds, and returns the input that answers it; nil for `commit`. Throws ``Overtaken``.
     func perform(_ output: PartitionDetector.Output, partition: UInt32) async throws -> PartitionDetector.Input? {
         if case .commit = output { return nil }
-        var isRetry = false
         let input = try await untilReachable(pausesMs: store.settings.pausesMs, logger) { () throws(ClientError) in
-            defer { isRetry = true }
-            return try await answer(output, partition: partition, isRetry: isRetry)
+            try await answer(output, partition: partition)
         }
         if let input { return input }
         count(Detector.Counters(overtaken: 1))
@@ -59,7 +55,7 @@ final class DetectorEffects: Sendable {
 
     /// Returns nil if a compare-and-set is refused.
     private func answer(
-        _ output: PartitionDetector.Output, partition: UInt32, isRetry: Bool
+        _ output: PartitionDetector.Output, partition: UInt32
     ) async throws(ClientError) -> PartitionDetector.Input? {
         switch output {
         case .fetch(let offset):
@@ -72,19 +68,28 @@ final class DetectorEffects: Sendable {
             }
         case .load(let floors):
             let inForce = try await rules.read()
-            var stored = try await store.storedFloors(floors)
-            // These alerts are the live detector's to report.
-            if isDryRun { for index in stored.indices { stored[index].document?.alerts = nil } }
+            let stored = try await store.storedFloors(floors)
+            let unreported = isDryRun ? [] : stored.compactMap(\.document?.alerts)
+            _ = try await pipelined(unreported, inFlightMax: store.settings.inFlightMax) { alerts throws(ClientError) in
+                try await self.store.report(alerts)
+            }
             return .loaded(inForce, stored)
         case .loadBaselines(let requests):
             return .loadedBaselines(try await store.baselines(requests))
-        case .store(let floor, let document, let condition):
-            guard !isDryRun else { return .stored(floor: floor, version: .zero) }
-            guard let value = store.documents.bytes(of: document) else { return nil }
-            let answer = try await store.documents.write(value, at: EnergyKeys.detector(floor: floor), if: condition)
-            return answer.applied ? answer.version.map { .stored(floor: floor, version: $0) } : nil
+        case .store(let floor, _, let alerts, _) where isDryRun:
+            let events = alerts.filter(\.cause.isEvent)
+            count(Detector.Counters(alerts: events.count, silenced: alerts.count { $0.cause == .silenced }))
+            for alert in events { log("would report an alert", alert) }
+            return .stored(floor: floor, version: .zero)
+        case .store(let floor, let document, let alerts, let condition):
+            guard let (version, raised) = try await store.store(document, floor: floor, alerts: alerts, if: condition)
+            else { return nil }
+            count(Detector.Counters(alerts: raised.published.count, silenced: raised.silenced))
+            state.withLock { $0.storedAlerts += raised.stored }
+            for alert in raised.published { log(alert.state == .resolved ? "alert resolved" : "alert", alert) }
+            return .stored(floor: floor, version: version)
         case .deliver(let floor, let delivery):
-            let baseline = try await deliver(delivery, floor: floor, isRetry: isRetry)
+            let baseline = try await deliver(delivery, floor: floor)
             return .delivered(floor: floor, delivery, baseline)
         case .checkpoint(let offset):
             if !isDryRun {
@@ -99,21 +104,9 @@ final class DetectorEffects: Sendable {
 
     /// Returns the floor's baseline after a lesson.
     private func deliver(
-        _ delivery: FloorBacklog.Delivery, floor: Int, isRetry: Bool
+        _ delivery: FloorBacklog.Delivery, floor: Int
     ) async throws(ClientError) -> LearnedBaseline? {
         switch delivery {
-        case .report(let alerts, _) where isDryRun:
-            let events = alerts.filter(\.cause.isEvent)
-            count(Detector.Counters(alerts: events.count, silenced: alerts.count { $0.cause == .silenced }))
-            for alert in events { log("would report an alert", alert) }
-        case .report(let alerts, let isFirst):
-            let raised = try await store.report(alerts, isFirstReport: isFirst && !isRetry)
-            state.withLock { state in
-                state.counters += Detector.Counters(alerts: raised.published.count, silenced: raised.silenced)
-                state.storedAlerts += raised.stored
-                state.published += raised.published
-            }
-            for alert in raised.published { log(alert.state == .resolved ? "alert resolved" : "alert", alert) }
         case .learn(let observations, _, let weekdays) where isDryRun:
             return try await store.baselines([floor: .init(weekdays: weekdays, waiting: observations)])[floor] ?? nil
         case .learn(let observations, let past, let weekdays):
@@ -135,15 +128,6 @@ final class DetectorEffects: Sendable {
     }
 
     // MARK: Chores
-
-    /// Marks alerts as published in their documents. If that fails, an event may be published twice.
-    @Sendable func clearMarks() async throws(ClientError) {
-        let published = state.withLock { state in
-            defer { state.published = [] }
-            return state.published
-        }
-        try await store.clearMarks(of: published)
-    }
 
     /// Removes the oldest alerts once enough new ones have been stored.
     @Sendable func trimAlerts() async throws(ClientError) {

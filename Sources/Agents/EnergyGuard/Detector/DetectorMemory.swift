@@ -94,6 +94,10 @@ struct DetectorMemory: Sendable {
         floors[floor].map { !$0.backlog.alerts.isEmpty || $0.backlog.isFull(settings) } ?? false
     }
 
+    func hasRoomForAlerts(_ floor: Int) -> Bool {
+        floors[floor]?.backlog.alerts.count ?? 0 < settings.alertsStoredTogetherMax
+    }
+
     /// Counts the leading readings that fit into their floors' backlogs.
     func fittingCount(of readings: ArraySlice<ReceivedReading>) -> Int {
         var counts: [Int: Int] = [:]
@@ -178,13 +182,14 @@ struct DetectorMemory: Sendable {
 
     // MARK: Writing a floor
 
-    /// Returns the document to store and the condition of that write, and fixes what will be delivered after it.
-    mutating func beginStore(_ number: Int) -> (document: DetectorDocument, condition: Condition) {
+    /// Returns the document and the alerts to store and the condition of that write, and fixes what will be delivered after it.
+    mutating func beginStore(_ number: Int) -> (
+        document: DetectorDocument, alerts: [AlertDocument], condition: Condition
+    ) {
         guard let floor = floors[number] else { preconditionFailure("floor \(number) was not loaded") }
         let state = engine.state(floor: number) ?? FloorState()
         var document = DetectorDocument(partition: partition, offset: floor.offset, state: state)
         (document.receivedMs, document.released) = (floor.receivedMs, floor.released)
-        document.alerts = floor.backlog.alerts.isEmpty ? nil : floor.backlog.alerts
         document.waiting = ObservationList(floor.backlog.observations)
         document.past = ObservationList(floor.backlog.past)
         document.meterSamples = floor.backlog.samples
@@ -195,7 +200,7 @@ struct DetectorMemory: Sendable {
                 ? [] : FloorPatterns.weekdays(atMs: atMs, zone: zone)
         }
         floors[number]?.deliveries = deliveries
-        return (document, floor.version.map { .version($0) } ?? .absent)
+        return (document, floors[number]?.backlog.takeAlerts() ?? [], floor.version.map { .version($0) } ?? .absent)
     }
 
     /// Returns what may be delivered now that the floor's document is durable.

@@ -1,11 +1,9 @@
 import EnergyGuardRules
 
-/// What a floor's readings have produced and its destination does not have yet. It is stored in the ``DetectorDocument``.
+/// What a floor's readings have produced and its destination does not have yet. All but the alerts is stored in the ``DetectorDocument``.
 struct FloorBacklog: Sendable {
     /// The part of a backlog that goes to one destination.
     enum Delivery: Sendable {
-        /// With `isFirst`, no detector can have reported these changes before.
-        case report([AlertDocument], isFirst: Bool)
         /// `weekdays` are the days of the baseline to return.
         case learn([Observation], past: [Observation], weekdays: Set<Int>)
         case archive(MeterSamples, generation: Int64?)
@@ -15,29 +13,26 @@ struct FloorBacklog: Sendable {
     private(set) var observations: [Observation] = []
     private(set) var past: [Observation] = []
     private(set) var samples = MeterSamples()
-    /// Loaded alerts and those of late readings may have been reported before.
-    private var mayRepeatAlerts = false
 
     init(_ document: DetectorDocument?) {
-        alerts = document?.alerts ?? []
         observations = document?.waiting?.observations ?? []
         past = document?.past?.observations ?? []
         samples = document?.meterSamples ?? MeterSamples()
-        mayRepeatAlerts = !alerts.isEmpty
     }
 
     mutating func add(_ evaluation: AlertEngine.Evaluation) {
         alerts += evaluation.alerts.map { AlertDocument($0) }
-        if evaluation.isLate, !evaluation.alerts.isEmpty { mayRepeatAlerts = true }
         if let observation = evaluation.observation { observations.append(observation) }
         if let observation = evaluation.past { past.append(observation) }
     }
+
+    mutating func takeAlerts() -> [AlertDocument] { exchange(&alerts, with: []) }
 
     mutating func addSample(of reading: Reading, atMs: Int64) { samples.insert(reading, atMs: atMs) }
 
     /// A full backlog takes no further readings until it has been delivered, which bounds the document.
     func isFull(_ settings: EnergyAgentSettings) -> Bool {
-        alerts.count >= settings.evaluatedAtOnceMax
+        alerts.count >= settings.alertsStoredTogetherMax
             || max(observations.count + past.count, samples.count) >= settings.baselineWaitingMax
     }
 
@@ -45,7 +40,7 @@ struct FloorBacklog: Sendable {
     func deliveries(
         floor: Int, generation: Int64?, settings: EnergyAgentSettings, weekdays: (_ atMs: Int64) -> Set<Int>
     ) -> [Delivery] {
-        var deliveries: [Delivery] = alerts.isEmpty ? [] : [.report(alerts, isFirst: !mayRepeatAlerts)]
+        var deliveries: [Delivery] = []
         let half = settings.baselineEvery / 2
         if !past.isEmpty || observations.count >= max(1, half + floor % (settings.baselineEvery - half + 1)) {
             deliveries.append(
@@ -62,9 +57,6 @@ struct FloorBacklog: Sendable {
     /// Drops what has reached its destination. Readings evaluated meanwhile have only added to the backlog.
     mutating func remove(_ delivery: Delivery) {
         switch delivery {
-        case .report(let reported, _):
-            alerts.removeFirst(reported.count)
-            if alerts.isEmpty { mayRepeatAlerts = false }
         case .learn(let learned, let learnedPast, _):
             observations.removeFirst(learned.count)
             past.removeFirst(learnedPast.count)

@@ -4,8 +4,8 @@ import Wire
 
 /// Decides everything that the detector does for one partition of the readings topic.
 ///
-/// A batch is evaluated by the rules read after it arrived. Each changed floor is then stored by compare-and-set, and only
-/// afterwards are its alerts, observations and samples delivered (see ``DetectorDocument``). Evaluation goes on meanwhile, so no
+/// A batch is evaluated by the rules read after it arrived. Each changed floor is then stored together with its alerts, and only
+/// afterwards are its observations and samples delivered (see ``DetectorDocument``). Evaluation goes on meanwhile, so no
 /// alert waits for another floor. A batch is committed once a new detector would recover its effects: its floors are written, or
 /// a stored checkpoint lies before it.
 ///
@@ -34,7 +34,7 @@ struct PartitionDetector: Sendable {
         /// Read the rules in force and these floors' documents.
         case load(floors: [Int])
         case loadBaselines([Int: DetectorMemory.BaselineRequest])
-        case store(floor: Int, DetectorDocument, Condition)
+        case store(floor: Int, DetectorDocument, [AlertDocument], Condition)
         case deliver(floor: Int, FloorBacklog.Delivery)
         case checkpoint(offset: UInt64)
         case commit
@@ -242,6 +242,8 @@ struct PartitionDetector: Sendable {
     ) {
         var (batch, baselines, before) = (batch, baselines, memory.engine.counters)
         for received in batch.readings.prefix(count) {
+            guard memory.hasRoomForAlerts(received.reading.piano) else { break }
+            batch.readings.removeFirst()
             end = received.offset
             memory.evaluate(received, rules: rules, baselines: &baselines, nowMs: nowMs)
             noteChange(of: received.reading.piano, isUnsaved: true)
@@ -250,7 +252,6 @@ struct PartitionDetector: Sendable {
         counters.evaluated += after.evaluated - before.evaluated
         counters.ignored += after.late + after.duplicates - before.late - before.duplicates
         counters.doubtfulRegisters += after.doubtfulRegisters - before.doubtfulRegisters
-        batch.readings.removeFirst(count)
         stage = .evaluating(batch, rules)
     }
 
@@ -277,8 +278,8 @@ struct PartitionDetector: Sendable {
     private mutating func startWrites() {
         if memory.isSmall { while schedule.promoteOldest() {} }
         while let floor = schedule.startWrite(inFlightMax: settings.inFlightMax) {
-            let (document, condition) = memory.beginStore(floor)
-            outputs.append(.store(floor: floor, document, condition))
+            let (document, alerts, condition) = memory.beginStore(floor)
+            outputs.append(.store(floor: floor, document, alerts, condition))
         }
     }
 

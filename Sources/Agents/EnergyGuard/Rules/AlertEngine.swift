@@ -66,8 +66,6 @@ package struct AlertEngine: Sendable {
         package var observation: Observation?
         /// The alerts that changed.
         package var alerts: [Alert] = []
-        /// Whether the reading came behind newer ones: its alerts may have been reported before.
-        package var isLate = false
         /// The time at which it counts for consumption, whatever its place in the order; nil if it does not count.
         package var sampleMs: Int64?
         /// What a reading from before the floor's first one says for the baseline.
@@ -107,7 +105,6 @@ package struct AlertEngine: Sendable {
                     judgements, piano: reading.piano, atMs: reading.timestampMs, rules: rules, nowMs: nowMs, &state)
             } else {
                 counters.late += 1
-                evaluation.isLate = true
                 if reading.timestampMs < state.firstMs ?? .min {
                     evaluation.past = Observation(
                         reading, atMs: reading.timestampMs, step: nil, usualMs: nil, usedKwh: 0)

@@ -72,7 +72,7 @@ package struct AlertDocument: Equatable, Sendable, Codable {
     /// Whether a silence covered it when it was raised: it is kept, but was not published, and nobody needs to read it.
     package var isSilenced = false
 
-    /// The mark of an alert whose event is not published yet: whoever finds it publishes. Never leaves the store.
+    /// Whether a release up to 0.2.0 stored the alert and may not have published its event. It is read, and never written.
     var isUnpublished = false
 
     /// The document of an alert as a detector sees it.
@@ -105,7 +105,6 @@ package struct AlertDocument: Equatable, Sendable, Codable {
         case resolvedAt = "resolved_at"
         case acknowledgedBy = "acknowledged_by"
         case isSilenced = "silenced"
-        case isUnpublished = "unpublished"
     }
 
     /// The change with which it ends at a moment, ms since 1970.
@@ -146,7 +145,6 @@ package struct AlertDocument: Equatable, Sendable, Codable {
             try container.encode(cause, forKey: .cause)
         }
         if isSilenced { try container.encode(true, forKey: .isSilenced) }
-        if isUnpublished { try container.encode(true, forKey: .isUnpublished) }
     }
 
     /// Reads a stored document; a bad member is thrown as ``EnergyInputError/invalid(_:)``.

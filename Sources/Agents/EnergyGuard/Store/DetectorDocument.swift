@@ -2,7 +2,7 @@ import EnergyGuardRules
 
 /// What the detector keeps of one floor, under `energy:p{n}:detector`.
 ///
-/// The document is the floor's write-ahead log. Alerts, observations and samples are stored here first, by one compare-and-set
+/// The document is the floor's write-ahead log. Observations and samples are stored here first, by one compare-and-set
 /// with the state that produced them, and then copied to their destinations. Every copy is idempotent, so a detector that loads
 /// the document may repeat it.
 struct DetectorDocument: Equatable, Sendable, Codable {
@@ -15,7 +15,7 @@ struct DetectorDocument: Equatable, Sendable, Codable {
     /// When the last of them was received, in milliseconds since 1970. A recreated topic repeats offsets, but not times.
     var receivedMs: Int64?
     var state: FloorState
-    /// Changes of alerts that may not have been reported.
+    /// Changes of alerts that a release up to 0.2.0 may not have reported. The detector reports them when it loads the floor.
     var alerts: [AlertDocument]?
     /// Observations that the baseline may not have learned, oldest first.
     var waiting: ObservationList?

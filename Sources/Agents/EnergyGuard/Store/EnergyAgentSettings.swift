@@ -108,8 +108,7 @@ package struct EnergyAgentSettings: Sendable {
     /// Days of one floor that are written at once.
     package var sampleDaysInFlightMax = 8
 
-    /// Readings of one floor that are evaluated before its state is stored. Each may change several alerts, of up to 2 KiB, which are
-    /// stored with the state in one value of 1 MiB at most.
+    /// Readings of one floor that are evaluated before its state is stored.
     package var evaluatedAtOnceMax = 100
 
     /// Floors of one partition whose states are stored with every batch of readings.
@@ -136,8 +135,9 @@ package struct EnergyAgentSettings: Sendable {
     /// Times a compare-and-set is tried again on one document before the caller learns that it is contended.
     package var casAttemptsMax = 16
 
-    /// How long who changes an alert that has just begun waits before looking for its document again, ms.
-    package var newAlertPauseMs: UInt64 = 20
+    /// Changes of a floor's alerts at which its readings wait for a write. With those of one more reading they must fit into the 128
+    /// keys of a transaction.
+    package var alertsStoredTogetherMax = 64
 
     /// Readings that wait for a cluster out of reach; the oldest go first, counted.
     package var bufferMax = 10_000

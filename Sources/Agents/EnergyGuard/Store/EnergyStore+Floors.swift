@@ -62,6 +62,7 @@ extension EnergyStore {
     /// Takes a floor whose meter is gone out of the list, with all that is known of it; its alerts stay, and those that last end. False
     /// when there is no such floor. It comes back with its next reading. Throws `overloaded`, and removes nothing, while agents are far behind or stopped.
     package func removeFloor(_ floor: Int) async throws(ClientError) -> Bool {
+        try await cluster.requireTransactions()
         // Also for a floor that is not listed yet: its first readings may be on their way.
         try await waitForAgents()
         guard try await documents.value(at: EnergyKeys.floor(floor)) != nil else { return false }
@@ -92,7 +93,7 @@ extension EnergyStore {
         var lasting = NotificationFilter()
         (lasting.piano, lasting.state) = (floor, .firing)
         let alerts = try await notifications(limit: settings.listMax, lasting)
-        _ = try await report(alerts.map { $0.resolved(atMs: EnergyTime.nowMs()) })
+        try await report(alerts.map { $0.resolved(atMs: EnergyTime.nowMs()) })
     }
 
     /// Waits until the agents have consumed the readings published so far, which would otherwise bring back parts of a removed floor.
