@@ -99,7 +99,8 @@ extension Simulator {
             statistics.add(.outcomes, "transactions \(kind)")
             changeAnswered()
         case .error(let error): statistics.add(.outcomes, "\(transactions.calls[index].message.type) \(error.code)")
-        case .readAnswer(let read) where read.cell?.intent != nil || read.cell?.version == .zero:
+        case .readAnswer(let read):
+            guard let cell = read.cell, cell.intent != nil || cell.version == .zero else { break }
             fail("intents", "c\(answer.client) saw the trace of an attempt")
         default: break
         }
