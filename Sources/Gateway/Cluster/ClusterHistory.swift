@@ -23,7 +23,7 @@ struct ClusterHistory {
     }
 
     /// What clients ask for.
-    static let operations = ["get", "put", "cas", "scan", "publish"]
+    static let operations = ["get", "put", "cas", "scan", "publish", "txn"]
 
     let intervalMs: UInt64
     /// The oldest first. Nodes sample at moments of their own: the nearest ones are one sample, once all nodes have theirs.

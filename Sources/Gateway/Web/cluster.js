@@ -27,7 +27,7 @@ const slowest = (sample, names) => {
 };
 const kinds = [
     { name: "Reads", color: "var(--read)", of: ["get", "scan"] },
-    { name: "Writes", color: "var(--write)", of: ["put", "cas"] },
+    { name: "Writes", color: "var(--write)", of: ["put", "cas", "txn"] },
     { name: "Publishes", color: "var(--publish)", of: ["publish"] },
 ];
 const operations = new HourChart(

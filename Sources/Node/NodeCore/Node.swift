@@ -529,10 +529,11 @@ extension Node {
     /// It changes nothing. It is `mutating` since it is called for every frame: a method that is not would get a copy of this
     /// value from whoever keeps it in an object.
     package mutating func client(of request: RequestID) -> (channel: ChannelID, request: RequestID)? {
-        guard case .client(let channel, let asked)? = coordinator.operations.find(request)?.requester else {
-            return nil
+        switch coordinator.operations.find(request)?.requester {
+        case .client(let channel, let asked): (channel, asked)
+        case .transaction(let step): transactions.client(of: step)
+        default: nil
         }
-        return (channel, asked)
     }
 
     /// Numbers for requests to other nodes that are not the core's: no operation has them.

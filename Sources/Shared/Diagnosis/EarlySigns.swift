@@ -25,7 +25,11 @@ struct EarlySigns {
     var problems: [Problem] {
         answers.statistics.flatMap { report in
             (try? report.statistics.get()).map { host(of: labels[report.member.id], $0) } ?? []
-        } + versions + settings + zones
+        } + versions + settings + zones + stuckTransactions
+    }
+
+    private var stuckTransactions: [Problem] {
+        Problem.stuckTransactions(in: answers.statistics.compactMap { try? $0.statistics.get() })
     }
 
     private func host(of node: String, _ statistics: NodeStatistics) -> [Problem] {

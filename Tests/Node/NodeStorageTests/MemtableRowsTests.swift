@@ -13,10 +13,11 @@ import Wire
         for step in 0..<3_000 {
             let key = Key(String(repeating: "k", count: 1 + Int(random.next() % 20) * 25))
             let size = [0, 1, 100, 255, 256, 257, 5_000].randomElement(using: &random) ?? 0
-            let cell = Cell(
+            var cell = Cell(
                 version: ballot(), base: step % 2 == 0 ? nil : ballot(),
                 content: step % 5 == 0 ? .tombstone : .value(Array(repeating: UInt8(step % 256), count: size)),
                 expiryMs: step % 3 == 0 ? nil : number())
+            if step % 13 == 0 { cell.intent = Intent(attempt: ballot(), slot: 255, sinceMs: number()) }
             let accepted = step % 7 == 0 ? nil : AcceptedCell(ballot: ballot(), cell: cell)
             let state = step % 11 == 0 ? .empty : RegisterState(promised: ballot(), accepted: accepted)
             #expect(table.state(key) == expected[key])

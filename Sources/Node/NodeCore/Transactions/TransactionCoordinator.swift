@@ -73,6 +73,12 @@ struct TransactionCoordinator {
         [.init(name: "transactions_in_flight", value: UInt64(requests.count))] + sweep.gauges(context)
     }
 
+    /// The client's request that waits for a step, for its trace.
+    func client(of step: TransactionStep) -> (channel: ChannelID, request: RequestID)? {
+        guard let id = step.request, let request = requests[id], let replyTo = request.replyTo else { return nil }
+        return (request.channel, replyTo)
+    }
+
     // MARK: Inputs
 
     mutating func transact(_ body: Transact, for channel: ChannelID, _ id: RequestID, _ context: inout NodeContext) {

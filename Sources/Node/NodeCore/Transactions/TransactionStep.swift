@@ -20,6 +20,16 @@ enum TransactionStep {
     case overdueSlot(Key)
     indirect case configuration(PrimaryCalls.Call)
     indirect case primary(PrimaryCalls.Call)
+
+    var request: UInt64? {
+        switch self {
+        case .watermark(let id, _), .hold(let id, _, _), .read(let id, _), .validation(let id, _), .commit(let id):
+            id.request
+        case .completion(let id, _): id
+        case .primary(let call): if case .transaction(let step) = call.requester { step.request } else { nil }
+        case .marker, .ownSlot, .overdueSlot, .configuration: nil
+        }
+    }
 }
 
 extension NodeContext {

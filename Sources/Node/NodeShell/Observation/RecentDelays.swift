@@ -100,7 +100,8 @@ struct RecentDelays {
     /// The kind of client request with the highest p99, so that many fast reads cannot hide slow publishes.
     private var slowestKind: (index: Int, p99Us: UInt64?) {
         var slowest: (index: Int, p99Us: UInt64?) = (0, nil)
-        for kind in RequestKind.allCases where kind != .replica {
+        // Transactions wait for each other on a healthy node.
+        for kind in RequestKind.allCases where kind != .replica && kind != .txn {
             var window = LatencyHistogram()
             for interval in intervals { window.add(interval.latencies[kind.index]) }
             if let p99Us = window.quantile(0.99), p99Us >= slowest.p99Us ?? 0 { slowest = (kind.index, p99Us) }

@@ -14,6 +14,8 @@ enum RequestKind: String, CaseIterable {
     case publish
     /// A replica's part in an operation on a key that another node coordinates.
     case replica
+    /// A transaction, until its response.
+    case txn
 
     /// Nil for what waits on purpose (watches, fetches) and for what is not an operation on data.
     init?(_ message: Message) {
@@ -22,6 +24,7 @@ enum RequestKind: String, CaseIterable {
         case .writeRequest(let write): self = write.change.isConditional ? .cas : .put
         case .scanRequest: self = .scan
         case .produce: self = .publish
+        case .transact: self = .txn
         case .prepare, .accept, .replicaRead, .replicaScan: self = .replica
         default: return nil
         }
@@ -36,6 +39,7 @@ enum RequestKind: String, CaseIterable {
         case .scan: 3
         case .publish: 4
         case .replica: 5
+        case .txn: 6
         }
     }
 }
@@ -55,6 +59,7 @@ enum RequestSubject {
         case .accept(let request): self = .key(request.key)
         case .scanRequest(let request), .replicaScan(let request): self = .prefix(request.prefix)
         case .produce(let request): self = .partition(request.partition)
+        case .transact(let request): self = (request.writes.first?.key ?? request.reads.first).map(Self.key) ?? .nothing
         default: self = .nothing
         }
     }

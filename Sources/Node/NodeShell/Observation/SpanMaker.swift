@@ -68,6 +68,10 @@ struct SpanMaker {
         switch answer {
         case .error(let error): parts.append("\(error.code): \(error.detail)")
         case .writeAnswer(let answer) where !answer.applied: parts.append("the condition did not hold")
+        case .transacted(let outcome):
+            parts.append(outcome.failures.first.map { "refused: \($0.reason)" } ?? "committed")
+            if outcome.isPending { parts.append("records pending") }
+            if outcome.isReplayed { parts.append("replayed") }
         case .refused: parts.append("refused")
         default: break
         }

@@ -8,6 +8,8 @@ struct FrameSubject {
     var topic: TopicID?
     /// The topic's name, when it is named.
     var topicName: String?
+    /// A filter matches any key and any topic of a transaction.
+    private var others: (keys: [Key], topics: [TopicID]) = ([], [])
 
     init(_ message: Message) {
         switch message {
@@ -18,6 +20,13 @@ struct FrameSubject {
         case .scanRequest(let request), .replicaScan(let request): key = request.prefix
         case .watchRequest(let request): key = request.prefix
         case .subscribe(let request): key = request.prefix
+        case .hold(let request): key = request.key.bytes
+        case .release(let request): key = request.key.bytes
+        case .publishTagged(let request): topic = request.partition.topic
+        case .transact(let request):
+            others.keys = request.writes.map(\.key) + request.reads + request.checks.map(\.key)
+            others.topics = request.batches.map(\.partition.topic)
+            (key, topic) = (others.keys.first?.bytes, others.topics.first)
         case .changedKeys(let changed): key = changed.keys.first?.bytes
         case .produce(let request): topic = request.partition.topic
         case .fetch(let request): topic = request.partition.topic
@@ -38,11 +47,12 @@ struct FrameSubject {
 
     /// Whether it is what a filter asks for. A filter that asks for neither takes everything.
     func fits(_ filter: TapFilter) -> Bool {
-        if !filter.key.isEmpty {
+        if !filter.key.isEmpty, !others.keys.contains(where: { Self.matches($0.bytes[...], filter.key[...]) }) {
             guard let key, Self.matches(key[...], filter.key[...]) else { return false }
         }
         guard filter.topic.rawValue != 0 || !filter.topicName.isEmpty else { return true }
-        return topic == filter.topic || topicName == filter.topicName && topicName != nil
+        return topic == filter.topic || others.topics.contains(filter.topic)
+            || topicName == filter.topicName && topicName != nil
     }
 
     /// Whether a key fits a pattern, in which an asterisk stands for any bytes.

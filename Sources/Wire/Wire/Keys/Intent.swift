@@ -13,8 +13,10 @@ public final class Intent: Hashable, Sendable {
         self.sinceMs = sinceMs
     }
 
-    /// An attempt has one intent.
-    public static func == (a: Intent, b: Intent) -> Bool { a.attempt == b.attempt }
+    /// By value.
+    public static func == (a: Intent, b: Intent) -> Bool {
+        (a.attempt, a.slot, a.sinceMs) == (b.attempt, b.slot, b.sinceMs)
+    }
 
     /// By the attempt alone.
     public func hash(into hasher: inout Hasher) { hasher.combine(attempt) }

@@ -1,0 +1,149 @@
+import NodeCore
+import Simulation
+import Testing
+import Wire
+
+@Suite struct TransactionTests {
+    private let (a, b) = (Key("a"), Key("b"))
+
+    private func error(_ response: Message?) -> ErrorMessage? {
+        if case .error(let error)? = response { error } else { nil }
+    }
+
+    private func records(_ scene: TransactionCluster) throws -> [Record] {
+        let fetch = Message.fetch(Fetch(partition: scene.partition, offset: 0, bytesMax: 1 << 20, waitMs: 0))
+        for node in 0..<3 where scene.cluster.nodes[node] != nil {
+            if case .fetched(let found)? = scene.ask(fetch, at: node) {
+                return try found.batches.flatMap { try $0.records() }
+            }
+        }
+        Issue.record("no node serves the partition")
+        return []
+    }
+
+    @Test func `a record carries the version that its key gets`() throws {
+        let scene = TransactionCluster()
+        var request = scene.increment([a, b], publishing: true)
+        request.batches[0].versions = [.init(record: 0, write: 1)]
+        let written = try #require(scene.ask(.transact(request))?.transacted?.writes.last)
+        #expect(
+            scene.ask(.transact(Transact(reads: [b])), at: 1)?.transacted?.reads.first?.cell?.version == written.version
+        )
+        #expect(
+            try records(scene).map(\.headers) == [[.init(name: "version", value: Array("\(written.version)".utf8))]])
+    }
+
+    @Test func `a refusal names every failing entry and leaves no trace`() throws {
+        let scene = TransactionCluster()
+        let values = [(a, "text"), (b, "\(Int64.max)")]
+        _ = scene.ask(.transact(Transact(writes: values.map { .init(key: $0, kind: .put, value: Array($1.utf8)) })))
+        var request = scene.increment([a, b, Key("low"), Key("new")], publishing: true)
+        request.writes[2].minimum = 2
+        request.checks = [
+            .init(key: a, kind: .json, value: Array("\"text\"".utf8)), .init(key: b, kind: .absent),
+            .init(key: .system("lock/l"), kind: .lock),
+        ]
+        let failures = try #require(scene.ask(.transact(request))?.transacted?.failures)
+        #expect(
+            failures.map { "\($0.reason) \($0.index)" } == [
+                "comparisonFailed 1", "lockLost 2", "notAnInteger 0", "overflow 1", "belowMinimum 2",
+            ])
+        for consistency in [Consistency.one, .quorum, .serial] {
+            #expect(
+                scene.ask(.readRequest(ReadRequest(key: Key("new"), consistency: consistency)))
+                    == .readAnswer(ReadAnswer(cell: nil)))
+        }
+        #expect(try records(scene).isEmpty)
+    }
+
+    @Test func `bad requests are refused by name`() {
+        let scene = TransactionCluster()
+        let large = [a, b].map { Transact.Write(key: $0, kind: .put, value: Array(repeating: 1, count: 600_000)) }
+        var foreign = scene.increment([a], publishing: true)
+        foreign.batches[0].partition = PartitionID(topic: TopicID(7), index: 0)
+        for (request, code, text) in [
+            (scene.increment([a, b, a]), ErrorCode.invalid, "writes[2]"),
+            (scene.increment([.accounts]), .invalid, "writes[0]"),
+            (Transact(reads: [.accounts]), .invalid, "reads[0]"),
+            (Transact(acks: [.init(key: a, offset: 0, token: 1)]), .invalid, "acks[0]"),
+            (scene.increment((0...128).map { Key("\($0)") }), .transactionTooLarge, "129 keys"),
+            (Transact(writes: large), .transactionTooLarge, "bytes of effects"), (foreign, .unknownTopic, "partition"),
+        ] {
+            let found = error(scene.ask(.transact(request)))
+            #expect(found?.code == code && found?.detail.contains(text) == true, "\(String(describing: found))")
+        }
+        #expect(scene.ask(.transact(scene.increment([a, b])))?.transacted?.writes.map(\.number) == [1, 1])
+    }
+
+    @Test(arguments: stride(from: UInt64(2), through: 44, by: 3))
+    func `other nodes settle a dead coordinator's transaction within two seconds`(crashMs: UInt64) throws {
+        let scene = TransactionCluster()
+        _ = scene.ask(.transact(scene.increment([a, b], publishing: true)))
+        scene.cluster.run(forMs: 100)
+        _ = scene.send(.transact(scene.increment([a, b], publishing: true)))
+        scene.cluster.run(forMs: crashMs)
+        scene.cluster.crash(0)
+        scene.cluster.announce(0, .dead)
+        let writes = try #require(
+            scene.ask(.transact(scene.increment([a, b], publishing: true)), at: 1)?.transacted?.writes)
+        let count = UInt64(try records(scene).count)
+        #expect(writes.map(\.number) == [count, count])
+    }
+
+    @Test func `a hot key leaves slots to other transactions`() {
+        let scene = TransactionCluster()
+        let hot = (0..<600).map { _ in scene.send(.transact(scene.increment([a]))) }
+        let startMs = scene.cluster.nowMs
+        #expect(scene.ask(.transact(scene.increment([b])))?.transacted != nil)
+        #expect(scene.cluster.nowMs - startMs < 100)
+        let responses = hot.map(scene.response)
+        #expect(responses.allSatisfy { $0?.transacted != nil || error($0)?.code == .contended })
+        #expect(scene.number(of: a) == Int64(responses.count { $0?.transacted != nil }))
+    }
+
+    @Test func `a stuck transaction is reported, survives a restart, and ends with its topic`() {
+        let scene = TransactionCluster()
+        func overdue() -> [UInt64?] {
+            scene.cluster.nodes.map { $0?.gauges.first { $0.name == "transactions_overdue" }?.value }
+        }
+        let strict = CreateTopic(name: "strict", configuration: TopicConfiguration(partitions: 1, minInSync: 3))
+        var request = scene.increment([a], publishing: true)
+        if case .topics(let made)? = scene.ask(.createTopic(strict)) {
+            request.batches[0].partition = PartitionID(topic: made.topics[0].id, index: 0)
+        }
+        #expect(scene.ask(.transact(request))?.transacted?.isPending == false)
+        scene.cluster.crash(2)
+        scene.cluster.announce(2, .dead)
+        #expect(scene.ask(.transact(request))?.transacted?.isPending == true)
+        for node in 0..<2 { scene.cluster.crash(node) }
+        for node in 0..<2 { scene.cluster.restart(node) }
+        scene.cluster.run(forMs: 5_000)
+        #expect(overdue() == [1, 1, nil])
+        #expect(scene.number(of: a) == 2)
+        #expect(scene.ask(.deleteTopic(.init(name: "strict"))) == .deleted)
+        scene.cluster.run(forMs: 5_000)
+        #expect(overdue() == [0, 0, nil])
+        #expect(scene.ask(.transact(scene.increment([a])))?.transacted?.writes.first?.number == 3)
+    }
+
+    @Test func `a node that ran no transaction refuses to add an older node`() {
+        let scene = TransactionCluster(nodes: 4, members: 3)
+        _ = scene.ask(.transact(scene.increment([a])))
+        scene.cluster.input(1, .peerFeatures(NodeID(4), [.rollback]))
+        scene.cluster.run(forMs: 1_000)
+        let refusal = error(scene.ask(.changeRing(ChangeRing(change: .add("n4"), dryRun: false)), at: 1))
+        #expect(refusal?.detail.contains("uses transactions") == true)
+    }
+
+    @Test func `slots and outcomes of format 1 stay readable`() throws {
+        func word(_ low: UInt8) -> [UInt8] { [low, 0, 0, 0, 0, 0, 0, 0] }
+        let (ballot, stored) = (Ballot(time: HybridTime(5), node: NodeID(2)), word(5) + word(2))
+        let bytes = Array([[1], stored, [1, 1, 0, 0, 0, 1, 0, 0x61], stored, [0, 0, 0, 0, 0]].joined())
+        let slot = try TransactionSlot(Cell(version: ballot, base: nil, content: .value(bytes), expiryMs: nil))
+        #expect(slot.attempt == ballot && slot.plan?.releases == [ReleaseKey(key: a, attempt: ballot, planned: nil)])
+        let outcome = try StoredOutcome(Array([[1], word(9), [1, 0, 0, 0, 6, 3, 0], word(0), [0, 0]].joined()))
+        #expect(
+            outcome.digest == 9 && outcome.response == Transacted(failures: [.init(reason: .belowMinimum, index: 3)]))
+        #expect(throws: WireError.self) { try StoredOutcome([2] + outcome.encoded.dropFirst()) }
+    }
+}
