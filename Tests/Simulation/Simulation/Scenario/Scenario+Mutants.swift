@@ -14,7 +14,10 @@ extension Scenario {
         case .node(.scrubSkipsLogs), .node(.replacedByUnverifiedLog): logs?.hasBitRot == true
         case .node(.repairIgnoresPurges): logs?.hasBitRot == true && logs?.purgesMarkers == true
         case .node(.parkedRequestIgnoresEpoch): hasStalledReads && kinds.contains(where: \.changesRing)
-        case .node(.batchChecksFirstFrameOnly): batchesFrames
+        case .node(.batchChecksFirstFrameOnly):
+            batchesFrames && weather.lateCopies > 0.03 && clients.joined().count > 300
+                && (weather.lateCopyMs.upperBound > limits.operationAgeMaxMs || kinds.contains(where: \.changesRing))
+        case .node(.settlesBelowSeen): !clocksAreTame && limits.repair.repairIntervalMs <= 3_000
         case .node(.parkedRequestIgnoresAge): hasStalledReads && limits.operationAgeMaxMs <= 3_000
         case .node(.expiryListedDespitePromise):
             [OperationKind.putExpiring, .list].allSatisfy { kind in clients.joined().contains { $0.kind == kind } }

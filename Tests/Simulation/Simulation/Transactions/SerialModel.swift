@@ -49,6 +49,8 @@ struct SerialModel: SequentialModel {
             var value: Int64?
             /// The request that gave the value a time to live.
             var mortalBy: Int?
+            /// The requests that have yet to see the value. It never returns, so no order can replace it before them.
+            var readersLeft = 0
             /// For each partition, the offset before which no transaction on this key may publish.
             var published = SIMD2<UInt64>.zero
         }
@@ -59,13 +61,22 @@ struct SerialModel: SequentialModel {
 
     let initial: State
 
-    init(keys: Int) { initial = State(cells: Array(repeating: State.Cell(), count: keys)) }
+    /// How many requests of the history saw each value.
+    private var readers: [Int64: Int] = [:]
+
+    /// Knowing the history lets the search drop a wrong order at once.
+    init(keys: Int, history: [Operation] = []) {
+        initial = State(cells: Array(repeating: State.Cell(), count: keys))
+        for case .request(let request) in history where !request.isIdempotent {
+            for case let value? in request.result?.reads ?? [] { readers[value, default: 0] += 1 }
+        }
+    }
 
     func apply(_ operation: Operation, to state: State) -> State? {
         var state = state
         switch operation {
         case .expire(let key, let writer):
-            guard state.cells[key].mortalBy == writer else { return nil }
+            guard state.cells[key].mortalBy == writer, state.cells[key].readersLeft <= 0 else { return nil }
             (state.cells[key].value, state.cells[key].mortalBy) = (nil, nil)
         case .request(let request):
             let stored = request.isIdempotent ? state.outcomes[request.id] : nil
@@ -74,8 +85,11 @@ struct SerialModel: SequentialModel {
             guard request.result ?? result == result, request.offsets.values.allSatisfy({ ($0 != nil) == hasEffect })
             else { return nil }
             if request.isIdempotent { state.outcomes[request.id] = result }
+            for step in request.steps where step.reads && request.result != nil && !request.isIdempotent {
+                state.cells[step.key].readersLeft = max(0, state.cells[step.key].readersLeft - 1)
+            }
             for step in request.steps where hasEffect {
-                guard Self.apply(step, of: request, to: &state.cells[step.key]) else { return nil }
+                guard apply(step, of: request, to: &state.cells[step.key]) else { return nil }
             }
         }
         return state
@@ -97,7 +111,7 @@ struct SerialModel: SequentialModel {
     }
 
     /// Returns false if the request's records precede those of an earlier writer of the key.
-    private static func apply(_ step: Step, of request: Request, to cell: inout State.Cell) -> Bool {
+    private func apply(_ step: Step, of request: Request, to cell: inout State.Cell) -> Bool {
         for case (let partition, let offset?) in request.offsets {
             guard offset >= cell.published[partition] else { return false }
             if step.effect != nil { cell.published[partition] = offset + 1 }
@@ -108,8 +122,8 @@ struct SerialModel: SequentialModel {
         case .delete: (cell.value, cell.mortalBy) = (nil, nil)
         case .add(let amount): cell.value = (cell.value ?? 0) + amount
         case .ack(let message, _): cell.value? &= ~(1 << message)
-        case nil: break
+        case nil: return true
         }
-        return true
+        return exchange(&cell.readersLeft, with: cell.value.flatMap { readers[$0] } ?? 0) == 0
     }
 }

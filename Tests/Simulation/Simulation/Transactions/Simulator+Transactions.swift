@@ -163,7 +163,8 @@ extension Simulator {
             if !call.hasFailed { history += operations(of: call) }
         }
         statistics.add(.checked, "operations in histories", history.count)
-        switch Linearizability.check(SerialModel(keys: transactions.keys.count), history, statesMax: 100_000) {
+        let model = SerialModel(keys: transactions.keys.count, history: history.map(\.operation))
+        switch Linearizability.check(model, history, statesMax: 100_000) {
         case .holds: break
         case .undecided: statistics.add(.checked, "serial orders undecided")
         case .violated(let at):

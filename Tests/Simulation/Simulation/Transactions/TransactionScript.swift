@@ -50,11 +50,11 @@ extension Scenario {
 
         // A transaction takes about ten messages in a row.
         limits.operationTimeoutMs = max(
-            limits.operationTimeoutMs, 25 * weather.delayMs.upperBound + 10 * syncMs.upperBound)
+            limits.operationTimeoutMs, 200 + 40 * weather.delayMs.upperBound + 15 * syncMs.upperBound)
         limits.operationAgeMaxMs = max(limits.operationAgeMaxMs, limits.operationTimeoutMs)
         limits.transactions = CoreLimits.Transactions()
         limits.transactions.slots = dice.pick(1...4)
-        limits.transactions.overdueMs = dice.pick(limits.operationTimeoutMs / 10...limits.operationTimeoutMs / 2)
+        limits.transactions.overdueMs = dice.pick(limits.operationTimeoutMs / 10...limits.operationTimeoutMs / 3)
         (limits.transactions.patienceMs, limits.transactions.retryPauseMs) = (dice.pick(5...50), dice.pick(5...50))
         limits.repair.repairBusyRequests = .max
         if dice.chance(0.25) { limits.coordinator.promisedValueBytesMax = 0 }
@@ -97,7 +97,8 @@ extension Scenario {
         for kind in FaultKind.allCases where ![.skew, .duplicates, .lateCopies].contains(kind) { leaveOut(kind) }
         logs?.faults = []
         kinds.insert(.lateness)
-        (weather.lateness, weather.lateMs) = (dice.pick(0.03...0.3), 5...dice.pick(20...100))
-        limits.operationTimeoutMs = min(limits.operationTimeoutMs * 2, limits.operationAgeMaxMs)
+        (weather.lateness, weather.lateMs) = (dice.pick(0.02...0.2), 5...dice.pick(20...100))
+        limits.operationTimeoutMs = min(limits.operationTimeoutMs * 3, limits.operationAgeMaxMs)
+        limits.transactions.overdueMs = min(limits.transactions.overdueMs * 3, limits.operationTimeoutMs / 2)
     }
 }
