@@ -74,15 +74,15 @@ extension RegisterCoordinator {
         if context.nowMs >= untilMs { return wake(operation.id, &context) }
         guard !operation.isRead, let holder = waiters.holder(of: operation.key) else { return }
         let (limits, other) = (context.limits.transactions, holder.intent)
-        if waiters.beginProbe(of: operation.key, pauseMs: limits.probePauseMs, nowMs: context.nowMs) {
+        let isYounger = operation.intent.map { (other.sinceMs, other.attempt) <= ($0.sinceMs, $0.attempt) } ?? false
+        let yields =
+            isYounger && context.nowMs >= max(holder.sinceMs, operation.startedMs) + limits.patienceMs
+            && !TransactionMutation.youngerNeverYields.isOn
+        // Holds that all yield before their first probe would leave a dead attempt's intent for ever.
+        if waiters.beginProbe(of: operation.key, pauseMs: yields ? 0 : limits.probePauseMs, nowMs: context.nowMs) {
             context.start(.read(.quorum), key: operation.key, for: .intent(.probe(operation.key, other)))
         }
-        if let own = operation.intent, (other.sinceMs, other.attempt) <= (own.sinceMs, own.attempt),
-            context.nowMs >= max(holder.sinceMs, operation.startedMs) + limits.patienceMs,
-            !TransactionMutation.youngerNeverYields.isOn
-        {
-            giveUpWaiting(operation, &context)
-        }
+        if yields { giveUpWaiting(operation, &context) }
     }
 
     /// Ends an operation that has proposed no version.

@@ -56,7 +56,7 @@ extension Scenario {
         limits.transactions.slots = dice.pick(1...4)
         limits.transactions.overdueMs = dice.pick(limits.operationTimeoutMs / 10...limits.operationTimeoutMs / 3)
         (limits.transactions.patienceMs, limits.transactions.retryPauseMs) = (dice.pick(5...50), dice.pick(5...50))
-        limits.repair.repairBusyRequests = .max
+        (limits.repair.repairBusyRequests, limits.partitions.topicReviewMs) = (.max, 5_000)
         if dice.chance(0.25) { limits.coordinator.promisedValueBytesMax = 0 }
         if dice.chance(0.3) { limits.repair.repairIntervalMs = dice.pick(100...1_000) }
         if dice.chance(0.1) {
@@ -96,6 +96,7 @@ extension Scenario {
     private mutating func leaveOnlyRaces(_ dice: inout Dice) {
         for kind in FaultKind.allCases where ![.skew, .duplicates, .lateCopies].contains(kind) { leaveOut(kind) }
         logs?.faults = []
+        (limits.partitions.appendHeartbeatMs, limits.partitions.inSyncTimeoutMs) = (200, 1_000)
         kinds.insert(.lateness)
         (weather.lateness, weather.lateMs) = (dice.pick(0.02...0.2), 5...dice.pick(20...100))
         limits.operationTimeoutMs = min(limits.operationTimeoutMs * 3, limits.operationAgeMaxMs)
