@@ -90,7 +90,7 @@ import WireTransport
         #expect(accepted.peer == settings("connector").identity && !accepted.isOutgoing && accepted.purpose == .bulk)
         try await onLoop { connection.close(.local("done")) }
         await eventually("both ends close") { client.closed == [.local("done")] && server.closed == [.remote] }
-        try await onLoop { connection.send(.statsRequest, requestID: .oneWay, answer: false) }
+        _ = try await onLoop { connection.send(.statsRequest, requestID: .oneWay, answer: false) }
         await listener.close()
     }
 
