@@ -215,7 +215,8 @@ let package = Package(
         .systemLibrary(name: "CMosquitto", path: "Sources/Agents/CMosquitto", providers: [.apt(["libmosquitto-dev"])]),
 
         // The commands that name no application. They compile beside the gateway and the applications.
-        library("Commands", "Stormo/Commands", ofCommands + ["Diagnosis", "NodeCore", "Telemetry", "WireProbe"]),
+        library(
+            "Commands", "Stormo/Commands", ofCommands + ["Diagnosis", "Gateway", "NodeCore", "Telemetry", "WireProbe"]),
         library(
             "Backup", "Stormo/Backup", ofCommands + ["Diagnosis", "Telemetry", "Gateway", "NodeCore", "NodeStorage"]),
         library("Bench", "Stormo/Bench", ofCommands + [histogram]),

@@ -92,6 +92,7 @@ final class GatewayServices: Sendable {
     var routes: [Route] {
         ServiceRoutes(services: self).routes + SessionRoutes(services: self).routes + KeyRoutes(services: self).routes
             + KeyUpdateRoutes(services: self).routes + KeyBatchRoutes(services: self).routes
+            + TransactionRoutes(services: self).routes
             + LockRoutes(services: self).routes + RingRoutes(services: self).routes
             + TopicRoutes(services: self).routes + RecordRoutes(services: self).routes
             + GroupRoutes(services: self).routes + WatchRoutes(services: self).routes

@@ -128,6 +128,9 @@ class Stormo(System):
     def cas(self, in_flight):
         return self.bench("kv cas", in_flight)
 
+    def txn(self, in_flight):
+        return self.bench("kv txn", in_flight)
+
     def get(self, in_flight):
         return self.bench("kv get", in_flight)
 
@@ -271,13 +274,19 @@ class Etcd(DrivenSystem):
         for key in keys:
             yield self.PUT, field(1, key) + field(2, next(self.values))
 
-    def swapper(self, key):
-        comparison, revision = field(2, 2) + field(3, key), 0
+    def txn(self, in_flight):
+        return self.rate(self.connect(), [self.swapper(next(self.cas_keys), next(self.cas_keys)) for _ in range(in_flight)])
+
+    def swapper(self, *keys):
+        """Compares the revision of each key and writes it, in one Txn."""
+        parts, revision = [(field(2, 2) + field(3, key), field(1, key)) for key in keys], 0
         while True:
-            put = field(2, field(2, field(1, key) + field(2, next(self.values))))
-            response = fields((yield self.TXN, field(1, comparison + field(6, revision)) + put))
+            request, expected = b"", field(6, revision)
+            for comparison, name in parts:
+                request += field(1, comparison + expected) + field(2, field(2, name + field(2, next(self.values))))
+            response = fields((yield self.TXN, request))
             if not response.get(2):
-                raise PeerError(f"the comparison of {key} failed")
+                raise PeerError(f"the comparison of {keys} failed")
             revision = fields(response[1])[3]
 
     def reader(self, keys):

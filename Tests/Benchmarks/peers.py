@@ -48,6 +48,8 @@ WORKLOADS = [
     ("put, 32 in flight", "put", 32),
     ("put, 256 in flight", "put", 256),
     ("compare-and-set, 256 in flight", "cas", 256),
+    ("transaction of two keys, 1 in flight", "txn", 1),
+    ("transaction of two keys, 256 in flight", "txn", 256),
     ("consistent get, 256 in flight", "get", 256),
     ("publish, 1,000 in flight", "publish", 1_000),
     ("HTTP GET, 64 connections", "http_get", 64),
@@ -86,11 +88,11 @@ def wait_until_idle(systems):
             return
 
 
-def measure(systems, rounds):
+def measure(systems, workloads, rounds):
     """Returns the results of all rounds, by workload and system. Each round begins with another system."""
-    rates = {title: collections.defaultdict(list) for title, _, _ in WORKLOADS}
+    rates = {title: collections.defaultdict(list) for title, _, _ in workloads}
     for turn in range(rounds):
-        for title, method, in_flight in WORKLOADS:
+        for title, method, in_flight in workloads:
             entrants = collections.deque(system for system in systems if hasattr(system, method))
             entrants.rotate(-turn)
             for system in entrants:
@@ -193,6 +195,7 @@ def parse_options():
     parser.add_argument("--rounds", type=positive, default=3, help="runs of each system at each workload (default: 3)")
     parser.add_argument("--seconds", type=positive, help="length of a run, after a second of warm-up (default: 4; with --large, 20)")
     parser.add_argument("--keys", type=positive, help="keys in each store (default: 100000; with --large, 10000000)")
+    parser.add_argument("--only", choices=sorted({method for _, method, _ in WORKLOADS}), help="print these rows, and leave the page as it is")
     parser.add_argument("--large", action="store_true", help="measure many keys and large values")
     parser.add_argument("--value-keys", type=positive, default=20_000, help="keys with values of 64 KiB, for --large (default: 20000)")
     parser.add_argument("--load-seconds", type=positive, default=600, help="time limit for loading one store, at most 3600 (default: 600)")
@@ -215,17 +218,21 @@ def main():
     if options.large:
         print(f"{conditions(options)}\n{large_table(options)}")
         return
+    workloads = [workload for workload in WORKLOADS if options.only in (None, workload[1])]
+    kinds = [kind for kind in COLOURS if not options.only or hasattr(kind, options.only)]
     with tempfile.TemporaryDirectory(prefix="stormo-peers-") as folder, contextlib.ExitStack() as stack:
-        systems = [kind(options, pathlib.Path(folder), stack, options.keys) for kind in COLOURS]
+        systems = [kind(options, pathlib.Path(folder), stack, options.keys) for kind in kinds]
         for system in systems:
             progress(f"starting {system.name}")
             system.start()
             system.fill()
             if system.keys < options.keys:
                 raise SystemExit(f"{system.name} stored only {system.keys:,} keys: raise --load-seconds")
-        rates = measure(systems, options.rounds)
+        rates = measure(systems, workloads, options.rounds)
     result = f"{conditions(options)}\n{table(systems, rates)}"
     print(result)
+    if options.only:
+        return
     options.page.with_name(CHART).write_text(chart(rates))
     block = f"\n{result}\n![The table's rates as bars]({CHART})\n\n"
     options.page.write_text(BLOCK.sub(lambda _: block, options.page.read_text()))

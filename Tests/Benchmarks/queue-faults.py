@@ -13,52 +13,24 @@ import collections
 import dataclasses
 import itertools
 import json
-import multiprocessing
 import os
-import pathlib
 import random
-import signal
-import tempfile
 import time
 import uuid
 
-from queue_kit import CONNECTION_ERRORS, Cluster, Connection, prepare_process
+from fault_kit import (
+    DRAIN_SECONDS_MAX,
+    GATEWAYS,
+    QUEUE,
+    Client,
+    FaultRun,
+    add_fault_options,
+    run_folder,
+)
+from queue_kit import Cluster, prepare_process
 
-GATEWAYS = 3
 ATTEMPTS_MAX = 5
 PUBLISH_BATCH = 50
-# A request that no gateway answers for this long fails the run.
-RETRY_SECONDS_MAX = 90
-DRAIN_SECONDS_MAX = 120
-QUEUE = "/queues/jobs"
-
-
-class Client:
-    """Repeats a request at the next gateway until it has a response below 500."""
-
-    def __init__(self, ports, token):
-        connections = [Connection(port, token) for port in ports]
-        random.shuffle(connections)
-        self.connections = collections.deque(connections)
-        # When the last attempt was sent.
-        self.sent = 0.0
-
-    async def call(self, method, path, document=None, headers=""):
-        body = b"" if document is None else json.dumps(document).encode()
-        deadline = time.monotonic() + RETRY_SECONDS_MAX
-        while time.monotonic() < deadline:
-            self.sent = time.monotonic()
-            try:
-                status, answer = await asyncio.wait_for(self.connections[0].send(method, path, body, headers), 30)
-            except CONNECTION_ERRORS as error:
-                status, answer = 503, repr(error).encode()
-            if status < 300:
-                return json.loads(answer)
-            if status < 500:
-                break
-            self.connections.rotate()
-            await asyncio.sleep(0.05)
-        raise RuntimeError(f"{method} {path}: {status} {answer.decode()}")
 
 
 async def work(client, log):
@@ -86,43 +58,14 @@ def run_worker(ports, token, path):
     asyncio.run(work(Client(ports, token), os.open(path, os.O_WRONLY | os.O_APPEND | os.O_CREAT)))
 
 
-class Run:
+class Run(FaultRun):
     """The publisher, the workers and the faults."""
 
     def __init__(self, options, cluster, log):
-        self.options, self.cluster, self.log = options, cluster, log
-        self.client = Client(cluster.ports, cluster.token)
-        self.workers = []
-        self.kills = collections.Counter()
+        super().__init__(options, cluster, run_worker, log)
+        self.log = log
         # The number of each record whose publish was acknowledged, by position.
         self.published = {}
-
-    def start_worker(self):
-        arguments = (self.cluster.ports, self.cluster.token, self.log)
-        worker = multiprocessing.get_context("spawn").Process(target=run_worker, args=arguments, daemon=True)
-        worker.start()
-        self.workers.append(worker)
-
-    def kill_worker(self):
-        worker = self.workers.pop(random.randrange(len(self.workers)))
-        if not worker.is_alive():
-            raise RuntimeError("a worker has failed")
-        worker.kill()
-        worker.join()
-        self.start_worker()
-        return True
-
-    def kill_server(self, kind, count):
-        """Kills a process only while all of its kind run, so that the cluster keeps its quorum."""
-        pids = self.cluster.pids(kind)
-        if len(pids) == count:
-            os.kill(random.choice(pids), signal.SIGKILL)
-        return len(pids) == count
-
-    async def kill_repeatedly(self, kind, mean_seconds, kill):
-        while True:
-            await asyncio.sleep(random.uniform(0.5, 1.5) * mean_seconds)
-            self.kills[kind] += kill()
 
     async def publish(self):
         options, began = self.options, time.monotonic()
@@ -138,57 +81,23 @@ class Run:
             for number, place in zip(numbers, answer["offsets"], strict=True):
                 self.published[place["partition"], place["offset"]] = number
 
-    async def drain(self):
-        """Returns how many messages are unsettled when the queue is empty or the time is over."""
-        deadline = time.monotonic() + DRAIN_SECONDS_MAX
-        while True:
-            queue = await self.client.call("GET", QUEUE)
-            counts = [queue["ready"], queue["in_flight"], queue["delayed"]]
-            if counts == [0, 0, 0] or time.monotonic() > deadline:
-                return None if None in counts else sum(counts)
-            await asyncio.sleep(0.5)
-
     async def dead_letters(self):
         """Returns the attempts of each dead letter by the position of its original."""
         letters = {}
-        for partition in (await self.client.call("GET", "/topics/jobs.dead"))["partitions"]:
-            offset = 0
-            while True:
-                query = f"partition={partition['partition']}&offset={offset}&limit=1000"
-                page = await self.client.call("GET", f"/topics/jobs.dead/records?{query}")
-                if not page["records"]:
-                    break
-                offset = page["next_offset"]
-                for record in page["records"]:
-                    facts = [int(record["headers"][f"dead-letter-{name}"]) for name in ("partition", "offset", "attempts")]
-                    letters[facts[0], facts[1]] = facts[2]
+        async for record in self.client.records("jobs.dead"):
+            facts = [int(record["headers"][f"dead-letter-{name}"]) for name in ("partition", "offset", "attempts")]
+            letters[facts[0], facts[1]] = facts[2]
         return letters
 
     async def run(self):
         """Returns the number of unsettled messages, and the dead letters."""
-        options = self.options
         await self.client.call("PUT", "/topics/jobs", {"partitions": 4})
         await self.client.call("PUT", "/topics/jobs.dead", {"partitions": 1})
         settings = {"ack_wait_sec": 5, "max_attempts": ATTEMPTS_MAX, "backoff_sec": [0.2], "dead_letter_topic": "jobs.dead"}
         await self.client.call("PUT", QUEUE, {"topic": "jobs", "ordered": True, **settings})
-        try:
-            for _ in range(options.workers):
-                self.start_worker()
-            faults = [
-                ("workers", options.kill_every, self.kill_worker),
-                ("gateways", options.kill_every * 5, lambda: self.kill_server("gateway", GATEWAYS)),
-                ("nodes", options.kill_every * 8, lambda: self.kill_server("node", 3)),
-            ]
-            tasks = [asyncio.create_task(self.kill_repeatedly(*fault)) for fault in faults]
-            tasks.append(asyncio.create_task(self.publish()))
-            done, pending = await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
-            for task in pending:
-                task.cancel()
-            done.pop().result()
+        with self.working():
+            await self.kill_during(self.publish())
             return await self.drain(), await self.dead_letters()
-        finally:
-            for worker in self.workers:
-                worker.kill()
 
 
 def is_poison(number, options):
@@ -251,7 +160,7 @@ def report(run, unsettled, dead):
         "every poison message in the dead-letter topic": sorted(poison - dead.keys()),
     }
     deliveries = sum(map(len, events["delivered"].values()))
-    print("killed: " + ", ".join(f"{run.kills[kind]} {kind}" for kind in ("workers", "gateways", "nodes")))
+    run.print_kills()
     print(f"{len(published):,} messages, {len(poison):,} of them poison; {deliveries:,} deliveries to {options.workers} workers")
     print(f"{len(events['acknowledged']):,} acknowledgements confirmed; {len(dead):,} dead letters, {len(dead.keys() - poison)} not poison")
     for statement, places in checks.items():
@@ -265,20 +174,13 @@ def report(run, unsettled, dead):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("program")
-    parser.add_argument("--seconds", type=float, default=300, help="how long to publish and to kill")
+    add_fault_options(parser)
     parser.add_argument("--messages", type=int, default=100_000)
-    parser.add_argument("--workers", type=int, default=20)
     parser.add_argument("--keys", type=int, default=2_000)
     parser.add_argument("--poison-every", type=int, default=997, help="one of so many messages is poison")
-    parser.add_argument("--kill-every", type=float, default=2, help="mean seconds per worker killed; 5 times that per gateway, 8 per node")
-    parser.add_argument("--keep", metavar="FOLDER", help="a new folder in which data and logs stay after the run")
     options = parser.parse_args()
     prepare_process()
-    with tempfile.TemporaryDirectory(prefix="stormo-queue-faults-") as temporary:
-        if options.keep:
-            os.mkdir(options.keep)
-        folder = pathlib.Path(options.keep or temporary)
+    with run_folder(options) as folder:
         with Cluster(options.program, folder, GATEWAYS) as cluster:
             run = Run(options, cluster, folder / "workers.log")
             run.log.touch()

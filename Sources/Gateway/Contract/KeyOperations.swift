@@ -13,7 +13,7 @@ extension Operation.Group {
 
 extension Schema {
     /// Opaque: equal or not.
-    fileprivate static let version = text.described("An opaque version; compare it for equality only.")
+    static let version = text.described("An opaque version; compare it for equality only.")
 
     /// The members that a stored value has.
     fileprivate static let storedValue: [Member] = [
@@ -22,9 +22,9 @@ extension Schema {
     ]
 
     /// The name of a key.
-    fileprivate static let keyName = text(1...WireLimits.keyBytesMax)
+    static let keyName = text(1...WireLimits.keyBytesMax)
 
-    fileprivate static let timeToLive = Member.optional(
+    static let timeToLive = Member.optional(
         "ttl", seconds(msRange: WireLimits.ttlMsRange), "Seconds until the key expires. Default: it never expires.")
 
     fileprivate static let written = object([
@@ -257,7 +257,7 @@ extension Operation {
     static let writeKeys = Operation(
         "writeKeys", .keys, "Writes and deletes many keys, each with its own outcome.",
         details:
-            "It is not a transaction. A key may appear once. If any entry is invalid, nothing is written.",
+            "Unlike `POST /txn`, it is not atomic. A key may appear once. If any entry is invalid, nothing is written.",
         body: .closed([
             .required(
                 "writes",
@@ -292,7 +292,7 @@ extension Operation {
         return [seconds, .optional("ttl", lease, "An alias of `ttl_sec`.")]
     }
 
-    private static let fencingToken = Schema.Member.required(
+    static let fencingToken = Schema.Member.required(
         "token",
         .text(32...32, pattern: "^[0-9a-f]{32}$").validated {
             Ballot($0.text) == nil ? "expected the token of /lock/acquire" : nil

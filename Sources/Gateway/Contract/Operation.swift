@@ -108,6 +108,8 @@ package struct Operation: Sendable {
         case isRepeatable
         /// The handler knows what it has made for a key.
         case isHandled
+        /// The handler passes the key on, and a node stores the outcome together with the effects.
+        case isKeptByNode
     }
 
     /// Its name in generated clients; no other has it.

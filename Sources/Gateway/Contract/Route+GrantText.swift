@@ -15,6 +15,7 @@ extension Route {
         case .queryPrefix(let access, let kind, let name): "Grant: \(grant(access, kind, "{\(name)}*"))."
         case .bodyNames(let access, let kind, _), .eachChecked(let access, let kind):
             "Grant: \(grant(access, kind, "NAME")) for each \(kind.name)."
+        case .eachEntry: "Each entry needs the grant of its own route."
         case .filtered(let kind): "With grants, it shows only what \(grant(.read, kind, "NAME")) permits."
         }
     }

@@ -54,17 +54,23 @@ extension Schema {
     private static let key = Member.optional("key", .text, "Records with the same key stay in order.")
     private static let binaryKey = Member.optional("key_base64", .base64, "A key that is not UTF-8.")
 
+    /// A new record with further members.
+    static func newRecord(with others: [Member]) -> Schema {
+        either([key, binaryKey].flatMap { key in [value, binaryValue].map { newRecord(key, $0, others) } })
+    }
+
     fileprivate static let newRecord = either([
         newRecord(key, value).named("NewRecord"), newRecord(key, binaryValue).named("NewBinaryRecord"),
         newRecord(binaryKey, value).named("NewRecordOfBinaryKey"),
         newRecord(binaryKey, binaryValue).named("NewBinaryRecordOfBinaryKey"),
     ])
 
-    private static func newRecord(_ key: Member, _ value: Member) -> Schema {
-        closed([
-            key, value, .optional("headers", .map(.text)),
-            .optional("timestamp", .time, "The record's time. Default: now."),
-        ])
+    private static func newRecord(_ key: Member, _ value: Member, _ others: [Member] = []) -> Schema {
+        closed(
+            others + [
+                key, value, .optional("headers", .map(.text)),
+                .optional("timestamp", .time, "The record's time. Default: now."),
+            ])
     }
 
     fileprivate static let position = object([.required("partition", .count), .required("offset", .count)]).named(

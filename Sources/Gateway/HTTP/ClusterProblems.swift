@@ -47,8 +47,7 @@ extension Problem {
                 .serviceUnavailable, "contended", "Other requests use the same keys", detail, retryAfterSeconds: 1)
         case .transactionTooLarge:
             self.init(.contentTooLarge, "transaction_too_large", "The transaction exceeds a limit", detail)
-        case .idempotencyKeyReused:
-            self.init(.unprocessableContent, "idempotency_key_reused", "The key was used for another request", detail)
+        case .idempotencyKeyReused: self = .keyReused
         case .ringBusy: self = .conflict("ring_busy", detail)
         case .ringRefused:
             self.init(.unprocessableContent, "ring_refused", "The ring cannot be changed like this", detail)

@@ -85,12 +85,20 @@ struct IdempotentAnswers: Sendable {
 
     /// Where it is kept what a caller has used a key for: two callers may have the same idea of a key.
     private static func register(of key: String, _ call: Call) throws(Problem) -> Key {
+        try check(key)
+        return Key.system("idempotent/\(scope(of: call.identity))/\(key)")
+    }
+
+    /// Keeps one user's idempotency keys apart from those of others.
+    static func scope(of identity: Identity) -> String { Hex.fixed(XXH64.hash(Array(identity.name.utf8))) }
+
+    /// Throws 422 for a key that is empty or too long.
+    static func check(_ key: String) throws(Problem) {
         let bytes = IdempotencyClaim.keyBytes
         guard bytes.contains(key.utf8.count) else {
             throw .invalidParameter(
                 "Idempotency-Key", "expected 1 to \(bytes.upperBound) bytes, found \(key.utf8.count)")
         }
-        return Key.system("idempotent/\(Hex.fixed(XXH64.hash(Array(call.identity.name.utf8))))/\(key)")
     }
 
     /// What distinguishes a request from others, without its body.

@@ -194,7 +194,8 @@ final class Pipeline: Sendable {
                 call.body, takingNonFinite: route.operation?.takesNonFinite ?? false)
         }
         if call.identity.grants != nil { try route.resources?.authorizeBody(of: call) }
-        guard let key = call.head.headers.idempotencyKey, route.idempotencyKey != .ignored else {
+        guard let key = call.head.headers.idempotencyKey, ![.ignored, .isKeptByNode].contains(route.idempotencyKey)
+        else {
             return try route.handler(call)
         }
         let answers = IdempotentAnswers(

@@ -181,7 +181,7 @@ extension FieldReader {
         return entries
     }
 
-    fileprivate mutating func batchKey(_ value: JSONValue, field: String) -> Key? {
+    mutating func batchKey(_ value: JSONValue, field: String) -> Key? {
         guard case .string(let name) = value else {
             add(field, "expected a string, found \(value.kind)")
             return nil
@@ -215,7 +215,7 @@ extension FieldReader {
     }
 
     /// Whether an optional boolean member is true.
-    private mutating func isSet(_ name: String) -> Bool {
+    mutating func isSet(_ name: String) -> Bool {
         has(name) && member(name, "true or false") { if case .bool(let flag) = $0 { flag } else { nil } } == true
     }
 }

@@ -45,11 +45,15 @@ enum RecordDocument {
         return records
     }
 
-    private static func record(_ fields: inout FieldReader, of body: [UInt8], _ nowMs: UInt64) -> Record {
-        fields.refuseOthers(than: [
-            "key", "key_base64", "value", "value_base64", "headers", "headers_base64", "timestamp", "partition",
-            "offset",
-        ])
+    /// Reads one record from an object that may also have the members `others`.
+    static func record(_ fields: inout FieldReader, of body: [UInt8], _ nowMs: UInt64, besides others: [String] = [])
+        -> Record
+    {
+        fields.refuseOthers(
+            than: others + [
+                "key", "key_base64", "value", "value_base64", "headers", "headers_base64", "timestamp", "partition",
+                "offset",
+            ])
         // Both stand in a record that was read. One alone would be a wish that nobody follows.
         if fields.has("partition") != fields.has("offset") {
             fields.add(

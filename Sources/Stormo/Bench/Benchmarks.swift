@@ -21,18 +21,20 @@ struct KeyBenchCommand: AsyncParsableCommand {
 
     /// What is done with keys.
     enum Operation: String, ExpressibleByArgument, CaseIterable {
-        case put, get, mixed, cas, scan, fill
+        case put, get, mixed, cas, txn, scan, fill
     }
 
     @Argument(
         help:
-            "put, get, mixed (put and get by turns), cas, scan (100 keys), or fill (each key once, for at most --duration)."
+            "put, get, mixed (put and get by turns), cas, txn (checks and writes two keys), scan (100 keys), or fill (each key once, for at most --duration)."
     )
     var operation: Operation
+    @Flag(help: "Make one key of each txn a counter that all of them increment.") var hotKey = false
     @OptionGroup var flags: SettingFlags<BenchScope>
     @OptionGroup var format: OutputOptions
 
     func run() async throws {
+        guard !hotKey || operation == .txn else { throw ValidationError("--hot-key applies only to txn") }
         let context = try CommandContext(flags)
         let bytes = try context.settings.value(BenchSettings.valueBytes)
         let count = try context.settings.value(BenchSettings.keys)
@@ -47,6 +49,7 @@ struct KeyBenchCommand: AsyncParsableCommand {
         case .get: try await runner.run(KeyGetWorkload(keys: keys), format)
         case .mixed: try await runner.run(KeyMixedWorkload(keys: keys), format)
         case .cas: try await runner.run(KeyCompareAndSetWorkload(keys: keys), format)
+        case .txn: try await runner.run(TransactionWorkload(values: values, hasHotKey: hotKey), format)
         case .scan: try await runner.run(KeyScanWorkload(keys: keys), format)
         case .fill: try await runner.fill(keys, format)
         }

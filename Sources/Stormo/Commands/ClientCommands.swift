@@ -5,7 +5,7 @@ package enum ClientCommands {
     /// Those that use and manage a cluster.
     package static let everyday: [any ParsableCommand.Type] = [
         StatusCommand.self, KeyCommand.self, TopicCommand.self, GroupCommand.self, QueueCommand.self, RingCommand.self,
-        MemberCommand.self, RepairCommand.self, LockCommand.self,
+        MemberCommand.self, RepairCommand.self, LockCommand.self, TransactionCommand.self,
     ]
     /// Those that look for the cause of a problem.
     package static let diagnostic: [any ParsableCommand.Type] = [

@@ -16,6 +16,8 @@ enum ClientLimits {
     /// How much longer than other operations a transaction is awaited, in milliseconds. Under contention a healthy node uses all of its
     /// own timeout.
     static let transactionMarginMs: UInt64 = 1_000
+    /// Pauses before a transaction is decided again because its keys have changed, in milliseconds.
+    static let conflictPauseMs: ClosedRange<UInt64> = 4...500
     /// The pause before a key is read again whose value left the outcome of a lost write open, in milliseconds.
     static let lostWriteRereadMs: Int64 = 100
     /// How often such a write is repeated while conditional changes of others come between.

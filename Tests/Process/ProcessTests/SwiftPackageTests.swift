@@ -58,6 +58,9 @@ extension ProcessTests {
             #expect(try await client.get("report")?.text.hasPrefix("written under") == true)
             #expect(try await client.acquire("report", owner: "test", ttlMs: 1_000).applied)
 
+            try await expect(program, ["txn"], prints: "moved: true\nswapped: true")
+            #expect(try await client.get("credit/bob")?.text == "3")
+
             try await expect(program, ["publish"], prints: "offsets [0, 1]")
             try await expect(program, "group", writes: "invoice/order-2", client)
             // The queue is ordered, so the second order is delivered only after the first is acknowledged.

@@ -1,6 +1,8 @@
-import Wire
+package import Wire
 
 extension Transaction.Check {
+    package var key: Key { encoded.key }
+
     var encoded: Transact.Check {
         switch self {
         case .absent(let key): .init(key: key, kind: .absent)
@@ -13,6 +15,8 @@ extension Transaction.Check {
 }
 
 extension Transaction.Write {
+    package var key: Key { encoded.key }
+
     var encoded: Transact.Write {
         switch self {
         case .put(let key, let value, let ttlMs): .init(key: key, kind: .put, value: value, ttlMs: ttlMs)
@@ -67,7 +71,7 @@ extension Transaction {
         in topics: [String: TopicDirectory.Routing], spread: UInt64, trace: TraceContext?
     ) throws(TransactionError) -> [Transact.Batch] {
         var groups: [(partition: PartitionID, records: [Record], versions: [Transact.VersionHeader])] = []
-        let written = writes.map(\.encoded.key)
+        let written = writes.map(\.key)
         for (index, publish) in records.enumerated() {
             var entry: String { "records[\(index)]" }
             guard let topic = topics[publish.topic] else { throw .unknownTopic(entry: entry, topic: publish.topic) }

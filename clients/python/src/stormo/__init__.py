@@ -19,16 +19,23 @@ from ._locks import Lock
 from ._queues import Job, Message
 from ._sync import Client
 from ._topics import NewRecord, Page, Published, Record, StreamedRecord
+from ._transactions import Absent, Changes, Committed, HasValue, HasVersion, Increment, Publish, Written
 from ._watches import KeyEvent
 
 __all__ = [
+    "Absent",
     "AsyncClient",
+    "Changes",
     "Client",
     "ClientClosed",
+    "Committed",
     "Conflict",
     "Delete",
     "Denied",
     "Entry",
+    "HasValue",
+    "HasVersion",
+    "Increment",
     "Job",
     "KeyEvent",
     "Lock",
@@ -39,6 +46,7 @@ __all__ = [
     "NotFound",
     "OutcomeUnknown",
     "Page",
+    "Publish",
     "Published",
     "Put",
     "Record",
@@ -48,4 +56,5 @@ __all__ = [
     "StreamedRecord",
     "Unavailable",
     "WriteResult",
+    "Written",
 ]

@@ -15,7 +15,7 @@ _DECODER = json.JSONDecoder()
 _SKIPPER = json.JSONDecoder(parse_int=str)
 _SPACE = re.compile(r"[ \t\r\n]*")
 # The members that hold documents with stored values.
-_LISTS = ("items", "records", "messages", "results")
+_LISTS = ("items", "records", "messages", "results", "reads")
 
 
 def encode(document: object) -> bytes:

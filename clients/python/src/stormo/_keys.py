@@ -37,7 +37,7 @@ class Entry:
 
 @dataclass(frozen=True)
 class Put:
-    """A write for `write_many`, with the arguments of `put`."""
+    """A write for `write_many` or `transact`, with the arguments of `put`."""
 
     key: str
     value: object
@@ -49,7 +49,7 @@ class Put:
 
 @dataclass(frozen=True)
 class Delete:
-    """A deletion for `write_many`, with the arguments of `delete`."""
+    """A deletion for `write_many` or `transact`, with the arguments of `delete`."""
 
     key: str
     _: KW_ONLY

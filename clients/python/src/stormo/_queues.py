@@ -21,6 +21,7 @@ class Message(Record):
 
     receipt: str
     attempt: int
+    queue: str = field(default="", kw_only=True, repr=False, compare=False)
 
 
 @dataclass(frozen=True)
@@ -33,6 +34,7 @@ class _Settlement:
 _DONE = _Settlement("ack")
 _NOT_STARTED = _Settlement("release")
 _INTERRUPTED = _Settlement("nack", None, "the worker left its loop while it handled this message")
+_UNCOMMITTED = _Settlement("nack", None, "the transaction that acknowledges this message failed")
 
 
 @dataclass
@@ -40,6 +42,8 @@ class _Progress:
     # What the queue is told if the loop ends now.
     settlement: _Settlement = _NOT_STARTED
     is_lost: bool = False
+    # Whether a transaction has acknowledged the job, so that the queue is told nothing.
+    is_committed: bool = False
 
 
 @dataclass(frozen=True)
@@ -51,7 +55,7 @@ class Job(Message):
     @property
     def lost(self) -> bool:
         """Whether an extension came too late, so that another worker may have the message."""
-        return self._progress.is_lost
+        return self._progress.is_lost and not self._progress.is_committed
 
     def retry(self, reason: str | None = None, *, delay: float | None = None) -> None:
         """Has the message delivered again after `delay` seconds, or after the queue's backoff."""
@@ -64,9 +68,23 @@ class Job(Message):
         self._mark(_Settlement("reject", None, reason))
 
     def _mark(self, settlement: _Settlement) -> None:
+        if self._progress.is_committed:
+            raise RuntimeError("a transaction has acknowledged this job already")
         if self._progress.settlement is _DONE:
             raise RuntimeError("the loop has moved on, which acknowledges a job: handle each job inside the loop's body")
         self._progress.settlement = settlement
+
+
+def acknowledged_by(transaction: Plan[Document], messages: list[Message]) -> Plan[Document]:
+    """Runs a transaction, and keeps `consume` from acknowledging its jobs, which would drop their effects if it fails."""
+    jobs = [message._progress for message in messages if isinstance(message, Job)]
+    for job in jobs:
+        if job.settlement in (_INTERRUPTED, _DONE):
+            job.settlement = _UNCOMMITTED
+    document = yield from transaction
+    for job in jobs:
+        job.is_committed = True
+    return document
 
 
 def _path(queue: str) -> str:
@@ -116,7 +134,8 @@ def _receive(session: Session, queue: str, limit: int, wait: float, ack_wait: fl
     """Returns the arguments of each `Message`. The messages of a lost response come again after their deadline."""
     body = present(max=limit, wait_ms=math.ceil(wait * 1000), ack_wait_sec=ack_wait)
     document = yield from session.call(Request("POST", f"{_path(queue)}/receive", Safety.READ, body, wait=wait))
-    return [{**record_fields(item), "receipt": item["receipt"], "attempt": item["attempt"]} for item in document["messages"]]
+    items = document["messages"]
+    return [{**record_fields(item), "receipt": item["receipt"], "attempt": item["attempt"], "queue": queue} for item in items]
 
 
 def _tell(
@@ -204,6 +223,7 @@ class _Worker:
 
     def _settle(self, timeout: float) -> Plan[None]:
         """Reports every held job. A job whose report fails is delivered again after its deadline."""
+        self._held = [job for job in self._held if not job._progress.is_committed]
         while self._held:
             settlement = self._held[0]._progress.settlement
             jobs = [job for job in self._held if job._progress.settlement == settlement]
@@ -231,7 +251,7 @@ class _Worker:
             if self._ended.is_set():
                 return
             sent_at = self._session.runtime.now()
-            jobs = {job.receipt: job for job in self._held if not job.lost}
+            jobs = {job.receipt: job for job in self._held if not job.lost and not job._progress.is_committed}
             try:
                 timeout = self._ack_wait - interval
                 for stale in (

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, TypeVar
 
 import httpx
 
-from . import _http, _keys, _locks, _network, _queues, _topics, _watches
+from . import _http, _keys, _locks, _network, _queues, _topics, _transactions, _watches
 from ._effects import Abandoned, Close, Closing, Effect, Emit, Plan, Read, Send, Source, Wait
 from ._errors import ClientClosed
 from ._http import AnyPlan, Authority, Done
@@ -178,6 +178,9 @@ class Client:
     scan = _iterator(_keys.scan)
     watch = _iterator(_watches.watch)
     snapshots = _iterator(_watches.snapshots)
+
+    transact = _call(_transactions.transact)
+    transact_with = _call(_transactions.transact_with)
 
     lock = _context(_locks.lock)
     lock_owner = _call(_locks.lock_owner)

@@ -95,7 +95,7 @@ def record_fields(document: Document) -> Document:
     }
 
 
-def _record_document(record: NewRecord) -> Document:
+def record_document(record: NewRecord) -> Document:
     document = value_member(record.value)
     if record.key is not None:
         document |= value_member(record.key, "key")
@@ -167,7 +167,7 @@ def publish_many(
     session: Session, topic: str, records: Iterable[NewRecord], *, idempotency_key: IdempotencyKey = None
 ) -> Plan[list[Published]]:
     """Durably appends records of up to 1 MiB in all. After OutcomeUnknown, some of them may be stored and others not."""
-    body = {"records": [_record_document(record) for record in records]}
+    body = {"records": [record_document(record) for record in records]}
     if not body["records"]:
         return []
     request = Request("POST", f"{_path(topic)}/records", Safety.KEYED, body, idempotency_key=idempotency_key)

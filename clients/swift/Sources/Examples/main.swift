@@ -13,8 +13,9 @@ do {
     case "publish": try await StormoClient.connect(to: .context(), publishOrders)
     case "group": try await StormoClient.connect(to: .context(), billOrders)
     case "queue": try await StormoClient.connect(to: .context(), shipOrders)
+    case "txn": try await StormoClient.connect(to: .context(), moveCredit)
     default:
-        print("usage: Examples context | folder FOLDER SEED... | keys | watch | lock | publish | group | queue")
+        print("usage: Examples context | folder FOLDER SEED... | keys | watch | lock | publish | group | queue | txn")
         exit(64)
     }
 } catch {

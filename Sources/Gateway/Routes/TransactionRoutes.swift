@@ -1,0 +1,112 @@
+import HTTPTypes
+import JSON
+package import StormoClient
+import Wire
+import WireTransport
+
+/// One request that checks and writes keys, publishes records and acknowledges messages.
+struct TransactionRoutes {
+    let services: GatewayServices
+
+    var routes: [Route] {
+        [Route(.post, "/txn", .client, Operation.transact.quick.checkedByHandler, touches: .eachEntry, transact)]
+    }
+
+    private func transact(_ call: Call) async throws -> Response {
+        let transaction = try TransactionDocument.transaction(call.json, of: call.body, nowMs: SystemClock.wallMs)
+        try authorize(transaction, for: call.identity)
+        let key = call.head.headers.idempotencyKey
+        if let key { try IdempotentAnswers.check(key) }
+        // A short request can read megabytes.
+        let memory = transaction.reads.isEmpty ? nil : try await services.context.memory.reservePage(for: call)
+        defer { memory?.release() }
+        let result = try await services.client.transact(
+            transaction, idempotencyKey: key, scope: IdempotentAnswers.scope(of: call.identity))
+        let headers: HTTPFields = result.isReplayed ? [.idempotencyReplayed: "true"] : [:]
+        guard result.isCommitted else {
+            var refusal = TransactionDocument.refusal(result, of: transaction)
+            refusal.headers = headers
+            throw refusal
+        }
+        return .object(status: result.isPending ? .accepted : .ok, headers: headers) {
+            TransactionDocument.writeMembers(of: result, for: transaction, to: &$0)
+        }
+    }
+
+    /// Applies the rules of each entry's own route. This comes before a replay, so a withdrawn grant also hides stored outcomes.
+    private func authorize(_ transaction: Transaction, for identity: Identity) throws(Problem) {
+        try each("checks", transaction.checks) { check throws(Problem) in
+            try identity.require(.read, check.resource.kind, check.resource.name)
+            try requireStored(check.key)
+        }
+        try each("reads", transaction.reads) { key throws(Problem) in
+            try identity.require(.read, .key, key.description)
+            try requireStored(key)
+        }
+        try each("writes", transaction.writes) { write throws(Problem) in try authorize(write, for: identity) }
+        try each("records", transaction.records) { publish throws(Problem) in
+            // A replay publishes a dead letter to the topic that its header names, with an administrator's rights.
+            for case let topic? in [publish.topic, DeadLetter(publish.record)?.topic] {
+                try identity.require(.write, .topic, topic)
+                try services.context.refuseWrite(toTopic: topic)
+            }
+        }
+        try each("acks", transaction.acks) { ack throws(Problem) in try identity.require(.consume, .queue, ack.queue) }
+    }
+
+    private func authorize(_ write: Transaction.Write, for identity: Identity) throws(Problem) {
+        guard identity.grants != nil || identity.role >= .operator else {
+            throw .forbidden("\(identity.name) is \(identity.roleName), and writing a key needs operator")
+        }
+        try identity.require(.write, .key, write.key.description)
+        try services.computedKeys.refuseWrite(to: write.key)
+        switch write {
+        case .put(let key, let value, _): try services.computedKeys.check(value, for: key)
+        case .increment(let key, let amount, _, _): try services.computedKeys.check(Array("\(amount)".utf8), for: key)
+        case .delete: break
+        }
+    }
+
+    /// A node would see another value of a computed key than `GET /kv` returns.
+    private func requireStored(_ key: Key) throws(Problem) {
+        guard services.computedKeys.mayCompute(key) else { return }
+        throw .conflict("computed_key", "\(key) is computed when it is read, so a transaction cannot use it")
+    }
+
+    private func each<Entry>(
+        _ list: String, _ entries: [Entry], _ check: (Entry) throws(Problem) -> Void
+    ) throws(Problem) {
+        for (index, entry) in entries.enumerated() {
+            do { try check(entry) } catch { throw error.naming("\(list)[\(index)]") }
+        }
+    }
+}
+
+extension TransactionError: ProblemConvertible {
+    package var problem: Problem {
+        switch self {
+        case .invalid(let entry, let detail): .invalidBody([FieldError(field: entry, detail: detail)])
+        case .tooLarge(let entry, let detail): Problem(.refused(.transactionTooLarge, detail)).naming(entry)
+        case .unknownTopic(let entry, let topic): .notFound("topic", "topic '\(topic)' does not exist").naming(entry)
+        case .cluster(let error), .queue(_, .cluster(let error)): Problem(error)
+        case .queue(let entry, .invalidReceipt(let queue, _)):
+            .invalidReceipts([FieldError(field: "\(entry).receipt", detail: "was not issued by queue '\(queue)'")])
+        case .queue(let entry, let error): error.problem.naming(entry)
+        }
+    }
+}
+
+extension Problem {
+    static func invalidReceipts(_ errors: [FieldError]) -> Problem {
+        var problem = invalidBody(errors)
+        (problem.code, problem.title) = ("invalid_receipt", "A receipt is not valid")
+        return problem
+    }
+
+    /// The same problem as that of one entry of the body.
+    fileprivate func naming(_ entry: String) -> Problem {
+        var problem = self
+        (problem.detail, problem.errors) = ("\(entry): \(detail)", [FieldError(field: entry, detail: detail)])
+        return problem
+    }
+}

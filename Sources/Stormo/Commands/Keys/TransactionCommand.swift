@@ -1,0 +1,58 @@
+import ArgumentParser
+import CommandKit
+import Gateway
+import StormoClient
+import Wire
+import WireTransport
+
+/// `stormo txn`.
+struct TransactionCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "txn", abstract: "Change keys, publish records and acknowledge messages, all or nothing.",
+        discussion: """
+            The file has the JSON of POST /txn, with the lists checks, reads, writes, records and acks. The result is \
+            printed as JSON. Exits with 1 when nothing was done, and with 3 when the outcome is unknown.
+
+              stormo txn order.json --idempotency-key order-17
+              echo '{"writes":[{"key":"a","increment":-5,"min":0},{"key":"b","increment":5}]}' | stormo txn -
+            """)
+
+    @Argument(help: "The transaction's file, or - for standard input.") var file: String
+    @Option(help: "For 24 hours the same transaction with this key prints its first outcome. Default: a random key.")
+    var idempotencyKey: String?
+    @OptionGroup var flags: ClientFlags
+
+    private struct UnknownOutcome: ExitingError, CustomStringConvertible {
+        let description: String
+        var exitCode: Int32 { CommandExit.unknown }
+    }
+
+    func run() async throws {
+        let transaction = try read()
+        let key = idempotencyKey ?? StormoClient.randomIdempotencyKey()
+        let result: TransactionResult
+        do {
+            result = try await ClientSession(flags, name: "txn").run {
+                try await $0.transact(transaction, idempotencyKey: key)
+            }
+        } catch let error as ClientError where error.isOutcomeUnknown {
+            throw UnknownOutcome(description: "\(error); repeat the command with --idempotency-key \(key)")
+        }
+        Console.bytes(TransactionDocument.text(of: result, for: transaction) + [0x0A])
+        if result.isReplayed, idempotencyKey != nil {
+            Console.error("note: this is the stored outcome of an earlier request with the same idempotency key")
+        }
+        if result.isPending { Console.warning("a partition is unavailable, and gets its records later") }
+        guard result.isCommitted else {
+            throw KeyCommand.Refused(description: TransactionDocument.refusal(result, of: transaction).detail)
+        }
+    }
+
+    private func read() throws -> Transaction {
+        let bytesMax = TransactionDocument.bytesMax
+        let text = try file == "-" ? StandardInput().rest(bytesMax: bytesMax) : Files.read(file, bytesMax: bytesMax)
+        do throws(Problem) {
+            return try TransactionDocument.transaction(parsing: text, nowMs: SystemClock.wallMs)
+        } catch { throw file == "-" ? StandardInput.error(error.detail) : FileError(path: file, reason: error.detail) }
+    }
+}

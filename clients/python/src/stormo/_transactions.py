@@ -1,0 +1,209 @@
+"""Transactions over keys, records and acknowledgements."""
+
+import itertools
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import KW_ONLY, dataclass
+from typing import Any, TypeAlias
+
+from ._documents import Document, present, value_member
+from ._effects import Plan, Wait
+from ._errors import Conflict
+from ._keys import Delete, Entry, Put, entry_of
+from ._locks import Lock
+from ._queues import Message, acknowledged_by
+from ._session import IdempotencyKey, Request, Safety, Session, pause
+from ._topics import Headers, NewRecord, record_document
+
+
+@dataclass(frozen=True)
+class Absent:
+    """A check that a key does not exist."""
+
+    key: str
+
+
+@dataclass(frozen=True)
+class HasVersion:
+    """A check that a key has this version."""
+
+    key: str
+    version: str
+
+
+@dataclass(frozen=True)
+class HasValue:
+    """A check that a key's value equals this one, as in `compare_and_set`: None expects no key."""
+
+    key: str
+    value: object
+
+
+@dataclass(frozen=True)
+class Increment:
+    """A write with the arguments of `increment`. A sum below `min` refuses the transaction."""
+
+    key: str
+    by: int = 1
+    _: KW_ONLY
+    min: int | None = None
+    ttl: float | None = None
+
+
+@dataclass(frozen=True)
+class Publish:
+    """A record with the arguments of `publish`. The new version of the written key `version_of` becomes its header `version`."""
+
+    topic: str
+    value: object
+    _: KW_ONLY
+    key: str | bytes | None = None
+    headers: Headers | None = None
+    version_of: str | None = None
+
+
+# A lock stands for the check that it is still held.
+Check: TypeAlias = Absent | HasVersion | HasValue | Lock[Any]
+Write: TypeAlias = Put | Delete | Increment
+
+
+@dataclass(frozen=True, kw_only=True)
+class Changes:
+    """The arguments of `transact` that the function of `transact_with` returns."""
+
+    checks: Sequence[Check] = ()
+    writes: Sequence[Write] = ()
+    records: Sequence[Publish] = ()
+    acks: Sequence[Message] = ()
+
+
+@dataclass(frozen=True)
+class Written:
+    """The result of one write. A deletion has no `version`, and only an increment has a `value`: its sum."""
+
+    key: str
+    version: str | None
+    value: int | None
+
+
+@dataclass(frozen=True)
+class Committed:
+    """The result of a transaction. `pending` means that an unavailable partition gets its records later."""
+
+    reads: list[Entry | None]
+    writes: list[Written]
+    pending: bool
+
+
+def transact(
+    session: Session,
+    *,
+    checks: Iterable[Check] = (),
+    reads: Iterable[str] = (),
+    writes: Iterable[Write] = (),
+    records: Iterable[Publish] = (),
+    acks: Iterable[Message] = (),
+    idempotency_key: IdempotencyKey = None,
+) -> Plan[Committed]:
+    """Writes keys, publishes records and acknowledges messages: all of that, or nothing.
+
+    Checks and reads see the state before the writes, and a key that does not exist is read as None. Raises Conflict if a
+    check, an increment or a receipt fails; `problem["failures"]` names each. The conditions of `Put` and `Delete` count
+    as further checks, after those in `checks`.
+
+    `consume` never acknowledges a job in `acks`. Unless a transaction commits or the body rejects it, it is delivered again.
+    """
+    writes, acks = list(writes), list(acks)
+
+    def commit() -> Plan[Document]:
+        body = {
+            "checks": [_check_document(check) for check in [*checks, *_conditions(writes)]],
+            "reads": _key_list(reads),
+            "writes": [_write_document(write) for write in writes],
+            "records": [_publish_document(record) for record in records],
+            "acks": [{"queue": message.queue, "receipt": message.receipt} for message in acks],
+        }
+        if writes or acks or body["records"]:
+            return (yield from session.call(Request("POST", "/txn", Safety.KEYED, body, idempotency_key=idempotency_key)))
+        return (yield from session.call(Request("POST", "/txn", Safety.READ, body)))
+
+    document = yield from acknowledged_by(commit(), acks)
+    results = zip(writes, document["writes"], strict=True)
+    return Committed(
+        [None if read.get("absent") else entry_of(read) for read in document["reads"]],
+        [Written(write.key, result.get("version"), result.get("value")) for write, result in results],
+        document.get("pending", False),
+    )
+
+
+def transact_with(session: Session, keys: Iterable[str], decide: Callable[..., Changes | None]) -> Plan[Committed]:
+    """Reads keys at one moment, and commits the `Changes` that `decide` returns unless one of the keys has changed meanwhile.
+
+    `decide` is a plain function with one argument per key: its `Entry`, or None. It may return None to change nothing. It
+    runs again whenever another client wrote first, so it must have no side effects. Raises Conflict if that goes on for
+    the client's timeout, or if the changes themselves are refused. The result's `reads` are the last arguments of `decide`.
+    """
+    keys = _key_list(keys)
+    deadline = session.runtime.now() + session.timeout
+    for conflicts in itertools.count():
+        seen = yield from transact(session, reads=keys)
+        if (changes := decide(*seen.reads)) is None:
+            return seen
+        if not isinstance(changes, Changes):
+            raise TypeError(f"the function must return stormo.Changes or None, not {type(changes).__name__}")
+        checks = list(changes.checks)
+        guards = {f"checks[{len(checks) + index}]" for index in range(len(keys))}
+        checks += [HasVersion(key, entry.version) if entry else Absent(key) for key, entry in zip(keys, seen.reads, strict=True)]
+        try:
+            result = yield from transact(session, checks=checks, writes=changes.writes, records=changes.records, acks=changes.acks)
+            break
+        except Conflict as refusal:
+            is_outdated = any(failure["entry"] in guards for failure in refusal.problem.get("failures", []))
+            if not is_outdated or session.runtime.now() >= deadline:
+                raise
+        yield Wait(pause(conflicts) / 5)
+    return Committed(seen.reads, result.writes, result.pending)
+
+
+def _key_list(keys: Iterable[str]) -> list[str]:
+    if isinstance(keys, str):
+        raise TypeError("expected a list of keys, found one string")
+    return list(keys)
+
+
+def _conditions(writes: list[Write]) -> Iterable[Check]:
+    for write in writes:
+        if isinstance(write, Put | Delete) and write.if_version is not None:
+            yield HasVersion(write.key, write.if_version)
+        if isinstance(write, Put) and write.if_absent:
+            yield Absent(write.key)
+
+
+def _check_document(check: Check) -> Document:
+    match check:
+        case Absent(key):
+            return {"key": key, "absent": True}
+        case HasVersion(key, version):
+            return {"key": key, "version": version}
+        case HasValue(key, value):
+            return {"key": key, **value_member(value)}
+        case Lock():
+            return {"lock": check.name, "token": check.token}
+    raise TypeError(f"a check must be Absent, HasVersion, HasValue or a Lock, not {type(check).__name__}")
+
+
+def _write_document(write: Write) -> Document:
+    match write:
+        case Put(key, value):
+            return {"key": key, **value_member(value), **present(ttl=write.ttl)}
+        case Delete(key):
+            return {"key": key, "delete": True}
+        case Increment(key, by):
+            return present(key=key, increment=by, min=write.min, ttl=write.ttl)
+    raise TypeError(f"a write must be Put, Delete or Increment, not {type(write).__name__}")
+
+
+def _publish_document(record: Publish) -> Document:
+    if not isinstance(record, Publish):
+        raise TypeError(f"a transaction's record must be Publish, not {type(record).__name__}")
+    content = record_document(NewRecord(record.value, key=record.key, headers=record.headers))
+    return {**content, **present(topic=record.topic, version_of=record.version_of)}
