@@ -95,7 +95,7 @@ struct TransactionRoutesTests {
                         "writes[1] overflow", "writes[2] below_minimum",
                     ], "\(response.text)")
                 #expect(response.status == "409" && words("value", in: "reads", of: response) == ["hello"])
-                #expect(response.text.lowercased().contains("idempotency-replayed") == isRetry)
+                #expect(response.headers.contains("idempotency-replayed") == isRetry)
                 try await gateway.client.delete("text")
             }
         }

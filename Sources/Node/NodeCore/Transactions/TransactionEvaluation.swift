@@ -27,6 +27,7 @@ struct TransactionEvaluation {
         try plan(request.acks)
         if response.failures.isEmpty {
             for (entry, from) in zip(request.batches, watermarks) { try plan(entry, from: from) }
+            for part in request.parts { try plan(part, ttlMs: outcomeTtlMs) }
         } else {
             (cells, response.writes) = ([:], [])
             if TransactionMutation.refusalNotStored.isOn { return }
@@ -73,6 +74,21 @@ struct TransactionEvaluation {
         }
         let version = plan(write.key, content, expiryMs: expiryMs)
         response.writes.append(Transacted.Write(version: version, expiryMs: expiryMs, number: number))
+    }
+
+    /// Stores what a part's own request would have stored, so that its retry needs to know nothing of the other parts.
+    private mutating func plan(_ part: Transact.Part, ttlMs: UInt64) throws(TransactionError) {
+        let key = part.idempotency.key
+        let writes = Array(response.writes.dropFirst(Int(part.firstWrite)).prefix(Int(part.writeCount)))
+        guard let held = found[key], key.bytes.starts(with: Transact.outcomePrefix), writes.count == part.writeCount
+        else {
+            throw TransactionError(.invalid, "a part names a key or a write that its transaction lacks")
+        }
+        guard held.value == nil, cells[key] == nil else {
+            throw TransactionError(.idempotencyKeyReused, "a part has an outcome already")
+        }
+        let outcome = StoredOutcome(digest: part.idempotency.digest, response: Transacted(writes: writes))
+        plan(key, .value(outcome.encoded), expiryMs: held.stampMs + ttlMs)
     }
 
     private mutating func plan(_ acks: [Transact.Ack]) throws(TransactionError) {

@@ -6,7 +6,9 @@ import WireTransport
 extension QueueEngine {
     /// Starts a round if the partition is free and has something to do. Returns whether it has messages for a taker.
     func startRound(in lane: QueueLane, for takers: [QueueWaiter], nowMs: UInt64, clusterMs: UInt64) -> Bool {
-        guard lane.flight == nil, nowMs >= lane.roundsResumeMs else { return false }
+        guard lane.flight == nil, nowMs >= lane.roundsResumeMs, !lane.turns.blocksRounds(nowMs: nowMs) else {
+            return false
+        }
         if let dueMs = lane.exhaustion?.nextDueMs, dueMs <= clusterMs { lane.exhaustion = nil }
         let isDealing = lane.isLoaded && !takers.isEmpty
         guard !lane.commands.isEmpty || lane.register.isInDoubt || isDealing && lane.exhaustion == nil else {
@@ -105,6 +107,7 @@ extension QueueEngine {
         if lane.register.state != round.state { lane.exhaustion = nil }
         lane.records.dropSettled(in: lane.register.state)
         lane.roundBackoff.reset()
+        lane.turns.endRound()
         // Another client learns the version from its refusal, and needs one more round trip to use it.
         if lane.writesInARow >= QueueLimits.writesInARowMax {
             lane.roundsResumeMs = nowMs + 1 + 2 * (nowMs - flight.startedMs)

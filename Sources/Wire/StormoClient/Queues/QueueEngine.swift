@@ -95,6 +95,27 @@ actor QueueEngine {
         return outcome.stale.sorted().map { receipts[$0] }
     }
 
+    /// Sends a transaction that acknowledges messages of a partition, in that partition's next turn.
+    func transact(_ request: Transact, in partition: UInt32) async throws(ClientError) -> Transacted {
+        guard Int(partition) < lanes.count, closure == nil else { return try await client.sendOnce(request) }
+        do throws(QueueError) { try admit(waiting: settlements, "settlements") } catch {
+            throw TransactionError.queue(entry: "acks[0]", error).clientError
+        }
+        settlements += 1
+        defer { settlements -= 1 }
+        let result = await withCheckedContinuation { continuation in
+            let caller = TransactionCaller(trace: Tracing.current, continuation: continuation)
+            let deadlineMs = usedMs + patienceMs
+            lanes[Int(partition)].turns.add(.init(request: request, caller: caller, deadlineMs: deadlineMs))
+            advance()
+        }
+        if let result { return try result.get() }
+        // The queue may be gone, but a node may still have the outcome of an earlier try.
+        guard closure == nil else { return try await client.sendOnce(request) }
+        client.router.engine.counters.overloaded.count()
+        throw .overloaded("the transaction got no turn in partition \(partition) of queue '\(name)'")
+    }
+
     private func admit(waiting: Int, _ kind: StaticString) throws(QueueError) {
         if let closure { throw closure }
         guard waiting < QueueLimits.waitingMax else {
@@ -141,6 +162,7 @@ actor QueueEngine {
         let first = rotation
         for step in lanes.indices {
             let index = (first + step) % lanes.count
+            if lanes[index].turns.isDue { startTransactions(in: lanes[index], nowMs: nowMs) }
             guard startRound(in: lanes[index], for: takers, nowMs: nowMs, clusterMs: clusterMs) else { continue }
             rotation = index + 1
             takers.removeAll { !$0.hasRoom }
@@ -148,6 +170,9 @@ actor QueueEngine {
         let demand = returnDueWaiters(nowMs: nowMs)
         var wakeMs = min(demand.nextDueMs, nowMs + QueueLimits.upkeepMs)
         for lane in lanes {
+            dismissTransactions(of: lane, dueByMs: nowMs)
+            startTransactions(in: lane, nowMs: nowMs)
+            wakeMs = min(wakeMs, lane.turns.wakeMs(after: nowMs))
             startReads(in: lane, for: demand, nowMs: nowMs)
             if lane.roundsResumeMs > nowMs { wakeMs = min(wakeMs, lane.roundsResumeMs) }
             guard demand.isHungry else { continue }
@@ -271,6 +296,7 @@ actor QueueEngine {
         waiters = []
         for lane in lanes {
             lane.poll?.cancel()
+            dismissTransactions(of: lane, dueByMs: .max)
             failCommands(of: lane, with: error)
         }
     }

@@ -43,6 +43,7 @@ final class QueueLane {
 
     var commands: [Pending] = []
     var flight: Flight?
+    var turns = TransactionTurns<TransactionCaller>()
     var writesInARow = 0
     /// No round starts before this time.
     var roundsResumeMs: UInt64 = 0

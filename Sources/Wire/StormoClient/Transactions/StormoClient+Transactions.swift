@@ -39,13 +39,44 @@ extension StormoClient {
             let register = Key(Transact.outcomePrefix + Array("\(scope)/".utf8) + key)
             request.idempotency = .init(key: register, digest: transaction.digest)
         }
+        let outcome: Transacted
+        do throws(TransactionError) { outcome = try await resolveAndSend(request, of: transaction) } catch {
+            if case .cluster = error { throw error }
+            guard let stored = try await storedOutcome(request.idempotency) else { throw error }
+            outcome = stored
+        }
+        // Callers use a failure's index, and a stored outcome may be that of another transaction with the same digest.
+        let counts = EntryCounts(
+            checks: request.checks.count, writes: request.writes.count, acks: transaction.acks.count)
+        guard outcome.failures.allSatisfy(counts.includes) else {
+            throw .cluster(.refused(.idempotencyKeyReused, "the stored outcome belongs to a different transaction"))
+        }
+        return TransactionResult(outcome)
+    }
+
+    /// Finds the first outcome for a retry that cannot be sent, as when its topic or queue has been deleted since.
+    private func storedOutcome(_ idempotency: Transact.Idempotency?) async throws(TransactionError) -> Transacted? {
+        guard let idempotency else { return nil }
+        do throws(ClientError) {
+            // If the outcome expired on the way, the empty request would store one of its own.
+            let neededUntilMs = router.nowMs + 2 * configuration.publishTimeoutMs
+            guard try await get(idempotency.key)?.expiryMs ?? 0 > neededUntilMs else { return nil }
+            return try await send(Transact(idempotency: idempotency), inTurnOf: nil)
+        } catch { throw .cluster(error) }
+    }
+
+    /// Completes the request with the registers of its queues and the partitions of its records.
+    private func resolveAndSend(_ request: Transact, of transaction: Transaction) async throws(TransactionError)
+        -> Transacted
+    {
+        var request = request
         if !transaction.acks.isEmpty { request.acks = try await resolve(transaction.acks) }
         var mayUseCache = true
         while true {
             if !transaction.records.isEmpty {
                 request.batches = try await batches(of: transaction, mayUseCache: mayUseCache)
             }
-            do throws(ClientError) { return TransactionResult(try await send(request)) } catch {
+            do throws(ClientError) { return try await send(request, inTurnOf: transaction.acks.first) } catch {
                 // A cached topic was deleted, and may have been created again.
                 guard case .refused(.unknownTopic, _) = error, mayUseCache else { throw .cluster(error) }
                 mayUseCache = false
@@ -54,18 +85,15 @@ extension StormoClient {
     }
 
     /// Sends a request, and again while its outcome is unknown and a repetition is safe.
-    private func send(_ request: Transact) async throws(ClientError) -> Transacted {
-        let key = request.writes.first?.key ?? request.acks.first?.key ?? request.reads.first
+    private func send(_ request: Transact, inTurnOf ack: Transaction.Ack?) async throws(ClientError) -> Transacted {
         var pause = RetryPause(deadline: .now() + .milliseconds(Int64(configuration.publishTimeoutMs)))
         var doubt: ClientError?
         while true {
             do throws(ClientError) {
-                // As `repeatable`, a node that waits for a held key would be taken for hung, and a second one be asked.
-                let response = try await router.engine.send(
-                    .transact(request), to: key.map(Route.key) ?? .anyNode, safety: .once,
-                    timeoutMs: configuration.operationTimeoutMs + ClientLimits.transactionMarginMs)
-                guard case .transacted(let outcome) = response else { throw Router.unexpectedAnswer }
-                return outcome
+                guard let ack, let engine = router.queues.engine(of: ack.queue) else {
+                    return try await sendOnce(request)
+                }
+                return try await engine.transact(request, in: ack.receipt.partition)
             } catch {
                 switch error {
                 case .outcomeUnknown(let detail) where !request.hasEffects:
@@ -81,6 +109,17 @@ extension StormoClient {
                 do throws(ClientError) { try await pause.wait(orThrow: doubt) } catch { throw doubt }
             }
         }
+    }
+
+    func sendOnce(_ request: Transact) async throws(ClientError) -> Transacted {
+        // Of the written keys, a queue's register is the one that most other transactions want too.
+        let key = request.acks.first?.key ?? request.writes.first?.key ?? request.reads.first
+        // As `repeatable`, a node that waits for a held key would be taken for hung, and a second one be asked.
+        let response = try await router.engine.send(
+            .transact(request), to: key.map(Route.key) ?? .anyNode, safety: .once,
+            timeoutMs: configuration.operationTimeoutMs + ClientLimits.transactionMarginMs)
+        guard case .transacted(let outcome) = response else { throw Router.unexpectedAnswer }
+        return outcome
     }
 
     private func resolve(_ acks: [Transaction.Ack]) async throws(TransactionError) -> [Transact.Ack] {

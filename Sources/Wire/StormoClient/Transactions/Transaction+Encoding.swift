@@ -66,11 +66,11 @@ extension Transaction {
         return XXH64.hash(writer.bytes)
     }
 
-    /// Groups the records by partition, in their order. `spread` chooses the one partition of each topic for records without a key.
+    /// Routes the records. `spread` chooses the one partition of each topic for records without a key.
     func batches(
         in topics: [String: TopicDirectory.Routing], spread: UInt64, trace: TraceContext?
     ) throws(TransactionError) -> [Transact.Batch] {
-        var groups: [(partition: PartitionID, records: [Record], versions: [Transact.VersionHeader])] = []
+        var batches = TransactionBatches()
         let written = writes.map(\.key)
         for (index, publish) in records.enumerated() {
             var entry: String { "records[\(index)]" }
@@ -80,25 +80,16 @@ extension Transaction {
             guard number < topic.partitions else {
                 throw .invalid(entry: entry, "expected a partition from 0 to \(topic.partitions - 1), found \(number)")
             }
-            let partition = PartitionID(topic: topic.id, index: number)
-            let group = groups.firstIndex { $0.partition == partition } ?? groups.count
-            guard group < WireLimits.transactionPartitionsMax else {
-                throw .tooLarge(entry: entry, "a transaction publishes to at most \(group) partitions")
-            }
-            if group == groups.count { groups.append((partition, [], [])) }
-            if let write = publish.versionOf.flatMap(written.firstIndex) {
-                groups[group].versions.append(.init(record: UInt16(groups[group].records.count), write: UInt16(write)))
-            }
             // The trace's header must leave room for the version's.
             let isTraced = trace?.isSampled == true && publish.record.headers.count + 1 < WireLimits.recordHeadersMax
-            groups[group].records.append(isTraced ? publish.record.traced(trace) : publish.record)
-        }
-        do throws(WireError) {
-            return try groups.map { group throws(WireError) in
-                .init(
-                    partition: group.partition, batch: try RecordBatch(records: group.records), versions: group.versions
-                )
+            batches.add(
+                isTraced ? publish.record.traced(trace) : publish.record,
+                to: PartitionID(topic: topic.id, index: number),
+                versionOfWrite: publish.versionOf.flatMap(written.firstIndex).map { UInt16($0) })
+            guard batches.count <= WireLimits.transactionPartitionsMax else {
+                throw .tooLarge(entry: entry, "a transaction publishes to at most \(batches.count - 1) partitions")
             }
-        } catch { throw .invalid(entry: "records", "\(error)") }
+        }
+        do throws(WireError) { return try batches.packed() } catch { throw .invalid(entry: "records", "\(error)") }
     }
 }

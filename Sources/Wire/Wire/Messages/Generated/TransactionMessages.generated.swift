@@ -10,10 +10,13 @@ public struct Transact: Hashable, Sendable {
     public var batches: [Batch]
     public var acks: [Ack]
     public var idempotency: Idempotency?
+    /// A commit stores the outcome of each as if it had come alone, and a refusal stores none. If one has an
+    /// outcome already, the error is `idempotencyKeyReused`.
+    public var parts: [Part]
 
     public init(
         checks: [Check] = [], reads: [Key] = [], writes: [Write] = [], batches: [Batch] = [], acks: [Ack] = [],
-        idempotency: Idempotency? = nil
+        idempotency: Idempotency? = nil, parts: [Part] = []
     ) {
         self.checks = checks
         self.reads = reads
@@ -21,6 +24,7 @@ public struct Transact: Hashable, Sendable {
         self.batches = batches
         self.acks = acks
         self.idempotency = idempotency
+        self.parts = parts
     }
 
     func encode(into writer: inout ByteWriter) {
@@ -30,6 +34,7 @@ public struct Transact: Hashable, Sendable {
         writer.list(batches) { $1.encode(into: &$0) }
         writer.list(acks) { $1.encode(into: &$0) }
         writer.optional(idempotency) { $1.encode(into: &$0) }
+        writer.list(parts) { $1.encode(into: &$0) }
     }
 
     init(from reader: inout ByteReader) throws(WireError) {
@@ -50,6 +55,9 @@ public struct Transact: Hashable, Sendable {
         }
         idempotency = try reader.optional("idempotency") { reader throws(WireError) in
             try Transact.Idempotency(from: &reader)
+        }
+        parts = try reader.list("parts", max: 128, minBytes: 15) { reader throws(WireError) in
+            try Transact.Part(from: &reader)
         }
     }
 }
@@ -251,6 +259,34 @@ extension Transact {
         init(from reader: inout ByteReader) throws(WireError) {
             key = try reader.key("key")
             digest = try reader.integer("digest")
+        }
+    }
+}
+
+extension Transact {
+    /// One of several transactions without reads that a client has combined, if it has an idempotency key.
+    public struct Part: Hashable, Sendable {
+        public var idempotency: Idempotency
+        /// An index in `writes`.
+        public var firstWrite: UInt16
+        public var writeCount: UInt16
+
+        public init(idempotency: Idempotency, firstWrite: UInt16, writeCount: UInt16) {
+            self.idempotency = idempotency
+            self.firstWrite = firstWrite
+            self.writeCount = writeCount
+        }
+
+        func encode(into writer: inout ByteWriter) {
+            idempotency.encode(into: &writer)
+            writer.integer(firstWrite)
+            writer.integer(writeCount)
+        }
+
+        init(from reader: inout ByteReader) throws(WireError) {
+            idempotency = try Transact.Idempotency(from: &reader)
+            firstWrite = try reader.integer("first write")
+            writeCount = try reader.integer("write count")
         }
     }
 }
