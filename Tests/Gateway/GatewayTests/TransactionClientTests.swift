@@ -92,8 +92,8 @@ import Wire
                 }
             }
             await #expect(throws: ClientError.self) { try await copy(attemptsMax: 2) }
-            #expect(try await copy(attemptsMax: 2).isCommitted)
-            #expect(try await copy(attemptsMax: 2).failures == [.init(reason: .comparisonFailed, index: 0)])
+            let results = [try await copy(attemptsMax: 2), try await copy(attemptsMax: 2)]
+            #expect(results[0].isCommitted && results[1].failures == [.init(reason: .comparisonFailed, index: 0)])
             #expect(seen == [nil, "1", "2", "3", "3"])
             #expect(try await clients.a.get("to")?.text == "3")
         }
