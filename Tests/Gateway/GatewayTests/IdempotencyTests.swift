@@ -148,10 +148,13 @@ import Wire
         }
         try await RealGateway.with(extensions: extensions) { gateway in
             try await leaveClaim(gateway, "taken", "POST /another", "")
+            // Transactions have keys of their own.
+            func transaction(_ key: String) -> String { #"{"writes":[{"key":"\#(key)","value":1}]}"# }
+            _ = try await gateway.call("POST /txn", transaction("another"), headers: ["Idempotency-Key: taken"])
             var ignoring: Set<String> = []
             for route in routes {
                 let head = "\(route.method) " + route.path.replacing(/\{[^}]*\}/, with: "x")
-                let body = route.body == .json ? #"{"value":1}"# : nil
+                let body = route.path == "/txn" ? transaction("x") : route.body == .json ? #"{"value":1}"# : nil
                 let answer = try await gateway.call(head, body, headers: ["Idempotency-Key: taken"])
                 if answer.code != "idempotency_key_reused" { ignoring.insert(head) }
             }

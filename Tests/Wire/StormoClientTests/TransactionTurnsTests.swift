@@ -52,7 +52,7 @@ import Wire
         #expect(overdue == [0, 37])
     }
 
-    @Test mutating func `a busy partition pauses at each second of the cluster's clock`() {
+    @Test mutating func `a busy partition pauses by the cluster's clock`() {
         for name in ["a", "b", "c"] { add(name, writes: "hot") }
         let runs = [run(clusterMs: 7_999), run(clusterMs: 8_000), run()]
         #expect(runs == ["a>a", "b>b", "none"] && !turns.blocksRounds(nowMs: 0))

@@ -44,7 +44,7 @@ public enum QueueLimits {
     /// How long a transaction keeps a partition's other work waiting, in milliseconds. It may itself wait for a topic that is down.
     static let transactionTurnMs: UInt64 = 250
     /// How often busy clients pause their transactions on a partition, and for how long at most, in milliseconds.
-    static let transactionPeriodMs: UInt64 = 1_000
+    static let transactionPeriodMs: UInt64 = 500
     static let transactionPauseMsMax: UInt64 = 250
     /// Partitions that are queried or written at once to describe, seek or delete a queue, and dead letters published at once.
     static let requestsAtOnceMax = 64
