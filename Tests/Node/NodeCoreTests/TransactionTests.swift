@@ -10,16 +10,7 @@ import Wire
         if case .error(let error)? = response { error } else { nil }
     }
 
-    private func records(_ scene: TransactionCluster) throws -> [Record] {
-        let fetch = Message.fetch(Fetch(partition: scene.partition, offset: 0, bytesMax: 1 << 20, waitMs: 0))
-        for node in 0..<3 where scene.cluster.nodes[node] != nil {
-            if case .fetched(let found)? = scene.ask(fetch, at: node) {
-                return try found.batches.flatMap { try $0.records() }
-            }
-        }
-        Issue.record("no node serves the partition")
-        return []
-    }
+    private func records(_ scene: TransactionCluster) throws -> [Record] { try #require(scene.log()).records }
 
     @Test func `a record carries the version that its key gets`() throws {
         let scene = TransactionCluster()

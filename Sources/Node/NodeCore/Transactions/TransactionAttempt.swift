@@ -84,10 +84,7 @@ struct TransactionAttempt {
             return .committed(decision, version: answer.version, response)
         case (.commit, .failed(.outcomeUnknown, let detail), _):
             if TransactionMutation.unknownCommitReleases.isOn { release(&context) }
-            guard TransactionMutation.unknownCommitRetried.isOn else {
-                return .unknown(ErrorMessage(code: .outcomeUnknown, detail: detail))
-            }
-            held = []
+            return .unknown(ErrorMessage(code: .outcomeUnknown, detail: detail))
         case (.hold(_, let key, _), .failed(.contended, _), _): held.removeAll { $0 == key }
         default: break
         }

@@ -297,7 +297,9 @@ struct TransactionCoordinator {
         case _ where sixteenths < 15: break
         case .attempting:
             let detail = "the transaction may or may not take effect: no quorum confirmed its commit in time"
-            reply(to: request, .error(ErrorMessage(code: .outcomeUnknown, detail: detail)), &context)
+            // Any other code would make the client repeat the request.
+            let code: ErrorCode = TransactionMutation.unknownCommitRetried.isOn ? .noQuorum : .outcomeUnknown
+            reply(to: request, .error(ErrorMessage(code: code, detail: detail)), &context)
         case .publishing(var response):
             response.isPending = true
             finish(request, .transacted(response), &context)

@@ -60,6 +60,8 @@ package final class VirtualCluster {
     package var isTracing = false
     /// Whether lines of the trace begin with the time and messages show their ballots.
     var tracesDetails = false
+    /// Returns the milliseconds for which a request between nodes stands still, or nil to lose it.
+    var stall: (_ from: Int, _ to: Int, RequestID, Message) -> UInt64? = { _, _, _, _ in 0 }
     /// Who follows it.
     weak var observer: (any ClusterObserver)?
     /// What was counted.
@@ -430,12 +432,14 @@ package final class VirtualCluster {
             guard let header = header(index, message, request, answer: false) else { return }
             observer?.happened(.sent(by: index, to: node, message))
             let channel = ChannelID(UInt64(virtualNodes[index].run) << 32 | UInt64(index) << 16 | UInt64(to))
-            if weather.lostTypes.contains(message.type) { return }
+            guard !weather.lostTypes.contains(message.type), let stallMs = stall(index, to, request, message) else {
+                return
+            }
             // Marks describe the moment of a connection, and no connection outlives its ends.
             let outlives = weather.outlivesEnds && message.type != .marks
             transmit(
                 from: index, to: to, toRun: outlives ? -1 : virtualNodes[to].run,
-                mayRepeat: message.isIdempotent,
+                mayRepeat: message.isIdempotent, stallMs: stallMs,
                 .request(channel, peer: virtualNodes[index].identity.id, header, message))
         case .reply(let channel, let request, let message):
             if channel.rawValue & Self.clientBit != 0 {
@@ -477,7 +481,7 @@ package final class VirtualCluster {
             type: message.type, flags: answer ? .answer : [], requestID: request, time: stamp.time, epoch: stamp.epoch)
     }
 
-    private func transmit(from: Int, to: Int, toRun: Int, mayRepeat: Bool, _ arrival: NodeInput) {
+    private func transmit(from: Int, to: Int, toRun: Int, mayRepeat: Bool, stallMs: UInt64 = 0, _ arrival: NodeInput) {
         counts.sent += 1
         guard virtualNodes[to].isUp, !cuts.contains(from, to) else {
             counts.cut += 1
@@ -493,7 +497,7 @@ package final class VirtualCluster {
             counts.late += 1
             queue.push(event, atMs: nowMs + pick(weather.lateMs))
         } else {
-            queue.push(event, atMs: nowMs + pick(weather.delayMs))
+            queue.push(event, atMs: nowMs + stallMs + pick(weather.delayMs))
         }
         guard mayRepeat else { return }
         if chance(weather.duplication) {
@@ -554,18 +558,6 @@ package final class VirtualCluster {
 
     /// Forgets the trace so far.
     package func clearTrace() { trace = [] }
-}
-
-/// What a network counted.
-struct NetworkCounts: Sendable {
-    var sent = 0
-    var delivered = 0
-    var lost = 0
-    var cut = 0
-    var late = 0
-    var repeated = 0
-    var repeatedLate = 0
-    var crashes = 0
 }
 
 extension Message {

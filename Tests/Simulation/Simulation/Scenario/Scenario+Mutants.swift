@@ -33,15 +33,14 @@ extension Scenario {
     private func suits(_ mutation: TransactionMutation, _ script: TransactionScript) -> Bool {
         switch mutation {
         case .youngerNeverYields, .retryHoldsNoReads, .readWaitsForRelease, .collectorDropsIntent, .hintIgnoresIntent,
-            .enabledBeforeAllUpgraded:
+            .enabledBeforeAllUpgraded, .validationIgnoresExpiry, .validationStartsEarly, .readReportsPlannedExpiry,
+            .plannedCellWithoutBase,
+            .readSkipsUndecided, .readIgnoresBase, .releaseWithoutCommit, .searchStartsAtLogEnd,
+            .foundBatchAnsweredEarly,
+            .slotReusedWhileCommitted, .commitUnconditional, .unknownCommitReleases, .unknownCommitRetried:
             TransactionDrill(seed: seed) != nil
-        case .validationIgnoresExpiry, .readReportsPlannedExpiry:
-            script.expires > 0 && faults.isEmpty && script.uses(.get)
-        case .plannedCellWithoutBase, .validationSkipsHeld, .readSkipsUndecided, .readIgnoresBase, .releaseIgnoresBase,
-            .releaseWithoutCommit:
-            script.uses(.overwrite) && script.uses(.get)
+        case .validationSkipsHeld, .releaseIgnoresBase: script.uses(.overwrite) && script.uses(.get)
         case .outcomeStoredAfterwards, .refusalNotStored: script.repeats > 0
-        case .searchStartsAtLogEnd, .foundBatchAnsweredEarly: script.publishes > 0 && logs?.faults.isEmpty == false
         case .transferDropsIntent: faults.contains { $0.kind.changesRing || $0.kind.loses }
         default: true
         }

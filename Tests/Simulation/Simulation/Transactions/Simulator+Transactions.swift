@@ -13,6 +13,11 @@ extension Simulator {
         guard let script = scenario.transactions else { return }
         transactions = TransactionClients(script, seed: scenario.seed)
         for client in 0..<script.clients { plan(.transaction(.send(client: client)), inMs: UInt64(client)) }
+        cluster.stall = { [unowned self] from, _, request, _ in
+            var random = SplitMix64(seed: scenario.seed << 40 ^ UInt64(from) << 32 ^ UInt64(request.rawValue))
+            guard isStormy, request != .oneWay, random.next() % 100 < script.stallPercent else { return 0 }
+            return random.next() % script.stallMaxMs
+        }
         for outage in script.outages {
             plan(.transaction(.outage(outage.type, isOn: true)), inMs: outage.atMs)
             plan(.transaction(.outage(outage.type, isOn: false)), inMs: outage.atMs + outage.forMs)

@@ -45,8 +45,45 @@ package final class TransactionCluster {
         else { return nil }
         return answer.cell?.value(atMs: 0).flatMap(Int64.init(counter:))
     }
+
+    /// The partition's primary and its committed records; nil if no node serves it.
+    package func log() -> (primary: Int, records: [Record])? {
+        let fetch = Message.fetch(Fetch(partition: partition, offset: 0, bytesMax: 1 << 20, waitMs: 0))
+        for node in cluster.virtualNodes.indices where cluster.virtualNodes[node].isUp {
+            guard case .fetched(let found)? = ask(fetch, at: node) else { continue }
+            return (node, found.batches.flatMap { (try? $0.records()) ?? [] })
+        }
+        return nil
+    }
+
+    func replicas(of key: Key) -> [Int] { cluster.nodes[0]?.ring?.replicas(of: key.token).map(\.index) ?? [] }
+
+    /// For a while, keeps back or loses the rounds on the keys with a prefix: those between one node and the others, or all.
+    func stallRounds(on prefix: [UInt8], at node: Int?, forMs: UInt64, losing: Bool = false) {
+        let endMs = cluster.nowMs + forMs
+        cluster.stall = { [unowned cluster] from, to, _, message in
+            guard cluster.nowMs < endMs, node == nil || node == from || node == to,
+                message.roundKey?.bytes.starts(with: prefix) == true
+            else { return 0 }
+            return losing ? nil : endMs - cluster.nowMs
+        }
+    }
 }
 
 extension Message {
+    static func put(_ number: Int, to key: Key, _ consistency: Consistency = .quorum, ttlMs: UInt64? = nil) -> Message {
+        let change = RegisterChange.put(value: Array(String(number).utf8), ttlMs: ttlMs, condition: .none)
+        return .writeRequest(WriteRequest(key: key, consistency: consistency, change: change))
+    }
+
+    fileprivate var roundKey: Key? {
+        switch self {
+        case .prepare(let prepare): prepare.key
+        case .accept(let accept): accept.key
+        case .replicaRead(let read): read.key
+        default: nil
+        }
+    }
+
     package var transacted: Transacted? { if case .transacted(let outcome) = self { outcome } else { nil } }
 }

@@ -1,13 +1,17 @@
 import NodeCore
 import Wire
 
-/// A script for a rule that random faults hide or hardly reach: progress on a healthy cluster, and intents that stay for very long.
+/// A script for a rule that random faults hide or hardly reach: progress on a healthy cluster, and races of many steps.
 struct TransactionDrill {
-    enum Kind: CaseIterable { case deadlocks, starvation, longHolds, lateHints, olderNodes }
+    enum Kind: CaseIterable {
+        case deadlocks, starvation, longHolds, lateHints, olderNodes
+        case slowReads, slowCommits, abortedCommits, lostCommits, plannedExpiry, slowOverwrites, lostOverwrites,
+            repeatedHolds, lostTails
+    }
 
     let kind: Kind
-    private let seed: UInt64
-    private let keys: [Key]
+    let seed: UInt64
+    let keys: [Key]
 
     /// Nil for most seeds.
     init?(seed: UInt64) {
@@ -24,6 +28,15 @@ struct TransactionDrill {
         case .longHolds: holdBeyondGrace()
         case .lateHints: deliverHintToHeldKey()
         case .olderNodes: meetOlderNode()
+        case .slowReads: expireBetweenReads()
+        case .slowCommits: delayCommit(byMs: 300, isMet: true)
+        case .abortedCommits: delayCommit(byMs: 1_400, isMet: true)
+        case .lostCommits: delayCommit(byMs: 2_400, isMet: false)
+        case .plannedExpiry: readPlanAroundExpiry()
+        case .slowOverwrites: overtakeOverwrite()
+        case .lostOverwrites: releaseOverMinority()
+        case .repeatedHolds: repeatHoldAfterOverwrite()
+        case .lostTails: failOverWhilePublishing()
         }
     }
 
@@ -54,13 +67,13 @@ struct TransactionDrill {
     }
 
     /// Commits increments whose record no follower gets, so that their keys stay held.
-    private func stall(_ scene: TransactionCluster, at node: Int) -> Bool {
+    func stall(_ scene: TransactionCluster, at node: Int) -> Bool {
         _ = scene.ask(.transact(scene.increment([], publishing: true)), at: node)
         scene.cluster.weather.lostTypes = [.append]
         return scene.ask(.transact(scene.increment(keys, publishing: true)), at: node)?.transacted?.isPending == true
     }
 
-    private var shortLimits: CoreLimits {
+    var shortLimits: CoreLimits {
         var limits = CoreLimits()
         (limits.operationTimeoutMs, limits.operationAgeMaxMs, limits.clockDriftMaxMs) = (400, 400, 20)
         (limits.virtualNodes, limits.repair.hintRetryPauseMs, limits.coordinator.roundTimeoutMs) = (2, 100, 50)
@@ -70,9 +83,11 @@ struct TransactionDrill {
     private func holdBeyondGrace() -> String? {
         var limits = shortLimits
         (limits.graceMs, limits.repair.repairIntervalMs, limits.ballotCeilingLeadMs) = (1_300, 200, 100)
+        limits.transactions.slots = 1
         let scene = TransactionCluster(seed: seed, limits: limits)
         guard stall(scene, at: 0) else { return "the transaction is not pending" }
         scene.cluster.run(forMs: 3 * limits.graceMs)
+        _ = scene.ask(.transact(scene.increment([Key("other")])))
         guard keys.allSatisfy({ scene.number(of: $0) == 1 }) else { return "a committed write cannot be read" }
         scene.cluster.weather = Weather()
         scene.cluster.run(forMs: 3_000)
@@ -81,12 +96,11 @@ struct TransactionDrill {
 
     private func deliverHintToHeldKey() -> String? {
         let scene = TransactionCluster(nodes: 4, seed: seed, limits: shortLimits)
-        let replicas = scene.cluster.virtualNodes[0].node?.ring?.replicas(of: keys[0].token).map(\.index) ?? []
+        let replicas = scene.replicas(of: keys[0])
         guard let outsider = (0..<4).first(where: { !replicas.contains($0) }) else { return "all nodes are replicas" }
         scene.cluster.weather.lostTypes = [.accept]
         for replica in replicas { scene.cluster.announce(replica, .suspect, to: outsider) }
-        let put = RegisterChange.put(value: Array("7".utf8), ttlMs: nil, condition: .none)
-        _ = scene.ask(.writeRequest(WriteRequest(key: keys[0], consistency: .any, change: put)), at: outsider)
+        _ = scene.ask(.put(7, to: keys[0], .any), at: outsider)
         scene.cluster.weather = Weather()
         scene.cluster.run(forMs: 1_000)
         guard stall(scene, at: replicas[0]) else { return "the transaction is not pending" }

@@ -23,6 +23,8 @@ struct TransactionScript: Sendable {
     /// The chances of a request's parts.
     var (expires, deletes, checks, publishes, repeats) = (0.0, 0.0, 0.0, 0.0, 0.0)
     var outages: [Outage] = []
+    /// Of a hundred rounds, so many reach all of their replicas late, by up to `stallMaxMs`.
+    var (stallPercent, stallMaxMs): (UInt64, UInt64) = (0, 1)
 
     func uses(_ kind: Kind) -> Bool { weights.contains { $0.0 == kind && $0.weight > 0 } }
 }
@@ -70,6 +72,7 @@ extension Scenario {
             script.outages.append(
                 .init(type: type ?? .release, atMs: dice.pick(0...1_500), forMs: dice.pick(20...1_000)))
         }
+        if dice.chance(0.5) { (script.stallPercent, script.stallMaxMs) = (dice.pick(2...15), dice.pick(10...200)) }
         transactions = script
         keepAllRecords()
         if dice.chance(0.4) { leaveOnlyRaces(&dice) }
@@ -96,9 +99,10 @@ extension Scenario {
     private mutating func leaveOnlyRaces(_ dice: inout Dice) {
         for kind in FaultKind.allCases where ![.skew, .duplicates, .lateCopies].contains(kind) { leaveOut(kind) }
         logs?.faults = []
+        limits.coordinator.roundTimeoutMs *= 2
         (limits.partitions.appendHeartbeatMs, limits.partitions.inSyncTimeoutMs) = (200, 1_000)
         kinds.insert(.lateness)
-        (weather.lateness, weather.lateMs) = (dice.pick(0.02...0.2), 5...dice.pick(20...100))
+        (weather.lateness, weather.lateMs) = (dice.pick(0.01...0.1), 5...dice.pick(20...100))
         limits.operationTimeoutMs = min(limits.operationTimeoutMs * 3, limits.operationAgeMaxMs)
         limits.transactions.overdueMs = min(limits.transactions.overdueMs * 3, limits.operationTimeoutMs / 2)
     }
