@@ -23,6 +23,7 @@ package struct ChannelID: Hashable, Sendable {
     /// Carries a node's requests to itself.
     static var own: ChannelID { ChannelID(.max - 1) }
 
+    /// See `WordHash`.
     package func _rawHashValue(seed: Int) -> Int { WordHash.mix(rawValue, seed: seed) }
 }
 

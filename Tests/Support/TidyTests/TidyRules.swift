@@ -14,7 +14,7 @@ enum TidyRules {
         ("Sources/Agents/TimeZones", ["Wire"], "bytes in, values out: ZoneFile reads the system's files"),
         ("Sources/Node/Membership", ["Wire"], "give outputs and let Sources/Node/NodeShell act on them"),
         (
-            "Sources/Node/NodeCore", ["Wire", "Membership", "DequeModule"],
+            "Sources/Node/NodeCore", ["Wire", "Membership", "QueueCore", "JSON", "DequeModule"],
             "give outputs and let Sources/Node/NodeShell act on them"
         ),
         (

@@ -17,6 +17,7 @@ package struct StoredOutcome: Hashable, Sendable {
 }
 
 extension StoredOutcome {
+    /// Throws for another version and for damaged bytes.
     package init(_ bytes: [UInt8]) throws(WireError) {
         self = try ByteReader.read(bytes, version: Self.version, of: "a transaction's outcome") {
             reader throws(WireError) in

@@ -34,8 +34,10 @@ package struct TransactionSlot: Hashable, Sendable {
         self.plan = plan
     }
 
+    /// A slot's replicas need not include its owner.
     package static func key(of node: NodeID, _ number: UInt8) -> Key { .system("txn/\(node)/\(number)") }
 
+    /// The slot that decides an intent's attempt.
     package static func key(of intent: Intent) -> Key { key(of: intent.attempt.node, intent.slot) }
 
     @inline(__always)

@@ -89,8 +89,10 @@ public struct TransactionResult: Hashable, Sendable {
     /// Whether this is the stored outcome of an earlier request with the same idempotency key.
     public var isReplayed: Bool
 
+    /// False after a refusal, which changes nothing.
     public var isCommitted: Bool { failures.isEmpty }
 
+    /// Converts a node's response.
     package init(_ answer: Transacted) {
         failures = answer.failures
         reads = answer.reads.map { VersionedValue($0.cell) }

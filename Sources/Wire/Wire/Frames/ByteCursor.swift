@@ -3,6 +3,7 @@
     @usableFromInline let room: UnsafeMutableRawBufferPointer
     @usableFromInline var count = 0
 
+    /// The caller keeps the memory alive.
     @inlinable package init(_ room: UnsafeMutableRawBufferPointer) { self.room = room }
 
     /// What was written.
@@ -18,18 +19,22 @@
         count += lowBytes
     }
 
+    /// Writes bytes without a length.
     @inlinable @inline(__always) package mutating func raw(_ value: UnsafeRawBufferPointer) {
         precondition(count + value.count <= room.count)
         UnsafeMutableRawBufferPointer(rebasing: room[count...]).copyMemory(from: value)
         count += value.count
     }
 
+    /// Writes bytes without a length.
     @inlinable @inline(__always) package mutating func raw(_ value: [UInt8]) { value.withUnsafeBytes { raw($0) } }
 
+    /// Writes the UTF-8 without a length.
     @inlinable @inline(__always) package mutating func literal(_ text: StaticString) {
         raw(UnsafeRawBufferPointer(start: text.utf8Start, count: text.utf8CodeUnitCount))
     }
 
+    /// Writes the UTF-8 without a length.
     package mutating func utf8(_ text: String) {
         var text = text
         text.withUTF8 { raw(UnsafeRawBufferPointer($0)) }
@@ -42,11 +47,13 @@
         count += 16
     }
 
+    /// Writes the time, then the node.
     @inlinable @inline(__always) package mutating func ballot(_ value: Ballot) {
         integer(value.time.rawValue)
         integer(value.node.rawValue)
     }
 
+    /// The room that `head` needs.
     @inlinable package static var cellHeadBytesMax: Int { 46 + Intent.encodedBytes }
 
     /// Writes a cell up to the bytes of its value.

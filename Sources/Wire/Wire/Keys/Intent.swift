@@ -21,10 +21,12 @@ public final class Intent: Hashable, Sendable {
     /// By the attempt alone.
     public func hash(into hasher: inout Hasher) { hasher.combine(attempt) }
 
+    /// The same on the wire and on disk.
     @inlinable package static var encodedBytes: Int { 25 }
 
     func encode(into writer: inout ByteWriter) { writer.fields(bytesMax: Self.encodedBytes) { $0.intent(self) } }
 
+    /// Reads what `ByteCursor.intent` writes.
     package convenience init(from reader: inout ByteReader) throws(WireError) {
         let attempt = try reader.ballot("attempt")
         let slot: UInt8 = try reader.integer("slot")
@@ -33,6 +35,7 @@ public final class Intent: Hashable, Sendable {
 }
 
 extension ByteCursor {
+    /// Writes `Intent.encodedBytes` bytes.
     @usableFromInline package mutating func intent(_ intent: Intent) {
         ballot(intent.attempt)
         integer(intent.slot)

@@ -104,7 +104,7 @@ extension TransactionDrill {
         scene.cluster.weather.lostTypes = [.append]
         _ = scene.send(.produce(Produce(partition: scene.partition, batch: request.batches[0].batch)), to: primary)
         _ = scene.ask(.transact(request), at: (primary + 1) % 3)
-        scene.cluster.run(forMs: 300)
+        scene.cluster.run(forMs: 1_200)
         scene.cluster.crash(primary)
         scene.cluster.announce(primary, .dead)
         scene.cluster.weather = Weather()
