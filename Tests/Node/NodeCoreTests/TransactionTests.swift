@@ -47,6 +47,17 @@ import Wire
         #expect(try records(scene).isEmpty)
     }
 
+    @Test func `the retry of a combined transaction's part is a replay`() {
+        let scene = TransactionCluster()
+        let idempotency = Transact.Idempotency(key: Key(Transact.outcomePrefix + [1]), digest: 5)
+        var (whole, part) = (scene.increment([a, b]), scene.increment([b]))
+        (whole.parts, part.idempotency) = ([.init(idempotency: idempotency, firstWrite: 1, writeCount: 1)], idempotency)
+        #expect(scene.ask(.transact(whole))?.transacted?.writes.count == 2)
+        #expect(scene.ask(.transact(part), at: 1)?.transacted?.isReplayed == true)
+        #expect(error(scene.ask(.transact(whole)))?.code == .idempotencyKeyReused)
+        #expect(scene.number(of: b) == 1)
+    }
+
     @Test func `bad requests are refused by name`() {
         let scene = TransactionCluster()
         let large = [a, b].map { Transact.Write(key: $0, kind: .put, value: Array(repeating: 1, count: 600_000)) }

@@ -42,7 +42,7 @@ struct TransactionKeys {
             add(key, .read)
         }
         try TransactionError.limit(all.count, to: WireLimits.transactionKeysMax, "keys, locks and queue partitions")
-        if let key = request.idempotency?.key {
+        for case let key? in [request.idempotency?.key] + request.parts.map(\.idempotency.key) {
             try Self.require(key.bytes.starts(with: Transact.outcomePrefix), "the idempotency key lacks its prefix")
             add(key, .written)
         }
