@@ -19,7 +19,7 @@ local scalars = {
     offset = {type = "u64"},
 }
 local enums = {
-    errorCode = {type = "u16", values = {invalid = 1, noQuorum = 2, outcomeUnknown = 3, staleEpoch = 4, tooOld = 5, clockDrift = 6, overloaded = 7, noRing = 8, unknownTopic = 9, partitionOutOfRange = 10, notPrimary = 11, offsetOutOfRange = 12, notReady = 13, readOnly = 14, draining = 15, corruptBatch = 16, sequenceGap = 17, internalError = 18, ringBusy = 19, ringRefused = 20, recovering = 21, notInSync = 22, boundPassed = 23, upgradeRequired = 24, contended = 25, transactionTooLarge = 26, idempotencyKeyReused = 27, wrongCluster = 32, wrongVersion = 33, wrongSecret = 34, duplicateNode = 35, protocolViolation = 36, tooManyConnections = 37, tlsRequired = 38, badCertificate = 39}},
+    errorCode = {type = "u16", values = {invalid = 1, noQuorum = 2, outcomeUnknown = 3, staleEpoch = 4, tooOld = 5, clockDrift = 6, overloaded = 7, noRing = 8, unknownTopic = 9, partitionOutOfRange = 10, notPrimary = 11, offsetOutOfRange = 12, notReady = 13, readOnly = 14, draining = 15, corruptBatch = 16, sequenceGap = 17, internalError = 18, ringBusy = 19, ringRefused = 20, recovering = 21, notInSync = 22, boundPassed = 23, upgradeRequired = 24, contended = 25, transactionTooLarge = 26, idempotencyKeyReused = 27, pinLost = 28, wrongCluster = 32, wrongVersion = 33, wrongSecret = 34, duplicateNode = 35, protocolViolation = 36, tooManyConnections = 37, tlsRequired = 38, badCertificate = 39}},
     role = {type = "u8", values = {node = 1, gateway = 2, agent = 3, tool = 4}},
     purpose = {type = "u8", values = {control = 1, bulk = 2, client = 3}},
     memberState = {type = "u8", values = {alive = 1, suspect = 2, dead = 3, left = 4}},
@@ -110,6 +110,13 @@ local messages = {
     [22] = {number = 22, name = "featuresRequest", answers = {"featureReport"}},
     [23] = {number = 23, name = "featureReport", fields = {{name = "processes", type = "processFeatures", list = 65536}}},
     [24] = {number = 24, name = "compactRequest", answers = {"done"}},
+    [25] = {number = 25, name = "pin", answers = {"pinned"}, fields = {{name = "id", type = "u64", shown = "hex"}}},
+    [26] = {number = 26, name = "pinned", fields = {{name = "ring", type = "ring"}, {name = "time_ms", type = "clock"}, {name = "has_keys", type = "bool"}, {name = "checked_peers", type = "nodeID", list = 65536}}},
+    [27] = {number = 27, name = "keepPin", answers = {"done"}, fields = {{name = "id", type = "u64", shown = "hex"}, {name = "needs_keys", type = "bool"}}},
+    [28] = {number = 28, name = "unpin", answers = {"done"}, fields = {{name = "id", type = "u64", shown = "hex"}}},
+    [29] = {number = 29, name = "scanPin", answers = {"replicaPage"}, fields = {{name = "id", type = "u64", shown = "hex"}, {name = "prefix", type = "prefix"}, {name = "after", type = "prefix"}}},
+    [30] = {number = 30, name = "fetchPin", answers = {"pinnedLog"}, fields = {{name = "id", type = "u64", shown = "hex"}, {name = "partition", type = "partition"}, {name = "offset", type = "offset"}}},
+    [31] = {number = 31, name = "pinnedLog", fields = {{name = "log_id", type = "logID"}, {name = "first_offset", type = "offset"}, {name = "high_watermark", type = "offset"}, {name = "end", type = "offset"}, {name = "last_epoch", type = "logEpoch"}, {name = "is_confirmed", type = "bool"}, {name = "batches", type = "batch", list = 65536}}},
     [32] = {number = 32, name = "readRequest", answers = {"readAnswer"}, fields = {{name = "key", type = "key"}, {name = "consistency", type = "consistency"}}},
     [33] = {number = 33, name = "readAnswer", fields = {{name = "cell", type = "cell", optional = true}}},
     [34] = {number = 34, name = "writeRequest", answers = {"writeAnswer"}, fields = {{name = "key", type = "key"}, {name = "consistency", type = "consistency"}, {name = "change", type = "change"}}},

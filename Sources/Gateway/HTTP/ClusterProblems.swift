@@ -58,7 +58,7 @@ extension Problem {
             self.init(
                 .serviceUnavailable, "unreachable", "The cluster refused this gateway", detail,
                 retryAfterSeconds: 5)
-        case .corruptBatch, .sequenceGap, .internalError:
+        case .corruptBatch, .sequenceGap, .internalError, .pinLost:
             self.init(.badGateway, "node_failed", "A node failed in a way it did not expect", detail)
         }
     }

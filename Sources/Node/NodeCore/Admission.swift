@@ -113,6 +113,7 @@ extension Message {
         switch self {
         case .readRequest(let read): read.key
         case .writeRequest(let write): write.key
+        case .scanPin(let scan): Key(scan.prefix)
         default: nil
         }
     }

@@ -72,6 +72,8 @@ package struct CoreLimits: Sendable {
     package var scrub = Scrub()
     /// Bounds of transactions.
     package var transactions = Transactions()
+    /// Bounds of the state that is kept for backups.
+    package var pins = Pins()
     /// Bounds of watches of prefixes.
     package var watches = Watches()
     /// The shares of memory that clients' requests may hold.

@@ -21,6 +21,8 @@ enum InternalMessage {
     case serve(Key)
     /// A scan has freed memory that others wait for.
     case resumeScans
+    /// A backup no longer hides that the journal is durable up to this entry.
+    case pauseEnded(JournalSequence)
     /// A message to other nodes that this one is to handle too.
     case message(Message)
 

@@ -189,6 +189,28 @@ package enum Mutation: String, CaseIterable, Sendable {
     /// No replica takes over from a primary that has withdrawn.
     case withdrawnPrimaryStays
 
+    // Backups.
+    /// A node acknowledges changes between its pin and the end of the pause.
+    case pinDoesNotPause
+    /// A pin stays usable after its pause has timed out.
+    case pinOutlivesPause
+    /// A log is compacted while a backup reads it.
+    case pinnedLogCompacted
+    /// A pinned log is served after it was truncated or replaced.
+    case pinIgnoresTruncation
+    /// A pinned log ends at the high watermark that its replica knows.
+    case pinEndsAtWatermark
+    /// A backup reads keys from fewer nodes than a quorum.
+    case backupWithoutQuorum
+    /// A backup counts a node that is recovering its keys.
+    case backupCountsRecovering
+    /// A backup reads a log that is not in the in-sync set.
+    case backupReadsAnyLog
+    /// A backup ignores the plans of committed transactions.
+    case backupSkipsSlots
+    /// A backup appends a plan's batch although the log has it.
+    case backupRepeatsBatches
+
     // Consumer groups.
     /// A member that has lost its partition commits all the same.
     case groupTokenUnchecked
@@ -204,7 +226,10 @@ package enum Mutation: String, CaseIterable, Sendable {
 
     /// The rules of topics.
     package static let ofLogs = Array(
-        allCases.drop { $0 != .appendedBeforeDurable }.prefix { $0 != .groupTokenUnchecked })
+        allCases.drop { $0 != .appendedBeforeDurable }.prefix { $0 != .pinDoesNotPause })
+
+    /// The rules of backups.
+    package static let ofBackups = Array(allCases.drop { $0 != .pinDoesNotPause }.prefix { $0 != .groupTokenUnchecked })
 
     /// The rules of consumer groups.
     package static let ofGroups = Array(allCases.drop { $0 != .groupTokenUnchecked })

@@ -21,6 +21,7 @@ package struct Node {
     private var watches: WatchHub
     private var rollback: RollbackDetector
     private var disk: DiskMonitor
+    private var pins = BackupPins()
     private let origin: DirectoryOrigin
     /// Whether the operator has reported a rollback on which the node has not acted yet.
     private var isOriginPending: Bool
@@ -88,14 +89,10 @@ package struct Node {
             partitions.forgetWaiters(of: channel)
             watches.forgetWatchers(of: channel)
             repair.forgetTrees(of: channel)
+            pins.dropAll(of: channel, &context)
         case .durable(let sequence):
             if sequence > context.gate.durable { disk.synced(nowMs: context.nowMs) }
-            context.gate.advance(to: sequence)
-            context.ceiling.durable(upTo: sequence)
-            rollback.durable(upTo: sequence, &context)
-            coordinator.resumeHeld(&context)
-            transactions.startWaiting(&context)
-            if partitions.hasPacedPublishes { partitions.resumePublishes(&context) }
+            advance(toDurable: pins.admit(durable: sequence))
         case .loaded(let id):
             for step in context.parked.release(id) {
                 resume(step)
@@ -106,8 +103,17 @@ package struct Node {
         }
         settle()
         rollback.saveWithPendingEntries(&context)
-        disk.timePendingEntries(&context)
+        if !pins.isPausing { disk.timePendingEntries(&context) }
         planTick(after: input)
+    }
+
+    private mutating func advance(toDurable sequence: JournalSequence) {
+        context.gate.advance(to: sequence)
+        context.ceiling.durable(upTo: sequence)
+        rollback.durable(upTo: sequence, &context)
+        coordinator.resumeHeld(&context)
+        transactions.startWaiting(&context)
+        if partitions.hasPacedPublishes { partitions.resumePublishes(&context) }
     }
 
     /// After an input the next tick is due at once, and that tick finds out whether the node is idle.
@@ -117,7 +123,7 @@ package struct Node {
             let isIdle =
                 context.ring != nil && context.ring?.next == nil && coordinator.operations.count == 0
                 && !isReadOnly && disk.isIdle && replica.isIdle && repair.isIdle && rollback.isIdle(context)
-                && !scrubber.isRunning && transactions.isIdle
+                && !scrubber.isRunning && transactions.isIdle && !pins.isPausing
             let dueMs = min(context.nowMs + context.limits.idleTickMs, partitions.nextTickMs, watches.nextTickMs)
             nextTickMs = isIdle ? dueMs : 0
         // Idle nodes greet each other.
@@ -129,6 +135,7 @@ package struct Node {
     /// Time has passed: every part does what is due.
     private mutating func tick() {
         tickDisk()
+        pins.tick(&context)
         if disk.tick(&context) { partitions.wake(.all) }
         rollback.tick(&context)
         coordinator.resumeHeld(&context)
@@ -203,6 +210,7 @@ package struct Node {
             partitions.leaveInSyncSets(&context)
             replica.recoverFromRollback(&context)
         }
+        pins.dropAll(&context)
         context.counters.rollbacks += 1
         rollback.beginEra(after: era, &context)
     }
@@ -251,6 +259,7 @@ package struct Node {
         case .wake(let id): coordinator.wake(id, &context)
         case .slotStored(let key, let attempt): transactions.record(slot: key, plannedBy: attempt, context)
         case .serve(let key): coordinator.serve(key, &context)
+        case .pauseEnded(let sequence): advance(toDurable: sequence)
         case .resumeScans: coordinator.resumeScans(&context)
         case .message(let message): receiveFromNode(message, context.identity.id)
         case .missed(let node, let accept): repair.leaveHint(for: node, accept, &context)
@@ -438,6 +447,8 @@ package struct Node {
                         members: context.peers.members)))
         case .changeRing(let order): rings.changeRing(order, for: channel, request, &context)
         case .ringRequest: rings.answerRingRequest(header, to: channel, request, &context)
+        case .pin(let pin): pins.pin(pin.id, logs: partitions.pinLogs(context), rollback, channel, request, &context)
+        case .keepPin, .unpin, .scanPin, .fetchPin: pins.serve(message, header, on: channel, &context)
         // Topics
         case .createTopic(let order): topics.createTopic(order, for: channel, request, &context)
         case .alterTopic(let order): topics.alterTopic(order, for: channel, request, &context)
@@ -557,7 +568,7 @@ extension Node {
     /// What stands where at the moment, by name.
     package var gauges: [NodeStatistics.Item] {
         coordinator.gauges + partitions.gauges + ringGauges + replica.gauges(context) + watches.gauges
-            + disk.gauges(context) + transactions.gauges(context)
+            + disk.gauges(context) + transactions.gauges(context) + pins.gauges
             + repair.gauges(context) + scrubber.statistics
     }
 

@@ -43,6 +43,8 @@ struct NodeContext {
     var isAwaitingMarks = false
     /// Whether the cluster is known to have enabled transactions.
     var usesTransactions = false
+    /// Whether a backup reads the logs, so that retention and compaction have to wait.
+    var areLogsPinned = false
     /// What the shell is to do.
     var outputs: [NodeOutput] = []
     private var inbox: Deque<InternalMessage> = []

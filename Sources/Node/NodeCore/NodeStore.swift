@@ -50,6 +50,15 @@ package protocol NodeStore: AnyObject {
     /// Bytes of a partition's batches that begin at `from` or behind it, and below `limit`.
     func bytes(of partition: PartitionID, from: Offset, limit: Offset) throws(StoreError) -> UInt64
 
+    /// Keeps all registers readable as they are now, for walks of keys with this `RegisterQuery.pin`. Reads no disk.
+    func pinRegisters(_ id: UInt64)
+
+    /// Frees the memory and the disk space that a pin holds, if it exists.
+    func unpinRegisters(_ id: UInt64)
+
+    /// The disk space that is left until the store becomes read-only; negative beyond that, and `.max` if unknown.
+    var spareBytes: Int { get }
+
     /// A fact as last applied.
     func fact(_ fact: NodeFact) -> [UInt8]?
 
@@ -178,10 +187,14 @@ extension NodeStore {
         prefix: [UInt8], after: [UInt8], limit: Int, bytesMax: Int, isDescending: Bool = false
     ) throws(StoreError) -> ReplicaPage {
         let walk = RegisterQuery.Walk.keys(prefix: prefix, after: after, isDescending: isDescending)
-        let page = try registers(RegisterQuery(walk, limit: limit, bytesMax: bytesMax))
-        let items = page.items.compactMap { item in
-            item.state.accepted.map { ReplicaPage.Item(key: item.key, accepted: $0) }
-        }
-        return ReplicaPage(items: items, hasMore: page.hasMore)
+        return ReplicaPage(try registers(RegisterQuery(walk, limit: limit, bytesMax: bytesMax)))
+    }
+}
+
+extension ReplicaPage {
+    /// The accepted cells of a page.
+    init(_ page: RegisterPage) {
+        let items = page.items.compactMap { item in item.state.accepted.map { Item(key: item.key, accepted: $0) } }
+        self.init(items: items, hasMore: page.hasMore)
     }
 }

@@ -66,6 +66,7 @@ extension Message {
         case .watchAnswer(let page): page.items.reduce(0) { $0 + $1.key.bytes.count + $1.cell.contentBytes }
         case .replicaPage(let page): page.items.reduce(0) { $0 + $1.key.bytes.count + $1.accepted.cell.contentBytes }
         case .fetched(let fetched): fetched.batches.reduce(0) { $0 + $1.encodedCount }
+        case .pinnedLog(let log): log.batches.reduce(0) { $0 + $1.encodedCount }
         default: 0
         }
     }

@@ -27,6 +27,7 @@ package final class StorageEngine: NodeStore {
     var logLane: FlushLane<LogMemtable>
     /// As of the last `collect`. It holds every memtable that has left `keyLane`.
     private(set) var flushedKeys: KeySnapshot
+    var pins: [UInt64: PinnedKeys] = [:]
     var reader: StorageReader
     let loader: DiskLoader
     var cache: LRUCache
@@ -297,6 +298,9 @@ package final class StorageEngine: NodeStore {
     package func exceedsStoredBallots(_ ballot: Ballot, of key: Key) -> Bool {
         ballot > keyLane.active.highestBallot(of: key) ?? highestFrozenBallot
     }
+
+    /// See `NodeStore`.
+    package var spareBytes: Int { space.spareBytes }
 
     /// See `NodeStore`.
     package var readOnlyReason: String? { health.reason }

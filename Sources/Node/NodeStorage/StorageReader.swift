@@ -50,6 +50,7 @@ struct StorageReader {
         case .rows(var query, let skip):
             if let skip { query.walk = query.walk.resumed(after: skip.last) }
             return .rows(try published.current.rows(query, skipsDamage: skipsDamage))
+        case .page(let query, let pin): return .page(try pin.page(query))
         case .batches(let query):
             let (places, isAll) = try index.places(
                 query.partition, from: query.from, limit: query.limit, end: query.end, bytesMax: query.bytesMax)

@@ -56,6 +56,12 @@ extension StorageEngine {
 
     /// See `NodeStore`.
     package func registers(_ query: RegisterQuery) throws(StoreError) -> RegisterPage {
+        if query.pin != nil {
+            guard let read = pinnedRead(query), case .page(let page) = try data(read) else {
+                throw .io("the pinned keys were released")
+            }
+            return page
+        }
         var builder = PageBuilder(query)
         var rest = query
         let mayEndEarly = query.readMsMax != nil || loaded(.rows(query, skip: nil)) != nil
@@ -71,31 +77,18 @@ extension StorageEngine {
         return builder.page
     }
 
-    /// Adds the registers from the start of a walk to the last of its rows, or to its end when the table has no more.
     private func merge(_ found: Rows, of walk: RegisterQuery.Walk, into builder: inout PageBuilder) throws(StoreError) {
-        var rest = found.rows[...]
-        for span in walk.spans where !builder.page.hasMore {
-            let rows = rest.prefix { span.contains($0.key) }
-            rest = rest.dropFirst(rows.count)
-            let isLast = found.hasMore && rest.isEmpty
-            switch span {
-            case .keys(let lower, let upper, let isDescending):
-                keyLane.active.sort()
-                let cursors = allMemtables { $0.cursor(from: lower, below: upper, isDescending: isDescending) }
-                try builder.add(MergedRegisters(memtables: cursors, rows: rows, endsWithRows: isLast), of: walk)
-            case .tokens(let places):
-                keyLane.active.fileTokens()
-                for index in keyLane.frozen.indices { keyLane.frozen[index].fileTokens() }
-                let cursors = allMemtables { TokenCursor($0, places) }
-                try builder.add(MergedRegisters(memtables: cursors, rows: rows, endsWithRows: isLast), of: walk)
-            }
+        switch walk {
+        case .keys: keyLane.active.sort()
+        case .tokens:
+            keyLane.active.fileTokens()
+            for index in keyLane.frozen.indices { keyLane.frozen[index].fileTokens() }
         }
+        try builder.add(found, of: walk, under: keyMemtables)
     }
 
-    // What is made of each memtable, from the newest on.
-    private func allMemtables<T>(_ make: (Memtable) -> T) -> [T] {
-        [make(keyLane.active)] + keyLane.frozen.reversed().map(make)
-    }
+    /// From the newest on.
+    var keyMemtables: [Memtable] { [keyLane.active] + keyLane.frozen.reversed() }
 
     /// See `NodeStore`.
     package func batches(

@@ -14,8 +14,8 @@ package struct BackupCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
         commandName: "backup", abstract: "Save a running cluster, and restore all or a part of it.",
         discussion: """
-            Everything is in it: keys, topics with their records, positions of consumer groups, users and tokens. Each key is as \
-            it was at some moment while the backup was made; locks are not saved, since their holders are gone after a restore.
+            Everything is in it: keys, topics with their records, positions of consumer groups, users and tokens. All of it is as \
+            it was at one moment, for which writes pause briefly; locks are not saved, since their holders are gone after a restore.
 
               stormo backup save /srv/backups
               stormo backup verify /srv/backups
@@ -46,22 +46,26 @@ package struct BackupCommand: AsyncParsableCommand {
             let (name, path) = try folder.begin(atMs: SystemClock.wallMs)
             let writer = PartWriter(path: path, previous: previous)
             let progress = BackupProgress()
+            let warning: String?
             do {
                 let cluster = session.configuration.clusterName
-                let manifest = try await session.run { client in
+                let outcome = try await session.run { client in
                     try await progress.show("saving") {
-                        try await BackupRun(
-                            client: client, writer: writer, previous: previous?.manifest, progress: progress
-                        ).run(cluster: cluster)
+                        try await BackupAttempts(
+                            client: client, cluster: cluster, writer: writer, previous: previous?.manifest,
+                            progress: progress
+                        ).run()
                     }
                 }
-                try folder.finish(name, manifest)
+                try folder.finish(name, outcome.manifest)
+                warning = outcome.warning
             } catch {
                 folder.abandon(name)
                 throw error
             }
             let entry = try folder.entry(named: name)
-            let saved = SavedBackup(entry, written: writer.written, elapsedMs: progress.elapsedMs)
+            var saved = SavedBackup(entry, written: writer.written, elapsedMs: progress.elapsedMs)
+            saved.warnings = warning.map { [$0] }
             format.print(
                 saved,
                 lines: [
@@ -193,8 +197,9 @@ struct SavedBackup: Encodable, Sendable {
     /// Bytes that were not in the backup before; left out where that is not known.
     let writtenBytes: UInt64?
     let elapsedMs: UInt64?
-    /// Of a salvage only: the directories that were read, and the data that may be missing.
+    /// Of a salvage only: the directories that were read.
     var nodes: [SalvageReport.Node]?
+    /// The data that a salvage may lack, or why a saved backup is not of one moment.
     var warnings: [String]?
 
     init(_ entry: BackupFolder.Entry, written: UInt64? = nil, elapsedMs: UInt64? = nil) {

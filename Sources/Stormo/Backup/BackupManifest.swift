@@ -65,7 +65,7 @@ struct BackupManifest: Codable, Sendable, Hashable {
     var cluster: String
     /// The program that has made it.
     var version: String
-    /// When it was begun and finished, in milliseconds since 1970. Each key is as it was at some moment in between.
+    /// When it was begun and finished, in milliseconds since 1970.
     var startedMs: UInt64
     var finishedMs: UInt64
     var keys: [Part]
@@ -144,6 +144,8 @@ enum BackupError: Error, Hashable, Sendable, CustomStringConvertible {
     case log(String)
     /// The selected part is not in the backup, or the cluster has something in its place.
     case selection(String)
+    /// One of the cluster's own registers has an unknown format.
+    case unreadable(Key)
 
     var description: String {
         switch self {
@@ -159,6 +161,8 @@ enum BackupError: Error, Hashable, Sendable, CustomStringConvertible {
             "the restore of backup \(name) was not finished, so the cluster has only a part of it: run 'stormo backup restore DIRECTORY --name \(name)' again"
         case .notEmpty(let what):
             "\(what): a backup is restored into an empty cluster, so that nothing is overwritten; --prefix, --topic and --queue restore a part of it here"
+        case .unreadable(let key):
+            "the cluster's register '\(PrintedBytes.line(key.bytes))' has an unknown format: save with the release that the nodes run"
         case .log(let problem), .selection(let problem): problem
         }
     }

@@ -28,6 +28,8 @@ final class BackupProgress: Sendable {
         }
     }
 
+    func reset() { counts.withLock { $0 = Counts() } }
+
     /// `12,000 keys · 3,400,000 records · 512 MiB · 85 MiB/s`.
     var text: String {
         let counts = current

@@ -1,5 +1,6 @@
 import Diagnosis
 import Gateway
+import NodeCore
 import StormoClient
 import Telemetry
 import Wire
@@ -7,13 +8,13 @@ import WireTransport
 
 /// Makes a backup of a running cluster.
 ///
-/// Positions of groups are read first and the ends of logs last: so a position never lies beyond the records, and what keys say
-/// of records is in the logs.
+/// Positions of groups are read first and the ends of logs last: so even in a `LiveSource` a position never lies beyond the
+/// records, and what keys say of records is in the logs.
 struct BackupRun: Sendable {
     /// Partitions that are read at the same time.
     private static let partitionsMax = 4
 
-    let client: StormoClient
+    let source: any BackupSource
     let writer: PartWriter
     let previous: BackupManifest?
     let progress: BackupProgress
@@ -21,74 +22,64 @@ struct BackupRun: Sendable {
     /// Writes all parts; what is returned says what they are.
     func run(cluster: String) async throws -> BackupManifest {
         // As the newest backup it would take the place of a whole one.
-        let unfinished = try await BackupRetry.run { try await UnfinishedRestore.backup(in: client) }
-        if let unfinished { throw BackupError.unfinished(unfinished) }
+        let unfinished = try await source.value(of: UnfinishedRestore.key)
+        if let unfinished { throw BackupError.unfinished(String(decoding: unfinished.value, as: UTF8.self)) }
         var manifest = BackupManifest(cluster: cluster, version: ProgramVersion.text, startedMs: SystemClock.wallMs)
-        let positions = try await BackupRetry.run { try await self.positions() }
+        let positions = try await positions()
         manifest.keys = try await keys()
-        let topics = try await BackupRetry.run { try await client.topics() }
+        let topics = try await source.topics()
         for topic in topics { manifest.topics.append(try await read(topic)) }
-        let ids = Dictionary(topics.map { ($0.id, $0.name) }) { first, _ in first }
+        let ids = Dictionary(topics.map { ($0.register.id, $0.register.name) }) { first, _ in first }
         manifest.positions = positions.compactMap { position in
             ids[position.id.topic].map { topic in
                 .init(group: position.group, topic: topic, partition: position.id.index, offset: position.offset)
             }
         }
+        writer.removeFiles(except: manifest.parts)
         manifest.finishedMs = SystemClock.wallMs
         return manifest
     }
 
     // MARK: Keys
 
-    private func positions() async throws(ClientError) -> [(group: String, id: PartitionID, offset: Offset)] {
+    private func positions() async throws -> [(group: String, id: PartitionID, offset: Offset)] {
         var found: [(group: String, id: PartitionID, offset: Offset)] = []
-        try await client.forEachPage(prefix: GroupRegister.keyPrefix.description) { items throws(ClientError) in
-            for item in items {
-                guard let place = GroupRegister.parse(item.key), let value = VersionedValue(item.cell),
-                    let offset = (try? GroupRegister(value.value))?.offset
-                else { continue }
-                found.append((place.group, place.partition, offset))
+        try await source.forEachValue(prefix: GroupRegister.keyPrefix.bytes) { key, value in
+            guard let place = GroupRegister.parse(key), let offset = (try? GroupRegister(value.value))?.offset else {
+                return
             }
+            found.append((place.group, place.partition, offset))
         }
         return found
     }
 
     private func keys() async throws -> [BackupManifest.Part] {
         var parts = KeyParts(writer: writer, progress: progress)
-        // Of the system's own keys only the users and the queues: the others belong to this cluster alone.
-        let accounts = try await BackupRetry.run { try await client.get(Accounts.key) }
-        if let accounts { try parts.add(Accounts.key, accounts) }
-        let registers = try await BackupRetry.run { try await QueueBackup.registers(of: client) }
-        for (key, value) in registers { try parts.add(key, value) }
-        var after: [UInt8]? = []
-        while let from = after {
-            let page = try await BackupRetry.run {
-                try await client.scan(prefix: [], after: from, limit: WireLimits.scanItemsMax)
-            }
-            for item in page.items {
-                if let value = VersionedValue(item.cell) { try parts.add(item.key, value) }
-            }
-            after = page.resumeAfter
-        }
+        // Of the system's own keys only users, outcomes of transactions and queues: the others belong to this cluster alone.
+        if let accounts = try await source.value(of: Accounts.key) { try parts.add(Accounts.key, accounts) }
+        try await source.forEachValue(prefix: Transact.outcomePrefix) { try parts.add($0, $1) }
+        for (key, value) in try await source.queueRegisters() { try parts.add(key, value) }
+        try await source.forEachValue(prefix: []) { try parts.add($0, $1) }
         return try parts.finish()
     }
 
     // MARK: Topics
 
-    private func read(_ topic: TopicInfo) async throws -> BackupManifest.Topic {
+    private func read(_ source: SourceTopic) async throws -> BackupManifest.Topic {
+        let topic = source.register
         let id = "\(topic.id)"
         let isCompacted = topic.configuration.cleanup == .compact
         // What compaction has taken away since is only known from the whole log.
         let before = isCompacted ? nil : previous?.topics.first { $0.name == topic.name && $0.id == id }
         let partitions = try await withThrowingTaskGroup(of: (Int, BackupManifest.Partition).self) { group in
             var found: [Int: BackupManifest.Partition] = [:]
-            for index in topic.partitions.indices {
+            for index in 0..<Int(topic.configuration.partitions) {
                 if index >= Self.partitionsMax, let (done, partition) = try await group.next() {
                     found[done] = partition
                 }
                 let known = before.flatMap { index < $0.partitions.count ? $0.partitions[index] : nil }
                 group.addTask {
-                    let partition = try await read(topic, UInt32(index), known)
+                    let partition = try await read(source, UInt32(index), known)
                     return (index, partition)
                 }
             }
@@ -98,16 +89,27 @@ struct BackupRun: Sendable {
         return BackupManifest.Topic(name: topic.name, id: topic.id, topic.configuration, partitions: partitions)
     }
 
+    /// Replicas differ in their last records and in their compaction, so a partition begins again when its log is lost.
     private func read(
-        _ topic: TopicInfo, _ index: UInt32, _ known: BackupManifest.Partition?
+        _ topic: SourceTopic, _ index: UInt32, _ known: BackupManifest.Partition?
     ) async throws -> BackupManifest.Partition {
-        let extent = try await BackupRetry.run { try await client.find(topic.name, partition: index, .latest) }
-        var kept: [BackupManifest.LogPart] = []
-        if let known { kept = try await keep(known, topic, index, extent) }
-        var log = LogParts(firstOffset: extent.firstOffset, kept: kept, writer: writer, progress: progress)
-        while log.end < extent.highWatermark {
-            let batches = try await BackupRetry.run { try await client.batches(topic, partition: index, from: log.end) }
-            for batch in batches where batch.baseOffset >= log.end && batch.baseOffset < extent.highWatermark {
+        let logs = try await topic.logs(index)
+        for log in logs.dropLast() {
+            do { return try await read(log, of: topic.register, index, known) } catch is CutError { continue }
+        }
+        return try await read(logs.last ?? SourceLog(offsets: 0..<0) { _ in [] }, of: topic.register, index, known)
+    }
+
+    private func read(
+        _ stored: SourceLog, of topic: TopicRegister, _ index: UInt32, _ known: BackupManifest.Partition?
+    ) async throws -> BackupManifest.Partition {
+        let planned = source.plans.batches(for: PartitionID(topic: topic.id, index: index))
+        let kept = try await keep(known?.parts.filter { $0.end <= planned.searchStart } ?? [], of: stored)
+        var log = LogParts(
+            firstOffset: stored.offsets.lowerBound, kept: kept, planned: planned, writer: writer, progress: progress)
+        while log.end < stored.offsets.upperBound {
+            let batches = try await stored.batches(log.end)
+            for batch in batches where batch.baseOffset >= log.end && batch.baseOffset < stored.offsets.upperBound {
                 guard batch.baseOffset == log.end || log.isEmpty else {
                     throw BackupError.log(
                         "retention has taken records of partition \(index) of topic '\(topic.name)' while they were read: try again"
@@ -120,14 +122,11 @@ struct BackupRun: Sendable {
     }
 
     /// The parts of the backup before that still hold: whole files, when the log is the same where the last of them ends.
-    private func keep(
-        _ known: BackupManifest.Partition, _ topic: TopicInfo, _ index: UInt32, _ extent: OffsetAnswer
-    ) async throws -> [BackupManifest.LogPart] {
-        let whole = known.parts.filter { $0.part.bytes >= LogParts.partBytes && $0.end > extent.firstOffset }
-        guard let last = whole.last, last.end <= extent.highWatermark else { return [] }
-        let batches = try await BackupRetry.run {
-            try await client.batches(topic, partition: index, from: last.end - 1)
-        }
+    private func keep(_ known: [BackupManifest.LogPart], of stored: SourceLog) async throws -> [BackupManifest.LogPart]
+    {
+        let whole = known.filter { $0.part.bytes >= LogParts.partBytes && $0.end > stored.offsets.lowerBound }
+        guard let last = whole.last, last.end <= stored.offsets.upperBound else { return [] }
+        let batches = try await stored.batches(last.end - 1)
         guard let batch = batches.first, batch.endOffset == last.end, UInt64(batch.epoch) == last.lastEpoch,
             batch.checksum == last.lastChecksum
         else { return [] }

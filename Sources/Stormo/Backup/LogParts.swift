@@ -1,4 +1,5 @@
 import CommandKit
+import NodeCore
 import Wire
 
 /// Writes one partition's batches into as many files of a backup as they need.
@@ -9,13 +10,18 @@ struct LogParts {
     private let writer: PartWriter
     private let progress: BackupProgress
     private var partition: BackupManifest.Partition
+    private var planned: PlannedBatches
     private var bytes = ByteWriter()
     private var records: UInt64 = 0
     /// The last batch that is not in a file yet.
     private var last: RecordBatch?
 
-    /// `kept` are the log's first files, taken over from the previous backup.
-    init(firstOffset: Offset, kept: [BackupManifest.LogPart] = [], writer: PartWriter, progress: BackupProgress) {
+    /// `kept` are the log's first files, taken over from the previous backup. They end by `planned.searchStart`.
+    init(
+        firstOffset: Offset, kept: [BackupManifest.LogPart] = [], planned: PlannedBatches, writer: PartWriter,
+        progress: BackupProgress
+    ) {
+        self.planned = planned
         self.writer = writer
         self.progress = progress
         partition = BackupManifest.Partition(
@@ -30,6 +36,7 @@ struct LogParts {
     /// Appends the batch that begins at ``end``. The first batch may begin anywhere, and the log then begins there.
     mutating func append(_ batch: RecordBatch) throws(FileError) {
         if isEmpty { partition.firstOffset = batch.baseOffset }
+        planned.markFound(batch)
         batch.encode(into: &bytes)
         progress.add(records: UInt64(batch.count), bytes: batch.encodedCount)
         records += UInt64(batch.count)
@@ -37,8 +44,9 @@ struct LogParts {
         if bytes.count >= Self.partBytes { try flush() }
     }
 
-    /// Writes the last file and returns the partition's entry of the manifest.
+    /// Appends the planned batches that the log lacks, writes the last file, and returns the partition's entry of the manifest.
     mutating func finish() throws(FileError) -> BackupManifest.Partition {
+        for batch in planned.missingBatches(after: end) { try append(batch) }
         try flush()
         return partition
     }

@@ -8,10 +8,11 @@ final class PartWriter: Sendable {
     /// Files of the backup before, by what is in them.
     private let previous: [String: String]
     private let lastNumber = Atomic(0)
-    private let newBytes = Atomic<UInt64>(0)
+    /// The bytes written for each file; 0 for a link.
+    private let newBytes = Mutex<[String: UInt64]>([:])
 
     /// Bytes that were not in the backup before.
-    var written: UInt64 { newBytes.load(ordering: .relaxed) }
+    var written: UInt64 { newBytes.withLock { $0.values.reduce(0, +) } }
 
     init(path: String, previous: BackupFolder.Entry?) {
         self.path = path
@@ -27,7 +28,7 @@ final class PartWriter: Sendable {
         let part = BackupManifest.Part(
             file: nextFile(kind), bytes: content.count, checksum: Hex.fixed(XXH64.hash(content)), items: items)
         guard !link(part) else { return part }
-        newBytes.add(UInt64(content.count), ordering: .relaxed)
+        newBytes.withLock { $0[part.file] = UInt64(content.count) }
         try Files.replace("\(path)/\(part.file)", with: content, mode: 0o600)
         return part
     }
@@ -40,6 +41,16 @@ final class PartWriter: Sendable {
         return link(kept) ? kept : nil
     }
 
+    /// Removes the files of reads that were given up.
+    func removeFiles(except parts: [BackupManifest.Part]) {
+        newBytes.withLock { files in
+            for file in Set(files.keys).subtracting(parts.map(\.file)) {
+                files[file] = nil
+                Files.removeTree("\(path)/\(file)")
+            }
+        }
+    }
+
     private func nextFile(_ kind: String) -> String {
         let digits = "\(lastNumber.add(1, ordering: .relaxed).newValue)"
         return "\(kind)-\(String(repeating: "0", count: max(0, 6 - digits.count)))\(digits)"
@@ -50,6 +61,7 @@ final class PartWriter: Sendable {
         guard let content = try? Files.read(old, bytesMax: part.bytes), content.count == part.bytes,
             Hex.fixed(XXH64.hash(content)) == part.checksum
         else { return false }
+        newBytes.withLock { $0[part.file] = 0 }
         return Files.link(old, to: "\(path)/\(part.file)")
     }
 }

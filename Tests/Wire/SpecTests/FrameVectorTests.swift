@@ -78,6 +78,22 @@ struct FrameVector: Decodable {
             ),
             ("featuresRequest", .featuresRequest),
             ("compactRequest", .compactRequest),
+            ("pin", .pin(PinRequest(id: .max))),
+            (
+                "pinned",
+                .pinned(Pinned(ring: Samples.ring, timeMs: 1_000, hasKeys: true, checkedPeers: [NodeID(2), NodeID(3)]))
+            ),
+            ("keepPin", .keepPin(KeepPin(id: 7, needsKeys: false))),
+            ("unpin", .unpin(Unpin(id: 7))),
+            ("scanPin", .scanPin(ScanPin(id: 7, prefix: [0x61], after: [0x61, 0x62]))),
+            ("fetchPin", .fetchPin(FetchPin(id: 7, partition: Samples.partition, offset: 1_000))),
+            (
+                "pinnedLog",
+                .pinnedLog(
+                    PinnedLog(
+                        logID: 9, firstOffset: 1, highWatermark: 2, end: 3, lastEpoch: 4, isConfirmed: true,
+                        batches: [try Samples.plainBatch()]))
+            ),
             (
                 "featureReport",
                 .featureReport(

@@ -57,6 +57,7 @@ import Wire
         let types = """
             1:hello 2:challenge 3:proof 4:welcome 5:error 16:clusterRequest 17:clusterState 18:statsRequest 19:stats \
             20:peersRequest 21:peers 22:featuresRequest 23:featureReport 24:compactRequest \
+            25:pin 26:pinned 27:keepPin 28:unpin 29:scanPin 30:fetchPin 31:pinnedLog \
             32:readRequest 33:readAnswer 34:writeRequest 35:writeAnswer 36:scanRequest 37:scanAnswer 38:watchRequest \
             39:watchAnswer 48:createTopic 49:describeTopics 50:topics 51:deleteTopic 52:deleted 53:produce 54:produced \
             55:fetch 56:fetched 57:offsetRequest 58:offsetAnswer 59:alterTopic 60:electPrimary 61:elected 63:forward 64:prepare 65:promise 66:accept 67:accepted 68:refused 69:replicaRead 70:replicaState \
@@ -72,7 +73,7 @@ import Wire
             1:invalid 2:noQuorum 3:outcomeUnknown 4:staleEpoch 5:tooOld 6:clockDrift 7:overloaded 8:noRing 9:unknownTopic \
             10:partitionOutOfRange 11:notPrimary 12:offsetOutOfRange 13:notReady 14:readOnly 15:draining 16:corruptBatch \
             17:sequenceGap 18:internalError 19:ringBusy 20:ringRefused 21:recovering 22:notInSync \
-            23:boundPassed 24:upgradeRequired 32:wrongCluster 33:wrongVersion 34:wrongSecret 35:duplicateNode \
+            23:boundPassed 24:upgradeRequired 28:pinLost 32:wrongCluster 33:wrongVersion 34:wrongSecret 35:duplicateNode \
             36:protocolViolation 37:tooManyConnections 38:tlsRequired 39:badCertificate
             """
         #expect(ErrorCode.allCases.map { "\($0.rawValue):\($0)" }.joined(separator: " ") == codes)

@@ -217,6 +217,13 @@ enum Samples {
         messages.append(.batchQuery(BatchQuery(partition: partition, offset: 0, end: .max, wantsVerification: true)))
         messages.append(
             .batchCopies(BatchCopies(partition: partition, offset: .max, isVerified: false, batches: [appended])))
+        messages += [
+            .pin(PinRequest(id: 0)), .keepPin(KeepPin(id: .max, needsKeys: true)), .unpin(Unpin(id: 1)),
+            .pinned(Pinned(ring: ring, timeMs: .max, hasKeys: false, checkedPeers: [])),
+            .scanPin(ScanPin(id: 1, prefix: [], after: [0])),
+            .fetchPin(FetchPin(id: 1, partition: partition, offset: .max)),
+            .pinnedLog(PinnedLog(logID: .max, end: .max, batches: [appended])),
+        ]
         for mark in [nil, ProgressMark(era: .max, run: 1, step: .max)] {
             messages.append(.marks(Marks(own: mark, yours: mark)))
         }

@@ -48,6 +48,8 @@ package struct RegisterQuery: Hashable, Sendable {
     package var omitsValues: Bool
     /// Whether the store also verifies the stored copies of the indexes that it has in memory.
     package var isScrub = false
+    /// The pin to read in place of the present registers; see `NodeStore.pinRegisters`.
+    package var pin: UInt64?
 
     package init(
         _ walk: Walk, limit: Int, bytesMax: Int = WireLimits.scanBytesMax, readMsMax: UInt64? = nil,

@@ -179,6 +179,7 @@ extension PartitionReplicas {
             // are purged in batches that this log has yet to receive.
             partition.clean = CleanPart()
             partition.follower?.copiedIn = nil
+            partition.compactedRepairs += 1
         }
         compactor.abandonPass(over: partition.id)
         _ = context.store.apply(.compact(partition.id, run))

@@ -42,6 +42,7 @@ private enum CompactionError: Error, CustomStringConvertible {
 extension PartitionReplicas {
     mutating func tickCompaction(_ context: inout NodeContext) {
         compactor.budget.refill(nowMs: Int64(context.nowMs))
+        guard !context.areLogsPinned || Mutation.pinnedLogCompacted.isOn else { return }
         // Clients' writes go first.
         guard context.hasRoomForBackgroundLogWrites else { return }
         if compactor.pass == nil { beginPass(context) }

@@ -38,6 +38,8 @@ final class Partition {
     var log: ReplicaLog?
     /// Raised when the log is cut, so that reports about what was cut are not taken for reports about what replaced it.
     var generation: UInt64 = 0
+    /// How often damaged batches were replaced by copies that another replica may have compacted further.
+    var compactedRepairs: UInt64 = 0
     /// The last change of the log.
     var lastChange = JournalSequence.start
     /// Whether the whole log is to be replaced, because a batch is damaged and the other replicas cannot repair single ones.

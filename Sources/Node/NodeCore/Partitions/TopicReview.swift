@@ -122,7 +122,7 @@ extension PartitionReplicas {
     /// Carries out the latest review's retention, if the leadership under which it was planned still lasts.
     mutating func applyRetention(_ id: PartitionID, _ context: inout NodeContext) {
         guard let partition = partitions[id], let primary = partition.primary, let retention = primary.retention,
-            let facts = partition.log?.facts
+            let facts = partition.log?.facts, !context.areLogsPinned
         else { return }
         let limit = retention.limit
         let searches = retention.searches.map { StoreRead.find($0, id, limit: limit) }

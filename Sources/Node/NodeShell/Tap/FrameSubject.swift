@@ -37,6 +37,7 @@ struct FrameSubject {
         case .logQuery(let request): topic = request.partition.topic
         case .logState(let request): topic = request.partition.topic
         case .batchQuery(let request): topic = request.partition.topic
+        case .fetchPin(let request): topic = request.partition.topic
         case .batchCopies(let request): topic = request.partition.topic
         case .createTopic(let request), .alterTopic(let request): topicName = request.name
         case .describeTopics(let request), .deleteTopic(let request): topicName = request.name

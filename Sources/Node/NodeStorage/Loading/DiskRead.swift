@@ -7,6 +7,8 @@ enum DiskRead: Hashable, Sendable {
     case register(Key)
     /// The rows of a walk. With `skip` they begin later, because memtables delete all rows before.
     case rows(RegisterQuery, skip: Skip?)
+    /// A finished page: a pin brings its own memtables.
+    case page(RegisterQuery, of: PinnedKeys)
     case batches(BatchQuery)
     case find(LogSearch, PartitionID, from: Offset, limit: Offset)
     /// Bytes of batches, of which those in `compacted` count with their new size.
@@ -33,6 +35,7 @@ enum DiskRead: Hashable, Sendable {
 enum DiskData: Sendable {
     case register(RegisterState?)
     case rows(Rows)
+    case page(RegisterPage)
     /// `isAll` is false when more batches match the query.
     case batches([RecordBatch], isAll: Bool)
     case find(BatchMark?)

@@ -76,6 +76,25 @@ struct PageBuilder {
         deadlineNs = query.readMsMax.map { StorageCounters.now() + $0 * 1_000_000 }
     }
 
+    /// Adds the registers from the start of a walk to the last of its rows, or to its end when the table has no more. The memtables
+    /// come from the newest on, and are ordered for the walk.
+    mutating func add(_ found: Rows, of walk: RegisterQuery.Walk, under memtables: [Memtable]) throws(StoreError) {
+        var rest = found.rows[...]
+        for span in walk.spans where !page.hasMore {
+            let rows = rest.prefix { span.contains($0.key) }
+            rest = rest.dropFirst(rows.count)
+            let isLast = found.hasMore && rest.isEmpty
+            switch span {
+            case .keys(let lower, let upper, let isDescending):
+                let cursors = memtables.map { $0.cursor(from: lower, below: upper, isDescending: isDescending) }
+                try add(MergedRegisters(memtables: cursors, rows: rows, endsWithRows: isLast), of: walk)
+            case .tokens(let places):
+                let cursors = memtables.map { TokenCursor($0, places) }
+                try add(MergedRegisters(memtables: cursors, rows: rows, endsWithRows: isLast), of: walk)
+            }
+        }
+    }
+
     /// Adds the registers of a merge until it ends or the page is full, which sets `hasMore`.
     mutating func add<Walk>(_ merge: consuming MergedRegisters<Walk>, of walk: RegisterQuery.Walk) throws(StoreError) {
         while let entry = try merge.next() {

@@ -35,6 +35,7 @@ extension StorageEngine {
     private func diskReads(for read: StoreRead) -> [DiskRead] {
         switch read {
         case .register(let key): return isInMemory(key) ? [] : [.register(key)]
+        case .registers(let query) where query.pin != nil: return pinnedRead(query).map { [$0] } ?? []
         case .registers(var query):
             query.readMsMax = min(query.readMsMax ?? .max, DiskLoader.pageReadMsMax)
             return [.rows(query, skip: nil)]
@@ -60,7 +61,7 @@ extension StorageEngine {
             }?.value
         case .batches(let query):
             return loader.results[read] ?? loader.results.lazy.compactMap { Self.serve(query, from: $0, $1) }.first
-        case .register, .find, .bytes: return loader.results[read]
+        case .register, .page, .find, .bytes: return loader.results[read]
         }
     }
 

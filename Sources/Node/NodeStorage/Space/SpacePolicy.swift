@@ -14,6 +14,8 @@ struct SpacePolicy {
     let floorBytes: Int
     /// Whether free space has fallen below what the node needs.
     private(set) var isLow = false
+    /// The free space beyond that need, as last measured.
+    private(set) var spareBytes = Int.max
 
     private let delayMs: UInt64
     private let fullDelayMs: UInt64
@@ -34,8 +36,8 @@ struct SpacePolicy {
     /// Takes a measurement: the file system's free bytes, the free bytes inside the database, and what flushing all memtables
     /// takes. The way out is higher than the way in, so that the state does not flap.
     mutating func measured(freeBytes: Int, reusableBytes: Int, flushBytes: Int) {
-        let spare = freeBytes - flushBytes - floorBytes
-        isLow = spare < 0 || isLow && spare + reusableBytes < floorBytes
+        spareBytes = freeBytes - flushBytes - floorBytes
+        isLow = spareBytes < 0 || isLow && spareBytes + reusableBytes < floorBytes
     }
 
     /// Whether a memtable should be flushed before it is full: memtables shrink as the disk fills.

@@ -138,9 +138,9 @@ struct SalvageRun {
     private mutating func writeKeys(liveAtMs nowMs: UInt64, topics: Set<TopicID>) throws -> [BackupManifest.Part] {
         var parts = KeyParts(writer: writer, progress: progress)
         var count = 0
-        for prefix in [Key.accounts.bytes, []] {
+        for prefix in [Key.accounts.bytes, Transact.outcomePrefix, []] {
             try keys.forEach(prefix: prefix) { [onProgress] key, cell in
-                guard !key.isSystem || key == .accounts, cell.value(atMs: nowMs) != nil,
+                guard prefix != Key.accounts.bytes || key == .accounts, cell.value(atMs: nowMs) != nil,
                     let value = VersionedValue(cell)
                 else { return }
                 try parts.add(key, value)
@@ -171,7 +171,9 @@ struct SalvageRun {
         for index in 0..<topic.configuration.partitions {
             let id = PartitionID(topic: topic.id, index: index)
             let log = SurvivingLog(id, among: survivors, quarantined: quarantines.compactMap { $0.logs[id] })
-            var parts = LogParts(firstOffset: log?.firstOffset ?? 0, writer: writer, progress: progress)
+            var parts = LogParts(
+                firstOffset: log?.firstOffset ?? 0, planned: keys.plans.batches(for: id), writer: writer,
+                progress: progress)
             if let lost = try log?.write(to: &parts, onProgress: onProgress) {
                 report.warn(
                     "topic '\(topic.name)', partition \(index): \(lost.count) records are unreadable and left out, "

@@ -8,6 +8,8 @@ struct SurvivingKeys {
     let coverage: KeyCoverage
     /// For each survivor, the time of the newest cell read so far, in milliseconds since 1970; 0 before the first.
     private(set) var lastWriteMs: [UInt64]
+    /// The transactions that had committed. `forEach` applies their writes.
+    private(set) var plans = CommittedPlans()
     /// Where a survivor's keys could not be read.
     private(set) var warnings: [String] = []
 
@@ -15,6 +17,12 @@ struct SurvivingKeys {
         self.survivors = survivors
         self.coverage = coverage
         lastWriteMs = survivors.map { _ in 0 }
+        var (found, unreadable) = (plans, 0)
+        forEach(prefix: TransactionSlot.keyPrefix) { _, cell in
+            do { try found.add(slot: cell) } catch { unreadable += 1 }
+        }
+        plans = found
+        if unreadable > 0 { warnings.append("\(unreadable) transactions are unreadable, and may be saved in part") }
     }
 
     /// Calls `body` with the newest cell of each key that begins with `prefix`, tombstones included. An empty prefix leaves out
@@ -30,7 +38,9 @@ struct SurvivingKeys {
                 lastWriteMs[index] = max(lastWriteMs[index], copy.ballot.time.milliseconds)
                 if copy.ballot >= newest?.ballot ?? .zero { newest = copy }
             }
-            if let newest, !coverage.isLeftover(key, heldBy: holders) { try body(key, newest.cell) }
+            if let newest, !coverage.isLeftover(key, heldBy: holders) {
+                try body(key, plans.finished(newest.cell, of: key))
+            }
         }
         warnings += cursors.compactMap(\.warning).filter { !warnings.contains($0) }
     }

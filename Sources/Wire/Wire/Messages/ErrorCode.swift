@@ -59,6 +59,8 @@ public enum ErrorCode: UInt16, Sendable, Hashable, CaseIterable {
     case transactionTooLarge = 26
     /// A different transaction has used this idempotency key; nothing was done.
     case idempotencyKeyReused = 27
+    /// The node cannot serve this part of a pinned state; read it from another node, or pin again.
+    case pinLost = 28
     /// The cluster has another name or id (handshake).
     case wrongCluster = 32
     /// No common protocol version (handshake).

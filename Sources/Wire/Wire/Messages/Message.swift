@@ -2,7 +2,7 @@ extension Message {
     /// Whether compressing the body can be worth it: batches are compressed already.
     var isCompressible: Bool {
         switch self {
-        case .produce, .fetched, .append, .forward, .publishTagged: false
+        case .produce, .fetched, .append, .forward, .publishTagged, .pinnedLog: false
         default: true
         }
     }

@@ -17,6 +17,7 @@ extension MessageType {
         case .featuresRequest, .featureReport: .featureReports
         case .compactRequest: .storageCompaction
         case .transact, .transacted, .hold, .held, .release, .publishTagged: .transactions
+        case .pin, .pinned, .keepPin, .unpin, .scanPin, .fetchPin, .pinnedLog: .backupPins
         default: isObservation ? .observation : []
         }
     }

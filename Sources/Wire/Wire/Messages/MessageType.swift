@@ -21,6 +21,15 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
     case featureReport = 23
     case compactRequest = 24
 
+    // Backups.
+    case pin = 25
+    case pinned = 26
+    case keepPin = 27
+    case unpin = 28
+    case scanPin = 29
+    case fetchPin = 30
+    case pinnedLog = 31
+
     // Keys, between client and coordinator.
     case readRequest = 32
     case readAnswer = 33
@@ -128,14 +137,14 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
     public var bodyBytesMax: Int {
         switch self {
         // generated: bodies
-        case .clusterRequest, .statsRequest, .peersRequest, .featuresRequest, .compactRequest, .offsetRequest,
-            .offsetAnswer, .elected, .subscribed, .reconfigured, .logQuery, .logState, .batchQuery,
-            .ringRequest, .rangesTransferred, .done, .diskProbe, .diskProbed, .repairRequest, .repairStatus,
-            .ping, .pong, .reachRequest, .aboutRequest, .eventsRequest, .historyRequest, .countRequest,
-            .traceRequest:
+        case .clusterRequest, .statsRequest, .peersRequest, .featuresRequest, .compactRequest, .pin, .keepPin,
+            .unpin, .fetchPin, .offsetRequest, .offsetAnswer, .elected, .subscribed, .reconfigured, .logQuery,
+            .logState, .batchQuery, .ringRequest, .rangesTransferred, .done, .diskProbe, .diskProbed,
+            .repairRequest, .repairStatus, .ping, .pong, .reachRequest, .aboutRequest, .eventsRequest,
+            .historyRequest, .countRequest, .traceRequest:
             64
-        case .hello, .challenge, .proof, .welcome, .error, .watchRequest, .hold, .electPrimary, .subscribe,
-            .changeRing, .forgetMember, .rangeRequest, .treeRequest, .marks, .tapRequest:
+        case .hello, .challenge, .proof, .welcome, .error, .scanPin, .watchRequest, .hold, .electPrimary,
+            .subscribe, .changeRing, .forgetMember, .rangeRequest, .treeRequest, .marks, .tapRequest:
             4_096
         case .gossip:
             1_048_576
@@ -143,11 +152,11 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
             .produced, .fetch, .alterTopic, .prepare, .promise, .refused, .replicaRead, .replicaScan, .appended,
             .bootstrapVote:
             1_052_672
-        case .clusterState, .stats, .peers, .featureReport, .readAnswer, .writeRequest, .writeAnswer,
-            .scanAnswer, .watchAnswer, .transact, .transacted, .publishTagged, .topics, .produce, .fetched,
-            .forward, .accept, .accepted, .replicaState, .replicaPage, .changedKeys, .append, .batchCopies,
-            .bootstrapRequest, .ringState, .ringPlan, .rangePage, .tree, .collect, .collected, .reach, .about,
-            .events, .history, .tapped, .counts, .spans:
+        case .clusterState, .stats, .peers, .featureReport, .pinned, .pinnedLog, .readAnswer, .writeRequest,
+            .writeAnswer, .scanAnswer, .watchAnswer, .transact, .transacted, .publishTagged, .topics, .produce,
+            .fetched, .forward, .accept, .accepted, .replicaState, .replicaPage, .changedKeys, .append,
+            .batchCopies, .bootstrapRequest, .ringState, .ringPlan, .rangePage, .tree, .collect, .collected,
+            .reach, .about, .events, .history, .tapped, .counts, .spans:
             16_777_216
         // end of generated
         }

@@ -28,11 +28,13 @@ public struct ProtocolFeatures: OptionSet, Hashable, Sendable {
     public static let storageCompaction = ProtocolFeatures(rawValue: 1 << 13)
     /// The messages of the group *Transactions* and cells with intents are known.
     public static let transactions = ProtocolFeatures(rawValue: 1 << 14)
+    /// The messages of the group *Backups* are known.
+    public static let backupPins = ProtocolFeatures(rawValue: 1 << 15)
     // end of generated
 
     /// What this program knows.
     public static let known: ProtocolFeatures = [
         .traceContext, .observation, .rollback, .hosts, .forwarding, .batchRepair,
-        .boundedWrites, .diskProbes, .featureReports, .storageCompaction, .transactions,
+        .boundedWrites, .diskProbes, .featureReports, .storageCompaction, .transactions, .backupPins,
     ]
 }

@@ -116,6 +116,9 @@ package final class MemoryStore: NodeStore {
     package var logPressure = WritePressure()
     /// The highest ballot applied for each key since the start.
     private var appliedBallots: [Key: Ballot] = [:]
+    private var pins: [UInt64: MemoryStore] = [:]
+    /// See `NodeStore`.
+    package var spareBytes = Int.max
 
     /// An empty disk.
     package init() {}
@@ -219,6 +222,19 @@ package final class MemoryStore: NodeStore {
         let limit = min(
             coldReads?.limit(of: query) ?? query.limit,
             query.readMsMax.map { max(1, Int($0) * 1_000 / registerReadUs) } ?? .max)
+        guard let id = query.pin else { return try page(query, limit: limit) }
+        guard let pinned = pins[id] else { throw .io("the pinned keys were released") }
+        try readFailures?.read()
+        return try pinned.page(query, limit: limit)
+    }
+
+    /// See `NodeStore`.
+    package func pinRegisters(_ id: UInt64) { pins[id] = MemoryStore(disk: live, damagedBatches: []) }
+
+    /// See `NodeStore`.
+    package func unpinRegisters(_ id: UInt64) { pins[id] = nil }
+
+    private func page(_ query: RegisterQuery, limit: Int) throws(StoreError) -> RegisterPage {
         let matching = keys(of: query.walk)
         try expectComplete(matching.prefix(limit))
         let items = matching.prefix(limit).compactMap { key -> RegisterPage.Item? in

@@ -11,6 +11,7 @@ struct RunCommand: AsyncParsableCommand {
     @Flag(help: "Print what happens in the replay.") var trace = false
     @Flag(help: "Check only what clients see, not the rules inside.") var historiesOnly = false
     @Flag(help: "Clients publish to topics and read them, in place of using registers.") var logs = false
+    @Flag(help: "Backups are taken of topics, keys and transactions.") var backups = false
     @Flag(help: "Clients are members of consumer groups, in place of using registers.") var groups = false
     @Flag(help: "Clients are the gateways and workers of a queue, in place of using registers.") var queues = false
     @Flag(help: "Clients mix transactions with operations on single keys.") var transactions = false
@@ -38,7 +39,8 @@ struct RunCommand: AsyncParsableCommand {
     }
 
     private var workload: Workload {
-        logs ? .logs : groups ? .groups : queues ? .queues : transactions ? .transactions : .registers
+        if backups { return .backups }
+        return logs ? .logs : groups ? .groups : queues ? .queues : transactions ? .transactions : .registers
     }
 
     private func replay(_ seed: UInt64) throws {

@@ -63,7 +63,8 @@ package struct ColdReads {
     private func isLoaded(_ read: StoreRead) -> Bool {
         loaded.contains { other in
             switch (read, other) {
-            case (.registers(let a), .registers(let b)): a.walk == b.walk && a.omitsValues == b.omitsValues
+            case (.registers(let a), .registers(let b)):
+                a.walk == b.walk && a.omitsValues == b.omitsValues && a.pin == b.pin
             case (.batches(let a, let fromA, _, _), .batches(let b, let fromB, _, _)): a == b && fromA == fromB
             case (.bytes(let a, let fromA, _), .bytes(let b, let fromB, _)): a == b && fromA == fromB
             case (.find(let searchA, let a, _), .find(let searchB, let b, _)): a == b && searchA == searchB

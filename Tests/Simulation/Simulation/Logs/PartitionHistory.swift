@@ -20,6 +20,9 @@ struct PublishedBatch {
     let count: Int
     /// The end of the last batch of the partition that anybody knew to be kept when this one was sent first.
     let floor: Offset
+    /// When it was sent first, and acknowledged first.
+    var sentMs: UInt64 = 0
+    var keptMs: UInt64?
     var outcome = Outcome.unknown
     /// Whether every attempt was answered with a refusal for certain; false from when one is in doubt.
     var isCertain = true

@@ -134,7 +134,7 @@ extension Simulator {
         logs.batches.append(
             PublishedBatch(
                 number: number, producer: index, partition: plan.partition, count: count,
-                floor: logs.histories[plan.partition].end))
+                floor: logs.histories[plan.partition].end, sentMs: cluster.nowMs))
         logs.producers[index].isInDoubt = false
         // A producer at fault leaves numbers out: the log must not take them.
         if logs.producers[index].producerID != 0, logs.producers[index].dice.chance(plan.skips) {
@@ -197,6 +197,7 @@ extension Simulator {
         let isNew = batch.outcome == .unknown
         logs.batches[number].outcome = .kept(base)
         guard isNew else { return }
+        logs.batches[number].keptMs = cluster.nowMs
         if let content = logs.producers[batch.producer].batch, content.number == number {
             happened(.acknowledged(logs.partitions[batch.partition], base, content.content, by: node))
         }

@@ -23,6 +23,8 @@ package final class Simulator: ClusterObserver {
         case replaceDead(node: Int, run: Int)
         /// Something of clients of topics.
         case log(LogStep)
+        /// The next write beside the backups is due.
+        case backupWrite
         /// Something of members of consumer groups.
         case group(GroupStep)
         /// A step of the clients of a queue.
@@ -46,6 +48,7 @@ package final class Simulator: ClusterObserver {
     var leases = LeaseBook()
     var changes: [RingOrder] = []
     var logs = LogClients()
+    var backups = BackupClients()
     var groups = GroupClients()
     var queues = QueueClients()
     var transactions = TransactionClients()
@@ -70,7 +73,7 @@ package final class Simulator: ClusterObserver {
             zones: scenario.zones, uncompactedNode: scenario.logs?.hasBitRot == true ? 1 : nil)
         cluster.isTracing = isTracing
         var features: ProtocolFeatures = scenario.logs?.hasBitRot == true ? .batchRepair : []
-        if scenario.transactions != nil { features.insert(.transactions) }
+        if scenario.transactions != nil || scenario.workload == .backups { features.insert(.transactions) }
         if !features.isEmpty { cluster.features = features.union(.rollback) }
         cluster.tracesDetails = true
         cluster.batchesFrames = scenario.batchesFrames
@@ -88,7 +91,7 @@ package final class Simulator: ClusterObserver {
             fail("bootstrap", "not all nodes have a ring after 5 s without faults")
             return result()
         }
-        guard createTopics() else { return result() }
+        guard createTopics(), createLedger() else { return result() }
         cluster.observer = self
         observeRegisters()
         note("\(scenario)")
@@ -128,6 +131,7 @@ package final class Simulator: ClusterObserver {
         startGroups()
         startQueues()
         startTransactions()
+        takeBackups()
         // Scripts take a few seconds; a cluster that stands still takes all the patience of all clients.
         cluster.run(forMs: 120_000) {
             !failures.isEmpty
@@ -168,6 +172,7 @@ package final class Simulator: ClusterObserver {
         if failures.isEmpty { finalQueues() }
         if failures.isEmpty { recoverAll() }
         if failures.isEmpty { recoverAllLogs() }
+        if failures.isEmpty { finalBackup() }
         if failures.isEmpty { rotAtRest() }
         if failures.isEmpty { lookAgain() }
         if failures.isEmpty { serveBesideSlowDisks() }
@@ -260,6 +265,8 @@ package final class Simulator: ClusterObserver {
         if recordTransactionResponse(answer) { return }
         if LogClients.numbers.contains(answer.client) {
             logAnswered(answer)
+        } else if BackupClients.numbers.contains(answer.client) {
+            backups.responses[answer.client] = answer
         } else if scenario.queues != nil, QueueClients.numbers.contains(answer.client) {
             queueAnswered(answer)
         } else if GroupClients.numbers.contains(answer.client) {
@@ -283,6 +290,7 @@ package final class Simulator: ClusterObserver {
         case .ask(let change): ask(change)
         case .takeBack: order(.abort)
         case .log(let step): go(step)
+        case .backupWrite: writeBesideBackups()
         case .group(let step): go(step)
         case .queue(let step): go(step)
         case .transaction(let step): go(step)

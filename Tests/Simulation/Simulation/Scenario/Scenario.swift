@@ -62,7 +62,7 @@ package struct Scenario: Sendable {
         self.workload = workload
         switch workload {
         case .registers, .groups, .queues: drawCluster()
-        case .logs, .transactions: drawLogCluster()
+        case .logs, .transactions, .backups: drawLogCluster()
         }
         limits.transactions.searchesUnasked = false
         // Reads fail for moments only.
@@ -77,9 +77,10 @@ package struct Scenario: Sendable {
         skewMs = drawnSkews()
         switch workload {
         case .registers: drawClients()
-        case .logs:
+        case .logs, .backups:
             drawLogClients()
             drawLostTail()
+            drawPinLimits()
         case .groups: drawGroups()
         case .queues: drawQueues()
         case .transactions:

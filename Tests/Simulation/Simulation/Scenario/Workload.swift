@@ -6,6 +6,8 @@ package enum Workload: CaseIterable, Sendable {
     case registers
     /// Topics.
     case logs
+    /// Topics, keys and transactions, of which backups are taken.
+    case backups
     /// Registers of consumer groups.
     case groups
     /// The register of a work queue.
@@ -13,13 +15,14 @@ package enum Workload: CaseIterable, Sendable {
     /// Transactions over keys, a lock, a queue and topics.
     case transactions
 
-    var hasLogs: Bool { self == .logs || self == .transactions }
+    var hasLogs: Bool { self == .logs || self == .transactions || self == .backups }
 
     /// The one that should notice that a rule is broken.
     package init(of mutant: Mutant) {
         switch mutant {
         case .queue: self = .queues
         case .transaction: self = .transactions
+        case .node(let mutation) where Mutation.ofBackups.contains(mutation): self = .backups
         case .node(let mutation):
             self =
                 Mutation.ofLogs.contains(mutation) ? .logs : Mutation.ofGroups.contains(mutation) ? .groups : .registers

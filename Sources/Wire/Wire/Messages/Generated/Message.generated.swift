@@ -32,6 +32,21 @@ public enum Message: Hashable, Sendable {
     /// Starts a compaction of the node's keys, which runs until the statistic `storage_compaction_ranges_left` is
     /// 0.
     case compactRequest
+    /// Makes a node keep its present keys and logs readable, and pause: it acknowledges no later change until
+    /// `keepPin`.
+    indirect case pin(PinRequest)
+    /// The node has pinned its state and pauses.
+    indirect case pinned(Pinned)
+    /// Ends the pause, and keeps the pin for another 30 s.
+    indirect case keepPin(KeepPin)
+    /// Drops a pin, if the node has it.
+    indirect case unpin(Unpin)
+    /// Reads a page of the node's own pinned cells, with their intents.
+    indirect case scanPin(ScanPin)
+    /// Reads the node's own pinned log of a partition, also beyond the high watermark.
+    indirect case fetchPin(FetchPin)
+    /// A log as it was pinned.
+    indirect case pinnedLog(PinnedLog)
     /// Reads a key.
     indirect case readRequest(ReadRequest)
     /// What a read found.
@@ -223,6 +238,13 @@ public enum Message: Hashable, Sendable {
         case .featuresRequest: .featuresRequest
         case .featureReport: .featureReport
         case .compactRequest: .compactRequest
+        case .pin: .pin
+        case .pinned: .pinned
+        case .keepPin: .keepPin
+        case .unpin: .unpin
+        case .scanPin: .scanPin
+        case .fetchPin: .fetchPin
+        case .pinnedLog: .pinnedLog
         case .readRequest: .readRequest
         case .readAnswer: .readAnswer
         case .writeRequest: .writeRequest
@@ -327,6 +349,13 @@ public enum Message: Hashable, Sendable {
         case .featuresRequest: break
         case .featureReport(let body): body.encode(into: &writer)
         case .compactRequest: break
+        case .pin(let body): body.encode(into: &writer)
+        case .pinned(let body): body.encode(into: &writer)
+        case .keepPin(let body): body.encode(into: &writer)
+        case .unpin(let body): body.encode(into: &writer)
+        case .scanPin(let body): body.encode(into: &writer)
+        case .fetchPin(let body): body.encode(into: &writer)
+        case .pinnedLog(let body): body.encode(into: &writer)
         case .readRequest(let body): body.encode(into: &writer)
         case .readAnswer(let body): body.encode(into: &writer)
         case .writeRequest(let body): body.encode(into: &writer)
@@ -431,6 +460,13 @@ public enum Message: Hashable, Sendable {
         case .featuresRequest: self = .featuresRequest
         case .featureReport: self = .featureReport(try FeatureReport(from: &reader))
         case .compactRequest: self = .compactRequest
+        case .pin: self = .pin(try PinRequest(from: &reader))
+        case .pinned: self = .pinned(try Pinned(from: &reader))
+        case .keepPin: self = .keepPin(try KeepPin(from: &reader))
+        case .unpin: self = .unpin(try Unpin(from: &reader))
+        case .scanPin: self = .scanPin(try ScanPin(from: &reader))
+        case .fetchPin: self = .fetchPin(try FetchPin(from: &reader))
+        case .pinnedLog: self = .pinnedLog(try PinnedLog(from: &reader))
         case .readRequest: self = .readRequest(try ReadRequest(from: &reader))
         case .readAnswer: self = .readAnswer(try ReadAnswer(from: &reader))
         case .writeRequest: self = .writeRequest(try WriteRequest(from: &reader))

@@ -173,18 +173,6 @@ extension Transact {
     }
 }
 
-extension PartitionID {
-    func encode(into writer: inout ByteWriter) {
-        writer.integer(topic.rawValue)
-        writer.integer(index)
-    }
-
-    init(from reader: inout ByteReader) throws(WireError) {
-        topic = TopicID(try reader.integer("topic"))
-        index = try reader.integer("index")
-    }
-}
-
 extension Transact {
     /// Gives a record the header `version`, with the new version of a written key as 32 hexadecimal digits.
     public struct VersionHeader: Hashable, Sendable {

@@ -1,0 +1,83 @@
+import NodeCore
+import StormoClient
+import Wire
+
+/// Reads the pins of a cut, and finishes the transactions in it.
+struct CutSource: BackupSource {
+    /// Partitions whose logs are looked for at the same time.
+    private static let lookupsMax = 64
+
+    private let session: PinSession
+    private let cut: Cut
+    private(set) var plans = CommittedPlans()
+    private var registers: [TopicRegister] = []
+    private var logs: [PartitionID: [CutPartition.Log]] = [:]
+
+    /// Finds all logs first, so that an unavailable partition fails the attempt before the keys are read.
+    init(_ cut: Cut, in session: PinSession) async throws {
+        (self.cut, self.session) = (cut, session)
+        var (plans, registers) = (plans, registers)
+        var configurations: [Key: PartitionConfiguration] = [:]
+        try await forEachCell(prefix: TransactionSlot.keyPrefix) { key, cell in
+            do { try plans.add(slot: cell) } catch { throw BackupError.unreadable(key) }
+        }
+        try await forEachValue(prefix: TopicRegister.keyPrefix) { key, stored in
+            guard let topic = TopicRegister(stored.value) else { throw BackupError.unreadable(key) }
+            registers.append(topic)
+        }
+        try await forEachValue(prefix: PartitionConfiguration.keyPrefix(nil)) { key, stored in
+            guard let configuration = PartitionConfiguration(stored.value) else { throw BackupError.unreadable(key) }
+            configurations[key] = configuration
+        }
+        let partitions = registers.flatMap { topic in
+            (0..<topic.configuration.partitions).map { PartitionID(topic: topic.id, index: $0) }
+        }.compactMap { CutPartition($0, configurations[PartitionConfiguration.key($0)], in: cut) }
+        let found = try await pipelined(partitions, inFlightMax: Self.lookupsMax) { partition in
+            try partition.logs(in: try await session.read(partition.requests))
+        }
+        (self.plans, self.registers) = (plans, registers)
+        logs = Dictionary(zip(partitions.map(\.id), found)) { first, _ in first }
+    }
+
+    private func forEachCell(prefix: [UInt8], _ body: (Key, Cell) throws -> Void) async throws {
+        var scan = CutScan(cut, prefix: prefix)
+        while let requests = scan.requests {
+            for (key, cell) in try scan.receive(try await session.read(requests)) { try body(key, cell) }
+        }
+    }
+
+    func forEachValue(prefix: [UInt8], _ body: (Key, VersionedValue) throws -> Void) async throws {
+        try await forEachCell(prefix: prefix) { key, cell in
+            let cell = plans.finished(cell, of: key)
+            if cell.value(atMs: cut.timeMs) != nil, let value = VersionedValue(cell) { try body(key, value) }
+        }
+    }
+
+    func value(of key: Key) async throws -> VersionedValue? {
+        var found: VersionedValue?
+        try await forEachValue(prefix: key.bytes) { if $0 == key { found = $1 } }
+        return found
+    }
+
+    func queueRegisters() async throws -> [(Key, VersionedValue)] {
+        let topics = Set(registers.map(\.id))
+        var found: [(Key, VersionedValue)] = []
+        try await forEachValue(prefix: QueueBackup.keyPrefix.bytes) {
+            found.append(($0, QueueBackup.saved($1, of: $0, topics: topics)))
+        }
+        return found
+    }
+
+    func topics() async -> [SourceTopic] {
+        await session.keep(cut.nodes, needsKeys: false)
+        return registers.map { topic in
+            SourceTopic(register: topic) { index in
+                logs[PartitionID(topic: topic.id, index: index), default: []].map { log in
+                    SourceLog(offsets: log.offsets) {
+                        try log.batches(in: try await session.read(log.requests(from: $0)))
+                    }
+                }
+            }
+        }
+    }
+}
