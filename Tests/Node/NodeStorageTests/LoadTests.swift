@@ -47,6 +47,32 @@ import Wire
         return try #require(result).get()
     }
 
+    @Test func `a pin shows its moment after flushes and merges, and its space is freed with it`() throws {
+        let test = try coldEngine(keys: 100)
+        for number in 0..<40 { test.apply(.forget(Key(name(number)))) }
+        for number in 90..<110 { test.apply(.register(Key(name(number)), state(2, "unflushed"))) }
+        test.engine.pinRegisters(1)
+        let isFreed = { [weak runs = test.engine.flushedKeys] in runs == nil }
+        for round: UInt64 in 3..<20 {
+            for number in 0..<120 { test.apply(.register(Key(name(number)), state(round, "later"))) }
+            test.drain()
+        }
+        var (query, found) = (keys(limit: 7), RegisterPage(items: [], hasMore: true))
+        query.pin = 1
+        while found.hasMore {
+            #expect(!test.engine.isInMemory(.registers(query)))
+            finishLoad(test, .registers(query))
+            let page = try deliver(test) { try test.engine.registers(query) }
+            found = RegisterPage(items: found.items + page.items, hasMore: page.hasMore)
+            query.walk = query.walk.resumed(after: try #require(page.items.last).key)
+        }
+        #expect(found.items.map(\.key) == (40..<110).map { Key(name($0)) })
+        #expect(found.items.map(\.state) == (40..<110).map { $0 < 90 ? state(1, "old") : state(2, "unflushed") })
+        test.engine.unpinRegisters(1)
+        test.until(isFreed)
+        #expect(throws: StoreError.self) { try test.engine.registers(query) }
+    }
+
     @Test func `a loaded register stays in the cache`()
         throws
     {

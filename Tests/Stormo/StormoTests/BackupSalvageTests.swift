@@ -101,6 +101,33 @@ import Wire
         #expect(try salvage(1).warnings.first?.hasPrefix("100.0 % of all keys") == true)
     }
 
+    @Test func `committed transactions are finished once, and others leave nothing`() async throws {
+        var entries = try [topic, configuration(inSync: [1])] + log([("plain", 2)])
+        for (slot, name) in ["published", "unpublished", "undecided"].enumerated() {
+            let attempt = Ballot(time: HybridTime(milliseconds: UInt64(10 + slot)), node: NodeID(1))
+            let intent = Intent(attempt: attempt, slot: UInt8(slot), sinceMs: 1)
+            var held = Cell(version: .zero, base: nil, content: .tombstone, expiryMs: nil)
+            held.intent = intent
+            entries.append(
+                .register(
+                    Key(name), RegisterState(promised: attempt, accepted: AcceptedCell(ballot: attempt, cell: held))))
+            guard name != "undecided" else { continue }
+            var batch = try RecordBatch(
+                records: [Record(key: nil, value: Array(name.utf8), timestampMs: 1)], sequence: UInt64(10 + slot))
+            var plan = TransactionPlan()
+            let planned = Cell(version: attempt, base: .zero, content: .value([65]), expiryMs: nil)
+            plan.releases = [ReleaseKey(key: Key(name), attempt: attempt, planned: planned)]
+            plan.publishes = [PublishTagged(partition: partition, from: 1, batch: batch)]
+            entries.append(cell(TransactionSlot.key(of: intent), TransactionSlot(attempt: attempt, plan: plan).encoded))
+            (batch.baseOffset, batch.epoch) = (1, 2)
+            if name == "published" { entries.append(.append(partition, [batch])) }
+        }
+        try await nodes.write(1, entries)
+        let salvaged = try salvage(1)
+        #expect(try salvaged.keys() == ["published": "A", "unpublished": "A"])
+        #expect(try salvaged.records() == [0: "plain", 1: "published", 2: "unpublished"])
+    }
+
     @Test func `a node that had lost its data does not count as a replica`() async throws {
         try await nodes.write(1, [put("a", "1")])
         try await nodes.write(2, [.fact(.stateLoss, Array("damaged".utf8))])

@@ -45,6 +45,8 @@ extension Scenario {
         var dice = Dice(seed: seed, Self.backupDice)
         limits.pins.pauseMsMax = dice.pick(30...200)
         limits.pins.leaseMs = 600
+        limits.transactions = CoreLimits.Transactions()
+        (limits.transactions.slots, limits.transactions.overdueMs) = (4, limits.operationTimeoutMs / 2)
         limits.pins.pageKeys = dice.pick(3...60)
         if dice.chance(0.5) { limits.partitions.fetchBytesMax = 1_000 }
     }
@@ -54,7 +56,7 @@ extension Simulator {
     /// Sends a request, and returns the number under which its response will be found.
     func sendBesideBackups(_ message: Message, to node: Int) -> Int {
         backups.lastClient += 1
-        cluster.request(backups.lastClient, to: node, message, stampMs: cluster.wallMs - UInt64(scenario.skewMaxMs))
+        cluster.request(backups.lastClient, to: node, message, stampMs: cluster.wallMs(of: node))
         return backups.lastClient
     }
 
