@@ -83,8 +83,10 @@ extension Simulator {
     // MARK: Finding the primary
 
     /// The newest configuration of a partition that any node has accepted.
-    func configuration(of partition: Int) -> PartitionConfiguration? {
-        let key = PartitionConfiguration.key(logs.partitions[partition])
+    func configuration(of partition: Int) -> PartitionConfiguration? { configuration(of: logs.partitions[partition]) }
+
+    func configuration(of partition: PartitionID) -> PartitionConfiguration? {
+        let key = PartitionConfiguration.key(partition)
         let newest = cluster.virtualNodes.compactMap { $0.store.registers[key]?.accepted }
             .max { $0.ballot < $1.ballot }
         guard case .value(let bytes)? = newest?.cell.content else { return nil }

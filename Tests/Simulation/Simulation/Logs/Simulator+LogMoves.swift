@@ -29,9 +29,12 @@ extension Simulator {
     /// What the placement of all partitions would still change; nil when nothing.
     func notPlaced(_ sets: [PartitionConfiguration]) -> String? {
         guard scenario.movesPartitions, let ring = currentRing, let plan = scenario.logs else { return nil }
-        let present = zip(logs.partitions, zip(plan.partitions, sets)).map { id, entry in
+        var present = zip(logs.partitions, zip(plan.partitions, sets)).map { id, entry in
             let factor = plan.topics[entry.0.topic].configuration.replicationFactor
             return PartitionPlacement.Present(id: id, replicas: entry.1.wanted, factor: Int(factor))
+        }
+        if let ledger = backups.ledger, let replicas = configuration(of: ledger)?.wanted {
+            present.append(PartitionPlacement.Present(id: ledger, replicas: replicas, factor: 3))
         }
         let places = ring.members.map { PartitionPlacement.Place(node: $0.id, zone: $0.zone) }
         return PartitionPlacement.changes(of: present, over: places, movesMax: 1).first.map {
