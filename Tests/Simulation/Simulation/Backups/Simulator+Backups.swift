@@ -44,6 +44,8 @@ extension Simulator {
     }
 
     private func takeBackup(at nodes: [NodeID]) throws -> SimulatedBackup {
+        let silenced = silencePrimary()
+        let recovering = recoveringNodes
         var backup = SimulatedBackup(beganMs: cluster.nowMs)
         let (id, pauseMs) = (backups.dice.number(), scenario.limits.pins.pauseMsMax)
         let gapMs =
@@ -53,8 +55,13 @@ extension Simulator {
         let kept = exchange(Cut.round(.keepPin(KeepPin(id: id, needsKeys: true)), to: nodes))
         // A command that is killed leaves its pins behind.
         defer { if !isStormy || backups.dice.chance(0.9) { _ = exchange(Cut.round(.unpin(Unpin(id: id)), to: nodes)) } }
+        let withoutKeys = recovering.filter(recoveringNodes.contains)
+        if let silenced { replacePrimary(silenced) }
         let cut = try Cut(id: id, pinned: pinned, kept: kept)
-        if backups.dice.chance(0.3) { cluster.run(forMs: backups.dice.pick(1...400)) }
+        for node in withoutKeys where CutScan(cut, prefix: []).requests?[node] != nil {
+            fail("backup quorum", "the backup counts node \(node), which has lost its keys")
+        }
+        if silenced == nil, backups.dice.chance(0.3) { cluster.run(forMs: backups.dice.pick(1...400)) }
 
         var plans = CommittedPlans()
         for (_, cell) in try cells(under: TransactionSlot.keyPrefix, in: cut) { try plans.add(slot: cell) }
@@ -67,10 +74,7 @@ extension Simulator {
             let stored = configurations.first { $0.key == PartitionConfiguration.key(id) }?.cell.value(atMs: cut.timeMs)
             var log = (offsets: Offset(0)..<0, batches: [RecordBatch]())
             if let partition = CutPartition(id, stored.flatMap { PartitionConfiguration($0) }, in: cut) {
-                // The command turns to any of them when the first ones fail.
-                let found = try partition.logs(in: read(partition.requests, in: cut))
-                let chosen = found[backups.dice.pick(0...found.count - 1)]
-                log = (chosen.offsets, try batches(of: chosen, in: cut))
+                log = try readAnyLog(of: partition, in: cut)
             }
             var planned = plans.batches(for: id)
             for batch in log.batches { planned.markFound(batch) }
@@ -80,6 +84,44 @@ extension Simulator {
         }
         if cut.nodes.count < scenario.nodes { statistics.add(.outcomes, "backups without a node") }
         return backup
+    }
+
+    private var recoveringNodes: [NodeID] {
+        cluster.virtualNodes.filter { $0.store.fact(.stateLoss)?.isEmpty == false }.map(\.identity.id)
+    }
+
+    /// A lost tail is survived only as the single fault of a scenario.
+    private var mayAddFaults: Bool { isStormy && scenario.lostTail == nil }
+
+    /// Sometimes makes a primary append records that no follower gets, and returns its node.
+    private func silencePrimary() -> Int? {
+        guard mayAddFaults, backups.dice.chance(0.25), let node = configuration(of: 0)?.primary.index else {
+            return nil
+        }
+        for other in cluster.virtualNodes.indices where other != node { cluster.cut(node, other) }
+        cluster.run(forMs: 40)
+        return node
+    }
+
+    /// Lets a successor truncate those records within the lease of the pins.
+    private func replacePrimary(_ node: Int) {
+        suspect(node)
+        cluster.run(forMs: 300)
+        repairLog(node)
+        cluster.run(forMs: 150)
+    }
+
+    /// Tries the replicas as if each were the last one to respond, and then all together.
+    private func readAnyLog(of partition: CutPartition, in cut: Cut) throws(CutError) -> (
+        offsets: Range<Offset>, batches: [RecordBatch]
+    ) {
+        let responses = read(partition.requests, in: cut)
+        for node in responses.keys.sorted() where mayAddFaults && backups.dice.chance(0.6) {
+            guard let log = try? partition.logs(in: responses.filter { $0.key == node }).first else { continue }
+            if let found = try? batches(of: log, in: cut) { return (log.offsets, found) }
+        }
+        let log = try partition.logs(in: responses)[0]
+        return (log.offsets, try batches(of: log, in: cut))
     }
 
     private func cells(under prefix: [UInt8], in cut: Cut) throws(CutError) -> [(key: Key, cell: Cell)] {
