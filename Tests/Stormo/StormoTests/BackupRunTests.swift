@@ -31,7 +31,7 @@ import Wire
 
     init() throws {
         let noise = (0..<125_000).map { _ in UInt64.random(in: .min ... .max) }.withUnsafeBytes { Array($0) }
-        batches = try (0..<19).map { offset in
+        batches = try (0..<19).map { (offset: Offset) in
             var batch = try RecordBatch(records: [Record(key: nil, value: noise, timestampMs: 1)], sequence: offset)
             (batch.baseOffset, batch.epoch) = (offset, 1)
             return batch
