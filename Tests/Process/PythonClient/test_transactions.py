@@ -84,9 +84,9 @@ def test_the_command_runs_the_example_of_the_reference(cluster, other, tmp_path)
     file = tmp_path / "ticket.json"
     file.write_text(re.search(r"(?s)```json\n(.*?)```", (kit.PROJECT / "docs/transactions.md").read_text())[1])
     for _ in range(2):
-        done = txn(file, "--idempotency-key", "ticket")
+        done = txn(file, "--idempotency-key", "ticket", "-o", "json")
         assert (done.returncode, json.loads(done.stdout)["writes"][1]["value"]) == (0, 11)
     for text, cause in [(file.read_text(), "checks[0]: key 'ticket/204'"), ('{"write":[]}', "write: is not known")]:
         refused = txn("-", text=text)
         assert refused.returncode == 1 and cause in refused.stderr
-    assert other.get("seats").value == 11
+    assert txn("-", text='{"reads":["seats"]}').stdout.split()[-4:] == ["read", "seats", other.get("seats").version, "11"]

@@ -10,8 +10,8 @@ struct TransactionCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "txn", abstract: "Change keys, publish records and acknowledge messages, all or nothing.",
         discussion: """
-            The file has the JSON of POST /txn, with the lists checks, reads, writes, records and acks. The result is \
-            printed as JSON. Exits with 1 when nothing was done, and with 3 when the outcome is unknown.
+            The file has the JSON of POST /txn, with the lists checks, reads, writes, records and acks. With -o json the \
+            result is that route's too. Exits with 1 when nothing was done, and with 3 when that is unknown.
 
               stormo txn order.json --idempotency-key order-17
               echo '{"writes":[{"key":"a","increment":-5,"min":0},{"key":"b","increment":5}]}' | stormo txn -
@@ -21,6 +21,7 @@ struct TransactionCommand: AsyncParsableCommand {
     @Option(help: "For 24 hours the same transaction with this key prints its first outcome. Default: a random key.")
     var idempotencyKey: String?
     @OptionGroup var flags: ClientFlags
+    @OptionGroup var format: OutputOptions
 
     private struct UnknownOutcome: ExitingError, CustomStringConvertible {
         let description: String
@@ -38,7 +39,7 @@ struct TransactionCommand: AsyncParsableCommand {
         } catch let error as ClientError where error.isOutcomeUnknown {
             throw UnknownOutcome(description: "\(error); repeat the command with --idempotency-key \(key)")
         }
-        Console.bytes(TransactionDocument.text(of: result, for: transaction) + [0x0A])
+        print(result, of: transaction)
         if result.isReplayed, idempotencyKey != nil {
             Console.error("note: this is the stored outcome of an earlier request with the same idempotency key")
         }
@@ -46,6 +47,25 @@ struct TransactionCommand: AsyncParsableCommand {
         guard result.isCommitted else {
             throw KeyCommand.Refused(description: TransactionDocument.refusal(result, of: transaction).detail)
         }
+    }
+
+    private func print(_ result: TransactionResult, of transaction: Transaction) {
+        guard format.output == .table else {
+            // Stored values appear as they are, and JSON has line breaks only between its tokens.
+            let text = TransactionDocument.text(of: result, for: transaction)
+            Console.bytes(text.filter { $0 != 0x0A && $0 != 0x0D } + [0x0A])
+            return
+        }
+        var table = TextTable(["ENTRY", "KEY", "VERSION", "VALUE"].map { .init($0) })
+        for (key, found) in zip(transaction.reads, result.reads) {
+            table.add(["read", key.description, found?.version.description ?? "absent", found?.text ?? ""])
+        }
+        for (write, done) in zip(transaction.writes, result.writes) {
+            let version = if case .delete = write { "deleted" } else { done.version.description }
+            table.add(["write", write.key.description, version, done.number?.description ?? ""])
+        }
+        if !result.reads.isEmpty || !result.writes.isEmpty { for line in table.lines { Console.line(line) } }
+        if result.isCommitted, transaction.hasEffects { Console.line("committed") }
     }
 
     private func read() throws -> Transaction {
