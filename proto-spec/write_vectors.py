@@ -45,6 +45,8 @@ ZERO = {"time": 0, "node": 0}
 VALUE_CELL = {"version": BALLOT, "base": None, "expiry_ms": 0, "content": {"kind": "value", "bytes": hexed("hello")}}
 CAS_CELL = {"version": LATER, "base": BALLOT, "expiry_ms": 1_767_229_200_000, "content": {"kind": "value", "bytes": ""}}
 TOMBSTONE = {"version": LATER, "base": ZERO, "expiry_ms": 0, "content": {"kind": "tombstone"}}
+INTENT = {"attempt": LATER, "slot": 255, "since_ms": 7}
+HELD_CELL = {**VALUE_CELL, "content": {"kind": "heldValue", "intent": INTENT, "bytes": hexed("hello")}}
 MEMBERS = [
     {"id": 0x1111111111111111, "name": "n1", "address": "10.0.0.1:7000", "zone": "a", "virtual_nodes": 64},
     {"id": 0x2222222222222222, "name": "n2", "address": "10.0.0.2:7000", "zone": "", "virtual_nodes": 1},
@@ -183,6 +185,18 @@ FRAMES = [
     ("topics", "topics", {"topics": [TOPIC]}, {"flags": 1, "request_id": 8}),
     ("deleteTopic", "deleteTopic", {"name": "drone.telemetry"}, {"request_id": 9}),
     ("deleted", "deleted", {}, {"flags": 1, "request_id": 9}),
+    ("transact", "transact", {
+        "checks": [{"key": "61", "kind": 2, "version": BALLOT, "value": ""}], "reads": ["62"],
+        "writes": [{"key": "61", "kind": 3, "value": "", "ttl_ms": 0, "amount": MAX64, "minimum": 0}],
+        "batches": [{"partition": PARTITION, "batch": SENT_BATCH, "versions": [{"record": 1, "write": 0}]}],
+        "acks": [{"key": "63", "offset": 4, "token": 5}], "idempotency": {"key": "64", "digest": 6}, "parts": []}, {"request_id": 10}),
+    ("transacted", "transacted", {
+        "failures": [{"reason": 6, "index": 1}], "reads": [{"cell": VALUE_CELL}, {"cell": None}],
+        "writes": [{"version": LATER, "expiry_ms": 0, "number": 4}], "is_pending": True, "is_replayed": False}, {"flags": 1, "request_id": 10}),
+    ("hold", "hold", {"key": "61", "intent": INTENT}, {"request_id": 10}),
+    ("held", "held", {"accepted": {"ballot": LATER, "cell": HELD_CELL}, "stamp_ms": 8}, {"flags": 1, "request_id": 10}),
+    ("release", "release", {"key": "61", "attempt": LATER, "planned": CAS_CELL}, {"request_id": 10}),
+    ("publishTagged", "publishTagged", {"partition": PARTITION, "from": 9, "batch": SENT_BATCH}, {"request_id": 10}),
     ("produce", "produce", {"partition": PARTITION, "batch": SENT_BATCH}, {"request_id": 10}),
     ("produced", "produced", {"base_offset": 1_000}, {"flags": 1, "request_id": 10}),
     ("fetch", "fetch", {"partition": PARTITION, "offset": MAX64, "bytes_max": 1 << 20, "wait_ms": 30_000}, {"request_id": 11}),

@@ -32,6 +32,12 @@ enum Samples {
     static let ballot = Ballot(time: time, node: one)
     static let later = Ballot(time: time.next, node: two)
     static let valueCell = Cell(version: ballot, base: nil, content: .value(Array("hello".utf8)), expiryMs: nil)
+    static let intent = Intent(attempt: later, slot: 255, sinceMs: 7)
+    static var heldCell: Cell {
+        var cell = valueCell
+        cell.intent = intent
+        return cell
+    }
     static let casCell = Cell(version: later, base: ballot, content: .value([]), expiryMs: 1_767_229_200_000)
     static let tombstone = Cell(version: later, base: .zero, content: .tombstone, expiryMs: nil)
     static let bareTombstone = Cell(version: later, base: nil, content: .tombstone, expiryMs: nil)

@@ -151,6 +151,35 @@ struct FrameVector: Decodable {
             ("topics", .topics(Topics(topics: [Samples.topic]))),
             ("deleteTopic", .deleteTopic(DescribeTopics(name: "drone.telemetry"))),
             ("deleted", .deleted),
+            (
+                "transact",
+                .transact(
+                    Transact(
+                        checks: [.init(key: Key("a"), kind: .version, version: Samples.ballot)], reads: [Key("b")],
+                        writes: [.init(key: Key("a"), kind: .increment, amount: .max, minimum: 0)],
+                        batches: [
+                            .init(
+                                partition: Samples.partition, batch: try Samples.sentBatch(),
+                                versions: [.init(record: 1, write: 0)])
+                        ],
+                        acks: [.init(key: Key("c"), offset: 4, token: 5)], idempotency: .init(key: Key("d"), digest: 6))
+                )
+            ),
+            (
+                "transacted",
+                .transacted(
+                    Transacted(
+                        failures: [.init(reason: .belowMinimum, index: 1)],
+                        reads: [.init(cell: Samples.valueCell), .init(cell: nil)],
+                        writes: [.init(version: Samples.later, expiryMs: nil, number: 4)], isPending: true))
+            ),
+            ("hold", .hold(HoldKey(key: Key("a"), intent: Samples.intent))),
+            ("held", .held(KeyHeld(accepted: AcceptedCell(ballot: Samples.later, cell: Samples.heldCell), stampMs: 8))),
+            ("release", .release(ReleaseKey(key: Key("a"), attempt: Samples.later, planned: Samples.casCell))),
+            (
+                "publishTagged",
+                .publishTagged(PublishTagged(partition: Samples.partition, from: 9, batch: try Samples.sentBatch()))
+            ),
             ("produce", .produce(Produce(partition: Samples.partition, batch: try Samples.sentBatch()))),
             ("produced", .produced(Produced(baseOffset: 1_000))),
             ("fetch", .fetch(Fetch(partition: Samples.partition, offset: .max, bytesMax: 1 << 20, waitMs: 30_000))),

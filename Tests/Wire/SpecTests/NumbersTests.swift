@@ -59,7 +59,8 @@ import Wire
             20:peersRequest 21:peers 22:featuresRequest 23:featureReport 24:compactRequest \
             25:pin 26:pinned 27:keepPin 28:unpin 29:scanPin 30:fetchPin 31:pinnedLog \
             32:readRequest 33:readAnswer 34:writeRequest 35:writeAnswer 36:scanRequest 37:scanAnswer 38:watchRequest \
-            39:watchAnswer 48:createTopic 49:describeTopics 50:topics 51:deleteTopic 52:deleted 53:produce 54:produced \
+            39:watchAnswer 40:transact 41:transacted 42:hold 43:held 44:release 45:publishTagged \
+            48:createTopic 49:describeTopics 50:topics 51:deleteTopic 52:deleted 53:produce 54:produced \
             55:fetch 56:fetched 57:offsetRequest 58:offsetAnswer 59:alterTopic 60:electPrimary 61:elected 63:forward 64:prepare 65:promise 66:accept 67:accepted 68:refused 69:replicaRead 70:replicaState \
             71:replicaScan 72:replicaPage 73:subscribe 74:subscribed 75:changedKeys 80:append 81:appended 82:reconfigured 83:logQuery 84:logState 85:batchQuery 86:batchCopies 96:bootstrapRequest \
             97:bootstrapVote 98:gossip 99:ringRequest 100:ringState 101:rangesTransferred 102:changeRing 103:ringPlan 104:forgetMember \
@@ -73,7 +74,8 @@ import Wire
             1:invalid 2:noQuorum 3:outcomeUnknown 4:staleEpoch 5:tooOld 6:clockDrift 7:overloaded 8:noRing 9:unknownTopic \
             10:partitionOutOfRange 11:notPrimary 12:offsetOutOfRange 13:notReady 14:readOnly 15:draining 16:corruptBatch \
             17:sequenceGap 18:internalError 19:ringBusy 20:ringRefused 21:recovering 22:notInSync \
-            23:boundPassed 24:upgradeRequired 28:pinLost 32:wrongCluster 33:wrongVersion 34:wrongSecret 35:duplicateNode \
+            23:boundPassed 24:upgradeRequired 25:contended 26:transactionTooLarge 27:idempotencyKeyReused \
+            28:pinLost 32:wrongCluster 33:wrongVersion 34:wrongSecret 35:duplicateNode \
             36:protocolViolation 37:tooManyConnections 38:tlsRequired 39:badCertificate
             """
         #expect(ErrorCode.allCases.map { "\($0.rawValue):\($0)" }.joined(separator: " ") == codes)
@@ -114,6 +116,10 @@ import Wire
             "leaseMsRange": WireLimits.leaseMsRange, "fetchWaitMsMax": 0...UInt64(Fetch.waitMsMax),
             "watchWaitMsMax": 0...UInt64(WireLimits.watchWaitMsMax),
             "compressionThresholdBytes": 0...UInt64(WireLimits.compressionThresholdBytes),
+            "transactionKeysMax": 0...UInt64(WireLimits.transactionKeysMax),
+            "transactionRecordsMax": 0...UInt64(WireLimits.transactionRecordsMax),
+            "transactionPartitionsMax": 0...UInt64(WireLimits.transactionPartitionsMax),
+            "transactionReadBytesMax": 0...UInt64(WireLimits.transactionReadBytesMax),
             "tappedFramesMax": 0...UInt64(WireLimits.tappedFramesMax), "spansMax": 0...UInt64(WireLimits.spansMax),
         ]
         let limits = try Self.table().limits

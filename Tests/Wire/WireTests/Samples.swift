@@ -217,6 +217,17 @@ enum Samples {
         messages.append(.batchQuery(BatchQuery(partition: partition, offset: 0, end: .max, wantsVerification: true)))
         messages.append(
             .batchCopies(BatchCopies(partition: partition, offset: .max, isVerified: false, batches: [appended])))
+        let intent = Intent(attempt: ballot, slot: .max, sinceMs: .max)
+        for var cell in cells {
+            messages.append(.release(ReleaseKey(key: key512, attempt: ballot, planned: cell)))
+            cell.intent = intent
+            messages.append(.held(KeyHeld(accepted: AcceptedCell(ballot: ballot, cell: cell), stampMs: .max)))
+        }
+        messages += [
+            .transact(Transact(checks: [.init(key: key512, kind: .json)], writes: [.init(key: key512, kind: .delete)])),
+            .transacted(Transacted(reads: [.init(cell: nil)])), .hold(HoldKey(key: key512, intent: intent)),
+            .publishTagged(PublishTagged(partition: partition, from: .max, batch: appended)),
+        ]
         messages += [
             .pin(PinRequest(id: 0)), .keepPin(KeepPin(id: .max, needsKeys: true)), .unpin(Unpin(id: 1)),
             .pinned(Pinned(ring: ring, timeMs: .max, hasKeys: false, checkedPeers: [])),

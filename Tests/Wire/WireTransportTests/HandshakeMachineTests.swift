@@ -7,9 +7,9 @@ import WireTransport
 @Suite struct HandshakeMachineTests {
     typealias Terms = HandshakeMachine.Terms
 
-    // Both bodies carry `ProtocolFeatures.known`, here 0x3D97: a new feature changes the codes.
-    static let connectorMAC = "5c152b1d0fdb38820407055b8f50a0d88bceb03e0eb135e0e5479a50153eaece"
-    static let listenerMAC = "7e21cbaa8d4aa445902fa48159c25f4060cc697500b65f39b2a5b33ea8487d47"
+    // Both bodies carry `ProtocolFeatures.known`, here 0xFD97: a new feature changes the codes.
+    static let connectorMAC = "a38f646ad97ef38fbd52d369ce93b3717fe40bb8e5df0e2e59dc75ab250436b4"
+    static let listenerMAC = "4a0f3a11e2b4c84e090352cc5ec75de818449e1a5dad7aec4d3d6f30486811c1"
 
     func terms(_ name: String, id: UInt64, incarnation: UInt64, nonce: UInt8) -> Terms {
         Terms(
