@@ -179,6 +179,7 @@ http-clients:
 sim: stormo-sim-with-mutants
 	$(SIMULATOR) run --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --logs --seeds $(SEEDS) $(ARGS)
+	$(SIMULATOR) run --transactions --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --backups --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --groups --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --queues --seeds $(SEEDS) $(ARGS)
