@@ -21,6 +21,9 @@ package enum TransactionDocument {
         guard case .object(let object) = json else {
             throw .invalidBody([FieldError(field: "body", detail: "expected an object, found \(json.kind)")])
         }
+        if let place = placeOfRepeatedName(in: object) {
+            throw .invalidBody([FieldError(field: place, detail: "has two members of the same name")])
+        }
         var fields = FieldReader(object)
         fields.refuseOthers(than: ["checks", "reads", "writes", "records", "acks"])
         let transaction = Transaction(
@@ -34,6 +37,18 @@ package enum TransactionDocument {
             throw isOfReceipts ? .invalidReceipts(error.errors) : error
         }
         return transaction
+    }
+
+    /// A second `checks` would drop the first without notice. Values are the user's own, and are not looked into.
+    private static func placeOfRepeatedName(in body: JSONObject) -> String? {
+        if body.hadRepeatedName { return "body" }
+        for member in body.members {
+            guard case .array(let entries) = member.value else { continue }
+            for case (let index, .object(let entry)) in entries.enumerated() where entry.hadRepeatedName {
+                return "\(member.name)[\(index)]"
+            }
+        }
+        return nil
     }
 
     // MARK: Writing

@@ -63,14 +63,17 @@ package struct JSONObject: Sendable {
 
     /// The members.
     package let members: [Member]
+    /// Whether a name was written more than once.
+    package let hadRepeatedName: Bool
     private let table: [UTF8Name: Int]
 
     /// Takes members in order. RFC 8259 leaves open what a repeated name means; here the last one counts, as in most
     /// parsers, and it stands where it was written.
     init(_ written: [Member]) {
         guard written.count >= Self.tableMin else {
+            hadRepeatedName = Self.hasRepeatedName(written)
             members =
-                Self.hasRepeatedName(written)
+                hadRepeatedName
                 ? written.enumerated().filter { index, member in
                     !written[(index + 1)...].contains { Self.isSame($0.name, member.name) }
                 }.map(\.element) : written
@@ -79,6 +82,7 @@ package struct JSONObject: Sendable {
         }
         var last: [UTF8Name: Int] = [:]
         for (index, member) in written.enumerated() { last[UTF8Name(member.name)] = index }
+        hadRepeatedName = last.count != written.count
         members =
             last.count == written.count
             ? written : written.enumerated().filter { last[UTF8Name($1.name)] == $0 }.map(\.element)
