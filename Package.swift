@@ -214,7 +214,7 @@ let package = Package(
             ]),
         .systemLibrary(name: "CMosquitto", path: "Sources/Agents/CMosquitto", providers: [.apt(["libmosquitto-dev"])]),
 
-        // The commands that name no application. They compile beside the gateway and the applications.
+        // The commands that name no application. They compile beside the applications.
         library(
             "Commands", "Stormo/Commands", ofCommands + ["Diagnosis", "Gateway", "NodeCore", "Telemetry", "WireProbe"]),
         library(

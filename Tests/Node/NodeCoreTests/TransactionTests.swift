@@ -1,10 +1,12 @@
 import NodeCore
-import Simulation
 import Testing
 import Wire
 
+@testable import Simulation
+
 @Suite struct TransactionTests {
-    private let (a, b) = (Key("a"), Key("b"))
+    private let a = Key("a")
+    private let b = Key("b")
 
     private func error(_ response: Message?) -> ErrorMessage? {
         if case .error(let error)? = response { error } else { nil }
@@ -77,7 +79,7 @@ import Wire
         #expect(scene.ask(.transact(scene.increment([a, b])))?.transacted?.writes.map(\.number) == [1, 1])
     }
 
-    @Test(arguments: stride(from: UInt64(2), through: 44, by: 3))
+    @Test(arguments: Array(stride(from: UInt64(2), through: 44, by: 3)))
     func `other nodes settle a dead coordinator's transaction within two seconds`(crashMs: UInt64) throws {
         let scene = TransactionCluster()
         _ = scene.ask(.transact(scene.increment([a, b], publishing: true)))
@@ -126,6 +128,20 @@ import Wire
         scene.cluster.run(forMs: 5_000)
         #expect(overdue() == [0, 0, nil])
         #expect(scene.ask(.transact(scene.increment([a])))?.transacted?.writes.first?.number == 3)
+    }
+
+    @Test func `retries get their outcomes while the partition takes no records`() {
+        let scene = TransactionCluster()
+        func send(_ number: UInt8) -> [Bool]? {
+            var request = scene.increment([a], publishing: true)
+            request.idempotency = .init(key: Key(Transact.outcomePrefix + [number]), digest: 1)
+            return scene.ask(.transact(request))?.transacted.map { [$0.isReplayed, $0.isPending] }
+        }
+        #expect(send(1) == [false, false])
+        scene.cluster.weather.lostTypes = [.append]
+        #expect(send(2) == [false, true])
+        scene.cluster.run(forMs: 500)
+        #expect([send(1), send(2), send(3)] == [[true, false], [true, true], nil])
     }
 
     @Test func `a node that ran no transaction refuses to add an older node`() {

@@ -31,7 +31,12 @@ extension RegisterCoordinator {
 
     private mutating func show(_ cell: Cell, to operation: Operation, _ context: inout NodeContext) {
         let ballot = operation.newest?.ballot ?? .zero
-        finish(operation, .read(cell.visible.map { AcceptedCell(ballot: ballot, cell: $0) }), &context)
+        var shown = cell.visible
+        // The intent tells a transaction's retry that the outcome comes from an unfinished plan.
+        if case .transaction = operation.requester, let found = operation.newest?.cell, found.version != cell.version {
+            shown?.intent = found.intent
+        }
+        finish(operation, .read(shown.map { AcceptedCell(ballot: ballot, cell: $0) }), &context)
     }
 
     /// A committed plan answers the read, also while a partition delays its release. Otherwise the cell that was found may be stale: an
@@ -187,10 +192,10 @@ extension NodeContext {
 }
 
 extension Operation {
-    /// Whether its result reaches a client. Repair, transfers and transactions take cells as they are.
+    /// Whether its result reaches a client. Repair, transfers and attempts take cells as they are.
     fileprivate var isShown: Bool {
         switch requester {
-        case .client, .scan, .watchKey: true
+        case .client, .scan, .watchKey, .transaction(.outcome): true
         default: false
         }
     }

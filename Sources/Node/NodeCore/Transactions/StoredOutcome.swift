@@ -17,6 +17,20 @@ package struct StoredOutcome: Hashable, Sendable {
 }
 
 extension StoredOutcome {
+    /// The response to a request whose idempotency key has this value.
+    static func replay(_ stored: [UInt8], digest: UInt64, isPending: Bool) -> Message {
+        do throws(WireError) {
+            let outcome = try StoredOutcome(stored)
+            guard outcome.digest == digest else {
+                let detail = "a different transaction has used this idempotency key"
+                return .error(ErrorMessage(code: .idempotencyKeyReused, detail: detail))
+            }
+            var response = outcome.response
+            (response.isReplayed, response.isPending) = (true, isPending && response.failures.isEmpty)
+            return .transacted(response)
+        } catch { return .error(ErrorMessage(code: .internalError, detail: "\(error)")) }
+    }
+
     /// Throws for another version and for damaged bytes.
     package init(_ bytes: [UInt8]) throws(WireError) {
         self = try ByteReader.read(bytes, version: Self.version, of: "a transaction's outcome") {

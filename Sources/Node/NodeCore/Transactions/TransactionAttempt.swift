@@ -8,7 +8,7 @@ struct TransactionAttempt {
     /// How an attempt ends. Its keys are released in the first three cases.
     enum End {
         /// The response needs no commit.
-        case answered(Transacted)
+        case answered(Message)
         /// Nothing was done, and another attempt may succeed.
         case failed(ErrorMessage)
         case refused(ErrorMessage)
@@ -101,7 +101,7 @@ struct TransactionAttempt {
 
     private mutating func collect(_ cell: FoundCell, of key: Key, _ context: inout NodeContext) -> End? {
         if let idempotency = request.idempotency, idempotency.key == key, let stored = cell.value {
-            return Self.replay(stored, digest: idempotency.digest)
+            return .answered(StoredOutcome.replay(stored, digest: idempotency.digest, isPending: false))
         }
         found[key] = cell
         bytes += cell.cell.contentBytes
@@ -113,26 +113,15 @@ struct TransactionAttempt {
         return nil
     }
 
-    private static func replay(_ stored: [UInt8], digest: UInt64) -> End {
-        do throws(WireError) {
-            let outcome = try StoredOutcome(stored)
-            guard outcome.digest == digest else {
-                let detail = "a different transaction has used this idempotency key"
-                return .refused(ErrorMessage(code: .idempotencyKeyReused, detail: detail))
-            }
-            var response = outcome.response
-            response.isReplayed = true
-            return .answered(response)
-        } catch { return .refused(ErrorMessage(code: .internalError, detail: "\(error)")) }
-    }
-
     private mutating func commit(_ context: inout NodeContext) -> End? {
         do throws(TransactionError) {
             let attempt = claim?.intent.attempt ?? .zero
             let evaluation = try TransactionEvaluation(
                 request, found: found, attempt: attempt, watermarks: watermarks,
                 outcomeTtlMs: context.limits.transactions.outcomeTtlMs)
-            guard evaluation.hasEffects, let slot = claim?.slot else { return .answered(evaluation.response) }
+            guard evaluation.hasEffects, let slot = claim?.slot else {
+                return .answered(.transacted(evaluation.response))
+            }
             var plan = TransactionPlan()
             plan.releases = held.map { ReleaseKey(key: $0, attempt: attempt, planned: evaluation.cells[$0]) }
             plan.publishes = evaluation.publishes

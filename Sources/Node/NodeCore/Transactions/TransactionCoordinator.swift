@@ -31,6 +31,9 @@ struct TransactionCoordinator {
         var keysToHold: [Key] = []
         var attempt: TransactionAttempt?
         var heldBytes = 0
+        var hasReadOutcome = false
+        /// An earlier outcome of its idempotency key, which replaces any failure.
+        var replay: Message?
 
         init(id: UInt64, _ body: Transact, _ channel: ChannelID, _ request: RequestID, _ context: NodeContext)
             throws(TransactionError)
@@ -106,6 +109,12 @@ struct TransactionCoordinator {
         case .marker: resume(afterMarker: upgrade.finish(result, &context), &context)
         case .watermark(let id, let batch):
             if let request = self[id] { record(watermark: result, of: batch, for: request, &context) }
+        case .outcome(let id):
+            guard let body = requests[id]?.body, let digest = body.idempotency?.digest, case .read(let found?) = result,
+                let stored = found.cell.value(atMs: stampMs)
+            else { break }
+            let isPending = found.cell.intent != nil && !body.batches.isEmpty
+            requests[id]?.replay = StoredOutcome.replay(stored, digest: digest, isPending: isPending)
         case .ownSlot(let number): slots.finishRead(of: number, result, context)
         case .hold(let id, let key, let intent) where self[id] == nil:
             // The attempt has failed, and its release may have overtaken this hold.
@@ -158,6 +167,7 @@ struct TransactionCoordinator {
     }
 
     private mutating func begin(_ request: Request, _ context: inout NodeContext) {
+        if let replay = request.replay { return finish(request, replay, &context) }
         guard context.usesTransactions else {
             request.phase = .awaitingMarker
             return upgrade.ask(&context)
@@ -165,7 +175,9 @@ struct TransactionCoordinator {
         let partitions = request.body.batches.map(\.partition)
         if let stalled = partitions.first(where: { stalledUntilMs[$0] ?? 0 > context.nowMs }) {
             return retry(
-                request, after: ErrorMessage(code: .noQuorum, detail: "partition \(stalled) takes no records"), &context
+                request,
+                after: ErrorMessage(
+                    code: .noQuorum, detail: "partition \(stalled) takes no records: run 'stormo doctor'"), &context
             )
         }
         guard !partitions.isEmpty else { return enqueue(request, &context) }
@@ -244,7 +256,7 @@ struct TransactionCoordinator {
         case .unknown(let error): finish(request, .error(error), &context)
         case .answered(let response):
             attempt.release(&context)
-            finish(request, .transacted(response), &context)
+            finish(request, response, &context)
         case .refused(let error):
             attempt.release(&context)
             finish(request, .error(error), &context)
@@ -273,6 +285,10 @@ struct TransactionCoordinator {
     /// Waiting ends before attempts do, and those before commits, so that work which begins has the time to end.
     private mutating func tick(_ request: Request, _ context: inout NodeContext) {
         let sixteenths = (context.nowMs - request.startedMs) * 16 / context.limits.operationTimeoutMs
+        // A retry must learn of a commit even while no attempt can run, as when a partition is down.
+        if sixteenths >= 2, let key = request.body.idempotency?.key, !exchange(&request.hasReadOutcome, with: true) {
+            context.start(.read(.quorum), key: key, for: .transaction(.outcome(request: request.id)))
+        }
         func timeout(_ code: ErrorCode, _ detail: String) -> ErrorMessage {
             request.lastFailure ?? ErrorMessage(code: code, detail: detail)
         }
@@ -373,6 +389,8 @@ struct TransactionCoordinator {
     private mutating func finish(_ request: Request, _ response: Message, _ context: inout NodeContext) {
         requests[request.id] = nil
         memory.add(-request.heldBytes, for: request.channel)
+        var response = response
+        if case .error(let error) = response, error.code != .outcomeUnknown { response = request.replay ?? response }
         reply(to: request, response, &context)
     }
 

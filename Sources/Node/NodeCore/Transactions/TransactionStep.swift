@@ -9,6 +9,8 @@ enum TransactionStep {
     }
 
     case marker
+    /// A plain read of the idempotency key.
+    case outcome(request: UInt64)
     case watermark(Attempt, batch: Int)
     case ownSlot(UInt8)
     case hold(Attempt, Key, Intent)
@@ -25,7 +27,7 @@ enum TransactionStep {
         switch self {
         case .watermark(let id, _), .hold(let id, _, _), .read(let id, _), .validation(let id, _), .commit(let id):
             id.request
-        case .completion(let id, _): id
+        case .completion(let id, _), .outcome(let id): id
         case .primary(let call): if case .transaction(let step) = call.requester { step.request } else { nil }
         case .marker, .ownSlot, .overdueSlot, .configuration: nil
         }
