@@ -195,7 +195,7 @@ FRAMES = [
         "writes": [{"version": LATER, "expiry_ms": 0, "number": 4}], "is_pending": True, "is_replayed": False}, {"flags": 1, "request_id": 10}),
     ("hold", "hold", {"key": "61", "intent": INTENT}, {"request_id": 10}),
     ("held", "held", {"accepted": {"ballot": LATER, "cell": HELD_CELL}, "stamp_ms": 8}, {"flags": 1, "request_id": 10}),
-    ("release", "release", {"key": "61", "attempt": LATER, "planned": CAS_CELL}, {"request_id": 10}),
+    ("release of a held key", "release", {"key": "61", "attempt": LATER, "planned": CAS_CELL}, {"request_id": 10}),
     ("publishTagged", "publishTagged", {"partition": PARTITION, "from": 9, "batch": SENT_BATCH}, {"request_id": 10}),
     ("produce", "produce", {"partition": PARTITION, "batch": SENT_BATCH}, {"request_id": 10}),
     ("produced", "produced", {"base_offset": 1_000}, {"flags": 1, "request_id": 10}),

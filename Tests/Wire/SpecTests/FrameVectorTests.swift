@@ -175,7 +175,10 @@ struct FrameVector: Decodable {
             ),
             ("hold", .hold(HoldKey(key: Key("a"), intent: Samples.intent))),
             ("held", .held(KeyHeld(accepted: AcceptedCell(ballot: Samples.later, cell: Samples.heldCell), stampMs: 8))),
-            ("release", .release(ReleaseKey(key: Key("a"), attempt: Samples.later, planned: Samples.casCell))),
+            (
+                "release of a held key",
+                .release(ReleaseKey(key: Key("a"), attempt: Samples.later, planned: Samples.casCell))
+            ),
             (
                 "publishTagged",
                 .publishTagged(PublishTagged(partition: Samples.partition, from: 9, batch: try Samples.sentBatch()))
