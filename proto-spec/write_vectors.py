@@ -378,6 +378,9 @@ def generated():
         for variant, value in enumerate(values):
             if message == "offsetRequest" and value["kind"] <= 2:
                 value["argument"] = 0
+            if message == "transact":
+                # A second batch would pass the size from which an encoder compresses.
+                del value["batches"][1:]
             trace = (0x0AF7651916CD43DD, 0x8448EB211C80319C, 0xB7AD6B7169203331, variant % 2) if variant % 3 == 1 else None
             plain = wire.encode_body(message, value)
             if plain in seen:
