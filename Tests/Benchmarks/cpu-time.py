@@ -19,7 +19,16 @@ import subprocess
 import sys
 import time
 
-from figures_kit import HERE, absolute, groups, local_cluster, markdown, number, positive, progress
+from figures_kit import (
+    HERE,
+    absolute,
+    groups,
+    local_cluster,
+    markdown,
+    number,
+    positive,
+    progress,
+)
 from peer_systems import HTTP_KEYS, VALUE_BYTES
 from peer_values import endless_values
 from queue_kit import cpu_seconds, prepare_process
