@@ -35,11 +35,18 @@ extension ProcessTests {
         }
 
         /// Repeats `write` until the cluster has refused it for its whole timeout.
-        private func fill(_ cluster: TestCluster, _ write: () async throws -> Void) async throws {
+        private func fill(_ cluster: TestCluster, _ client: StormoClient, _ write: () async throws -> Void) async throws
+        {
             try await eventually("the cluster refuses writes", within: 90, cluster.running) {
                 do {
                     while true { try await write() }
-                } catch ClientError.refused(.readOnly, _) { return true }
+                } catch ClientError.refused(.readOnly, _) { return true } catch ClientError.outcomeUnknown {
+                    // One disk still has room, and writes that wait for the others would fill it by one value per timeout.
+                    while true {
+                        try await client.put(
+                            Key("rest/\(UInt64.random(in: 0 ... .max))"), Self.value, consistency: .one)
+                    }
+                }
             }
         }
 
@@ -80,9 +87,9 @@ extension ProcessTests {
                 try await client.createQueue("jobs", QueueConfiguration(topic: "jobs"))
                 let record = Record(key: nil, value: Self.value, timestampMs: 1)
                 var published: Set<RecordPosition> = []
-                try await fill(cluster) { published.formUnion(try await client.publish("jobs", [record])) }
+                try await fill(cluster, client) { published.formUnion(try await client.publish("jobs", [record])) }
                 var keys = 0
-                try await fill(cluster) {
+                try await fill(cluster, client) {
                     keys += 1
                     try await client.put(Key("new/\(keys)"), record.value)
                 }
