@@ -329,9 +329,8 @@ class Valkey(System):
     def put(self, in_flight):
         times = ["--warmup", WARM_UP_SECONDS, "--duration", self.options.seconds]
         text = output(*self.benchmark("-c", in_flight, *times), ";", "WAIT", 1, 0)
-        rate, p99 = groups(r'WAIT[^"]*","([\d.]+)"(?:,"[\d.]+"){4},"([\d.]+)"', text)
-        # The tool counts both commands.
-        return Result(float(rate) / 2, float(p99))
+        # The tool counts both commands, and times only the first.
+        return Result(float(*groups(r'WAIT[^"]*","([\d.]+)"', text)) / 2, None)
 
 
 class Nginx(System):

@@ -110,7 +110,8 @@ def cell(runs):
     if not runs:
         return ""
     rates, p99s = zip(*runs, strict=True)
-    return f"{number(statistics.median(rates))} ({number(min(rates))}–{number(max(rates))}), p99 {number(statistics.median(p99s))} ms"
+    p99 = "unknown" if None in p99s else f"{number(statistics.median(p99s))} ms"
+    return f"{number(statistics.median(rates))} ({number(min(rates))}–{number(max(rates))}), p99 {p99}"
 
 
 def measure_alone(system, workloads, rounds):
