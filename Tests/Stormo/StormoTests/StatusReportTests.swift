@@ -172,6 +172,13 @@ import Wire
         #expect(storage()?.problems.map(\.kind) == [.mergesBehind])
     }
 
+    @Test func `doctor reports a stuck transaction under keys`() {
+        var scene = Scene()
+        scene.statistics[1] = ["transactions_overdue": 1, "transaction_overdue_ms": 12_000]
+        let keys = DoctorReport(scene.answers, [:]).checks.first { $0.name == "keys" }
+        #expect(keys?.problems.map(\.kind) == [.transactionStuck])
+    }
+
     @Test(arguments: delays)
     func `a delay is a problem while it goes on, and then a note`(
         _ statistics: [String: UInt64], _ age: String, _ kind: Problem.Kind, _ text: String

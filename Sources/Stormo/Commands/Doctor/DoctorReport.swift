@@ -85,7 +85,8 @@ struct DoctorReport: Encodable, Sendable {
             ?? (isHeard ? .well("none, nodes go without TLS") : .unknown(""))
         checks = [
             check(
-                "keys", [.noRing, .noQuorum, .cutOff, .unfinishedRestore], .well("every key can be read and written")),
+                "keys", [.noRing, .noQuorum, .cutOff, .unfinishedRestore, .transactionStuck],
+                .well("every key can be read and written")),
             check(
                 "nodes", [.nodeDown, .nodeReinstalled, .noAnswer, .recovering, .logConflict],
                 cluster.ring == nil ? withoutRing : .well("\(members.count) of \(members.count) work\(onHosts)")),
