@@ -30,6 +30,11 @@ package struct Grants: Sendable, Hashable {
         all.contains { $0.applies(to: access, kind) && $0.names.covers(names) }
     }
 
+    /// Whether one grant permits reading this resource.
+    package func reads(_ kind: ResourceKind, _ name: String) -> Bool {
+        covers(.read, kind, NamePattern(bytes: Array(name.utf8), isPrefix: false))
+    }
+
     /// The readable names that begin with `prefix`, as patterns that do not overlap, in byte order.
     func readable(_ kind: ResourceKind, under prefix: [UInt8]) -> [NamePattern] {
         let wanted = NamePattern(bytes: prefix, isPrefix: true)

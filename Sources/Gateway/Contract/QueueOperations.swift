@@ -37,7 +37,37 @@ extension Schema {
         .optional(
             "dead_letter_topic", topicName,
             "Created on first use; must differ from `topic`. Default: the queue's name followed by `.dead`."),
+        longestRun,
     ])
+
+    private static let longestRun = Member.optional(
+        "max_run_sec", seconds(msRange: QueueLimits.runMs).orNull,
+        "An attempt fails after this time, however often it was extended. Null, the default, sets no limit.")
+
+    fileprivate static let queueChange = closed([
+        .optional("ack_wait_sec", seconds(msRange: QueueLimits.ackWaitMs)),
+        .optional("max_attempts", .whole(QueueLimits.attempts)),
+        .optional("backoff_sec", backoff),
+        .optional("dead_letter_topic", topicName, "Letters in the previous topic can no longer be listed or redriven."),
+        longestRun, .optional("paused", .flag, "A paused queue takes records and settlements, and delivers nothing."),
+    ])
+
+    fileprivate static let queueName = plainName(bytesMax: QueueLimits.nameBytesMax).validated {
+        TopicInfo.isName($0.text) ? nil : QueueRoutes.expectedName(bytesMax: QueueLimits.nameBytesMax, found: $0.text)
+    }
+
+    private static let messageID = Member.required("id", .text, "The same in every attempt and after every redrive.")
+
+    fileprivate static let peekedMessage = object(
+        [
+            messageID, .required("state", .words(QueuePage.State.self)),
+            .required("attempt", .count, "Its deliveries so far."),
+            .optional("age_sec", .number.orNull, "In flight: how long its worker has had it; null if that is unknown."),
+            .optional("deadline", .moment, "In flight: when it is delivered again."),
+            .optional("deliver_at", .moment, "Delayed: the end of its delay."),
+            .optional("reason", .text, "Dead: why."),
+        ] + recordMembers.map { .optional($0.name, $0.schema) }
+    ).named("PeekedMessage")
 
     /// A queue's settings and backlog.
     static let queue = object([
@@ -52,12 +82,16 @@ extension Schema {
         .required(
             "oldest_ready_age_sec", .number.orNull, "The age of the oldest ready message; null if none is known."),
         .required("topic_deleted", .flag, "The topic was deleted, so the queue delivers nothing."),
+        .required("max_run_sec", .number.orNull), .required("paused", .flag),
+        .required("settled", .count, "Messages that the queue has finished since its start."),
+        .required("dead_open", .count, "Dead letters that were neither redriven nor discarded."),
     ]).named("Queue")
 
     fileprivate static let message = object(
         [
             .required("receipt", .text, "Identifies this delivery at any gateway."),
-            .required("attempt", .count, "1 for the first delivery."),
+            .required("attempt", .count, "1 for the first delivery."), messageID, .required("queue", .text),
+            .optional("alone", .flag, "A worker has died with this message. Do not run it beside others."),
         ] + recordMembers
     ).named("Message")
 }
@@ -75,6 +109,14 @@ extension Operation {
     private static let ackWait = Schema.Member.optional(
         "ack_wait_sec", .seconds(msRange: QueueLimits.ackWaitMs),
         "Seconds from now until the messages are delivered again. Default: the queue's setting.")
+    private static let demand: [Schema.Member] = [
+        .optional("max", .whole(1...QueueLimits.batchMax), "The most messages to take. Default: 1."),
+        .optional("wait_ms", .whole(0...QueueMessageRoutes.waitMsMax), "How long to wait for a message. Default: 0."),
+        ackWait,
+    ]
+    private static let receipts = Schema.list(.text, 0...QueueLimits.batchMax)
+    private static let invalidReceipt = Answer.problem(
+        .unprocessableContent, "invalid_receipt", "the queue did not issue one of the receipts; none was applied")
     private static let reason = Schema.text(0...QueueMessageRoutes.reasonBytesMax)
 
     static func listQueues(_ limits: GatewayLimits) -> Operation {
@@ -88,7 +130,7 @@ extension Operation {
         answers: [.json(.queue), unknownQueue, invalidQueue])
 
     static let putQueue = Operation(
-        "putQueue", .queues, "Creates a queue. Its settings cannot be changed later.",
+        "putQueue", .queues, "Creates a queue.",
         details:
             "Each queue on a topic gets every record. A client with grants also needs `read` for the topic and `write` for the dead-letter topic.",
         parameters: [queueName], body: Schema.queueSettings.example(#"{"topic":"orders","max_attempts":5}"#),
@@ -97,8 +139,47 @@ extension Operation {
             .json(.queue, "the queue exists with these settings"),
             .json(.queue, "the queue was created", status: .created, headers: ["Location"]),
             .problem(.notFound, "topic_not_found", "the topic does not exist"),
-            .problem(.conflict, "queue_exists", "the queue exists with other settings"), topicDeleted, invalidQueue,
+            .problem(.conflict, "queue_exists", "the queue exists with other settings; `PATCH` changes them"),
+            topicDeleted, invalidQueue,
         ])
+
+    static let patchQueue = Operation(
+        "patchQueue", .queues, "Changes a queue's settings, or pauses it. Settled messages stay settled.",
+        details:
+            "A change takes a second, in which the other gateways learn of it. A client with grants also needs `write` for a new dead-letter topic.",
+        parameters: [queueName], body: Schema.queueChange.example(#"{"max_attempts":10}"#),
+        idempotencyKey: .isRepeatable,
+        answers: [.json(.queue), unknownQueue, topicDeleted, invalidQueue])
+
+    static func peekMessages(_ limits: GatewayLimits) -> Operation {
+        Operation(
+            "peekMessages", .queues, "Shows messages without taking them.",
+            details: "A message whose record was removed from the topic has none of a record's members.",
+            parameters: [
+                queueName, .query("state", .words(QueuePage.State.self), isRequired: true), .limit(limits), .cursor,
+            ],
+            answers: [.json(.page(of: .peekedMessage)), unknownQueue, topicDeleted, invalidQueue])
+    }
+
+    static let redriveMessages = closing(
+        "redriveMessages",
+        "Gives dead letters back to this queue only, with their ids, keys and headers, and with all their attempts.")
+
+    static let discardMessages = closing(
+        "discardMessages", "Drops dead letters from the queue's list. Their records stay in the dead-letter topic.")
+
+    private static func closing(_ id: String, _ summary: String) -> Operation {
+        let ids = Schema.list(.text(matching: "^[0-9]{1,4}@[0-9]{1,16}$"), 0...QueueLimits.batchMax)
+        let result = Schema.object([
+            .required("count", .count, "The dead letters that were found."),
+            .required("more", .flag, "The request has used up its time. Repeat it for the rest."),
+        ])
+        return Operation(
+            id, .queues, summary, parameters: [queueName],
+            body: Schema.closed([.optional("ids", ids, "Message ids. Default: all dead letters.")]).example(
+                #"{"ids":["0@17"]}"#),
+            answers: [.json(result), unknownQueue, topicDeleted, invalidQueue])
+    }
 
     static let deleteQueue = Operation(
         "deleteQueue", .queues, "Deletes a queue. Its topic and its dead letters stay.", parameters: [queueName],
@@ -109,13 +190,24 @@ extension Operation {
         details:
             "The response is sent as soon as there is a message, and takes no further one after \(QueueLimits.batchBytesMax >> 20) MiB of records. A wait ends early, with no messages, when the gateway shuts down or the client closes its side of the connection. The messages of a lost response come back at their deadline.",
         parameters: [queueName],
-        body: Schema.closed([
-            .optional("max", .whole(1...QueueLimits.batchMax), "The most messages to take. Default: 1."),
-            .optional(
-                "wait_ms", .whole(0...QueueMessageRoutes.waitMsMax), "How long to wait for a message. Default: 0."),
-            ackWait,
-        ]).example(#"{"max":10,"wait_ms":1000}"#), idempotencyKey: .ignored,
-        answers: [.json(.object([.required("messages", .list(.message))])), unknownQueue, topicDeleted, invalidQueue])
+        body: Schema.closed(
+            demand + [.optional("ack", receipts, "Receipts to acknowledge first, which saves a request and a write.")]
+        ).example(#"{"max":10,"wait_ms":1000}"#), idempotencyKey: .ignored,
+        answers: [
+            .json(
+                .object([
+                    .required("messages", .list(.message)), .optional("stale", .list(.text), "The result of `ack`."),
+                ])),
+            unknownQueue, topicDeleted, invalidQueue, invalidReceipt,
+        ])
+
+    static let receiveByPriority = Operation(
+        "receiveByPriority", .queues, "Takes messages from the first of several queues that has any.",
+        body: Schema.closed(
+            [.required("queues", .list(.queueName, 1...QueueLimits.prioritiesMax), "The most urgent queue first.")]
+                + demand
+        ).example(#"{"queues":["urgent","normal"],"wait_ms":1000}"#), idempotencyKey: .ignored,
+        answers: [.json(.object([.required("messages", .list(.message))])), unknownQueue, topicDeleted])
 
     static let ackMessages = settlement(
         "ackMessages", "Settles messages as done. They are never delivered again once the response is sent.")
@@ -129,7 +221,8 @@ extension Operation {
             .optional("reason", reason, "A dead letter keeps the first 1,024 bytes."),
         ])
 
-    static let extendMessages = settlement("extendMessages", "Moves the deadline of messages.", [ackWait])
+    static let extendMessages = settlement(
+        "extendMessages", "Moves the deadline of messages, at most to the queue's `max_run_sec`.", [ackWait])
 
     static let releaseMessages = settlement(
         "releaseMessages",
@@ -147,7 +240,7 @@ extension Operation {
         Operation(
             id, .queues, summary, details: "The request can be repeated safely, also after `outcome_unknown`.",
             parameters: [queueName],
-            body: Schema.closed([.required("receipts", .list(.text, 0...QueueLimits.batchMax))] + members).example(
+            body: Schema.closed([.required("receipts", receipts)] + members).example(
                 example),
             idempotencyKey: .ignored,
             answers: [
@@ -157,9 +250,7 @@ extension Operation {
                             "stale", .list(.text),
                             "Receipts that had no effect, because their message is no longer with this worker.")
                     ])), unknownQueue, topicDeleted, invalidQueue,
-                .problem(
-                    .unprocessableContent, "invalid_receipt",
-                    "the queue did not issue one of the receipts; none was applied"),
+                invalidReceipt,
             ])
     }
 }

@@ -69,6 +69,9 @@ enum GatewayExposition {
             ("delayed_messages", .gauge, "Messages of a queue that wait for the end of a delay.", { $0.delayed }),
             ("dead_letters_total", .counter, "Messages that a queue has sent to its dead-letter topic.", { $0.dead }),
             ("lost_records_total", .counter, "Unsettled records of a queue that retention has deleted.", { $0.lost }),
+            ("open_dead_letters", .gauge, "Dead letters that were neither redriven nor discarded.", { $0.deadOpen }),
+            ("settled_messages", .gauge, "Messages that a queue has finished since its start.", { $0.settled }),
+            ("paused", .gauge, "1 while a queue is paused.", { $0.isPaused ? 1 : 0 }),
         ]
         for count in counts {
             let name = "stormo_queue_\(count.name)"

@@ -13,52 +13,99 @@ struct QueueMessageRoutes {
     let services: GatewayServices
 
     var routes: [Route] {
-        let queue = Resources.path(.consume, .queue, "name")
+        let names = Resources.bodyNames(.consume, .queue) { body in
+            guard case .array(let names)? = body["queues"] else { return [] }
+            return names.compactMap { if case .string(let name) = $0 { name } else { nil } }
+        }
         return [
-            Route(.post, "/queues/{name}/receive", .client, .receiveMessages, touches: queue, receive),
-            Route(.post, "/queues/{name}/ack", .client, Operation.ackMessages.quick, touches: queue, ack),
-            Route(.post, "/queues/{name}/nack", .client, Operation.nackMessages.quick, touches: queue, nack),
-            Route(.post, "/queues/{name}/extend", .client, Operation.extendMessages.quick, touches: queue, extend),
-            Route(.post, "/queues/{name}/release", .client, Operation.releaseMessages.quick, touches: queue, release),
-            Route(.post, "/queues/{name}/reject", .client, Operation.rejectMessages.quick, touches: queue, reject),
+            route("/queues/{name}/receive", .receiveMessages, receive),
+            route("/receive", .receiveByPriority, touches: names, receiveByPriority),
+            route("/queues/{name}/ack", Operation.ackMessages.quick, ack),
+            route("/queues/{name}/nack", Operation.nackMessages.quick, nack),
+            route("/queues/{name}/extend", Operation.extendMessages.quick, extend),
+            route("/queues/{name}/release", Operation.releaseMessages.quick, release),
+            route("/queues/{name}/reject", Operation.rejectMessages.quick, reject),
         ]
+    }
+
+    private func route(
+        _ path: String, _ operation: Operation, touches: Resources = .path(.consume, .queue, "name"),
+        _ handler: @escaping @Sendable (Call) async throws -> Response
+    ) -> Route {
+        Route(.post, path, .client, operation, touches: touches) { call in
+            try await StormoClient.$queueUser.withValue(call.identity.name) { try await handler(call) }
+        }
     }
 
     // MARK: Receiving
 
-    private func receive(_ call: Call) async throws -> Response {
-        let (queue, client) = (try QueueRoutes.name(call), services.client)
-        let body = try call.fields()
-        let (count, waitMs) = (body.given("max")?.whole ?? 1, body.given("wait_ms")?.whole ?? 0)
-        let ackWaitMs = body.given("ack_wait_sec")?.durationMs
-        guard waitMs > 0 else {
-            return Self.response(try await client.receive(from: queue, max: count, ackWaitMs: ackWaitMs))
-        }
-        let wait = LongWait()
-        let messages = try await wait.run(for: call, in: services.context) { () -> [QueueMessage] in
-            do {
-                return try await client.receive(from: queue, max: count, waitMs: UInt64(waitMs), ackWaitMs: ackWaitMs)
-            } catch QueueError.cancelled { return [] }
-        }
-        guard wait.hasClientLeft, !messages.isEmpty else { return Self.response(messages) }
-        // If this fails, the messages come back at their deadline.
-        _ = try? await client.release(messages.map(\.receipt), in: queue)
-        return Self.response([])
+    /// The messages of one queue, and the stale receipts if the request had acks.
+    private struct Received: Sendable {
+        var queue = ""
+        var messages: [QueueMessage] = []
+        var stale: [QueueReceipt]?
     }
 
-    private static func response(_ messages: [QueueMessage]) -> Response {
+    private func receive(_ call: Call) async throws -> Response {
+        let (queue, client) = (try QueueRoutes.name(call), services.client)
+        let acks = try call.fields().given("ack").map { try Self.receipts($0, of: queue) }
+        return try await respond(to: call) { demand in
+            do {
+                let found = try await client.receive(from: queue, demand, acknowledging: acks ?? [])
+                return Received(queue: queue, messages: found.messages, stale: acks == nil ? nil : found.stale)
+            } catch QueueError.cancelled {
+                // The response reports the acks as done, so they are repeated outside the cancelled task.
+                guard let acks else { return Received() }
+                return Received(stale: try await Task { try await client.ack(acks, in: queue) }.value)
+            }
+        }
+    }
+
+    private func receiveByPriority(_ call: Call) async throws -> Response {
+        let (queues, client) = (try call.fields()["queues"].elements.map(\.text), services.client)
+        return try await respond(to: call) { demand in
+            do {
+                return try await client.receive(fromFirstOf: queues, demand).map { Received(queue: $0, messages: $1) }
+                    ?? Received()
+            } catch QueueError.cancelled { return Received() }
+        }
+    }
+
+    private func respond(
+        to call: Call, receiving: @escaping @Sendable (QueueDemand) async throws -> Received
+    ) async throws -> Response {
+        let body = try call.fields()
+        let demand = try QueueDemand(
+            max: body.given("max")?.whole ?? 1, waitMs: UInt64(body.given("wait_ms")?.whole ?? 0),
+            ackWaitMs: body.given("ack_wait_sec")?.durationMs)
+        guard demand.waitMs > 0 else { return Self.response(try await receiving(demand)) }
+        let wait = LongWait()
+        var received = try await wait.run(for: call, in: services.context) { try await receiving(demand) }
+        if wait.hasClientLeft, !received.messages.isEmpty {
+            // If this fails, the messages come back at their deadline.
+            _ = try? await services.client.release(received.messages.map(\.receipt), in: received.queue)
+            received.messages = []
+        }
+        return Self.response(received)
+    }
+
+    private static func response(_ received: Received) -> Response {
         var times = RecordDocument.Timestamps()
-        return Response.object(capacity: messages.reduce(32) { $0 + $1.record.value.count + 256 }) {
+        return Response.object(capacity: received.messages.reduce(32) { $0 + $1.record.value.count + 288 }) {
             $0.name("messages")
             $0.array { writer in
-                for message in messages {
+                for message in received.messages {
                     writer.object {
                         $0.member("receipt", message.receipt.description)
                         $0.member("attempt", message.attempt)
                         RecordDocument.writeMembers(of: message.record, at: message.position, &times, to: &$0)
+                        $0.member("id", message.id)
+                        $0.member("queue", received.queue)
+                        if message.isAlone { $0.member("alone", true) }
                     }
                 }
             }
+            if let stale = received.stale { $0.strings("stale", stale.map(\.description)) }
         }
     }
 
@@ -94,13 +141,16 @@ struct QueueMessageRoutes {
 
     private static func settlement(_ call: Call) throws -> (queue: String, receipts: [QueueReceipt], body: BodyValue) {
         let (queue, body) = (try QueueRoutes.name(call), try call.fields())
-        let receipts = try body["receipts"].elements.enumerated().map { index, element in
+        return (queue, try receipts(body["receipts"], of: queue), body)
+    }
+
+    private static func receipts(_ list: BodyValue, of queue: String) throws -> [QueueReceipt] {
+        try list.elements.enumerated().map { index, element in
             guard let receipt = QueueReceipt(element.text) else {
                 throw QueueError.invalidReceipt(queue: queue, index: index).problem
             }
             return receipt
         }
-        return (queue, receipts, body)
     }
 
     private static func response(stale: [QueueReceipt]) -> Response {

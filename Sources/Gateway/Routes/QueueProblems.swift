@@ -24,7 +24,8 @@ extension QueueError.Argument {
     /// The name in a request.
     fileprivate var field: String {
         switch self {
-        case .name, .topic, .max, .receipts, .partition: rawValue
+        case .name, .topic, .max, .receipts, .partition, .ordered, .queues, .ids, .limit: rawValue
+        case .longestRun: "max_run_sec"
         case .attempts: "max_attempts"
         case .backoff: "backoff_sec"
         case .wait: "wait_ms"

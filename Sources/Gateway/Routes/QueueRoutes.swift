@@ -3,16 +3,25 @@ import JSON
 import StormoClient
 import Wire
 
-/// Creates, shows and deletes work queues. `QueueMessageRoutes` serves their workers.
+/// Creates, shows, changes and deletes work queues, and looks after their dead letters. `QueueMessageRoutes` serves their workers.
 struct QueueRoutes {
     let services: GatewayServices
 
     var routes: [Route] {
-        [
+        let (read, write) = (Resources.path(.read, .queue, "name"), Resources.path(.write, .queue, "name"))
+        return [
             Route(.get, "/queues", .client, .listQueues(limits), touches: .filtered(.queue), list),
-            Route(.get, "/queues/{name}", .client, .readQueue, touches: .path(.read, .queue, "name"), describe),
-            Route(.put, "/queues/{name}", .operator, .putQueue, touches: .path(.write, .queue, "name"), put),
-            Route(.delete, "/queues/{name}", .operator, .deleteQueue, touches: .path(.write, .queue, "name"), delete),
+            Route(.get, "/queues/{name}", .client, .readQueue, touches: read, describe),
+            Route(.put, "/queues/{name}", .operator, .putQueue, touches: write, put),
+            Route(.patch, "/queues/{name}", .operator, .patchQueue, touches: write, patch),
+            Route(.delete, "/queues/{name}", .operator, .deleteQueue, touches: write, delete),
+            Route(.get, "/queues/{name}/messages", .client, .peekMessages(limits), touches: read, peek),
+            Route(.post, "/queues/{name}/redrive", .operator, .redriveMessages, touches: write) {
+                try await close($0, by: .redrive)
+            },
+            Route(.post, "/queues/{name}/discard", .operator, .discardMessages, touches: write) {
+                try await close($0, by: .discard)
+            },
         ]
     }
 
@@ -41,7 +50,8 @@ struct QueueRoutes {
     private func put(_ call: Call) async throws -> Response {
         let name = try Self.name(call)
         let body = try call.fields()
-        let configuration = Self.configuration(body)
+        var configuration = QueueConfiguration(topic: body["topic"].text)
+        Self.apply(body, to: &configuration)
         let start = body.given("from")?.place ?? .earliest
         // A queue reads its topic and writes its dead letters on behalf of its creator.
         let deadLetters = configuration.deadLetterTopic ?? QueueConfiguration.defaultDeadLetterTopic(of: name)
@@ -63,6 +73,52 @@ struct QueueRoutes {
         return Response(status: .noContent)
     }
 
+    private func patch(_ call: Call) async throws -> Response {
+        let (name, body) = (try Self.name(call), try call.fields())
+        if let topic = body.given("dead_letter_topic")?.text {
+            try call.identity.require(.write, .topic, topic)
+            try services.context.refuseWrite(toTopic: topic)
+        }
+        try await services.client.alterQueue(name, isPaused: body.given("paused")?.flag) { Self.apply(body, to: &$0) }
+        return try await describe(call)
+    }
+
+    // MARK: Messages
+
+    private func peek(_ call: Call) async throws -> Response {
+        let name = try Self.name(call)
+        guard let state = try call.query.word("state", QueuePage.State.self) else {
+            throw Problem.invalidParameter("state", "expected in_flight, delayed or dead")
+        }
+        let limit = try call.query.integer("limit", in: 1...limits.pageMax) ?? limits.pageDefault
+        let list = PageCursor.List(state.rawValue)
+        let start = try PageCursor.place(list, in: call.query).map {
+            if let start = RecordPosition(messageID: String(decoding: $0, as: UTF8.self)) { return start }
+            throw Problem.invalidParameter("cursor", "expected the next_cursor of the page before")
+        }
+        let memory = try await services.context.memory.reservePage(for: call)
+        defer { memory.release() }
+        let page = try await services.client.peek(name, state, from: start, limit: min(limit, QueueLimits.batchMax))
+        return Response.object {
+            $0.name("items")
+            $0.array { writer in
+                for item in page.items { writer.object { $0.members(of: item, state) } }
+            }
+            $0.member("next_cursor", page.next.map { PageCursor.text(list, Array($0.messageID.utf8)) })
+        }
+    }
+
+    private func close(_ call: Call, by action: DeadLetterAction) async throws -> Response {
+        let (name, ids) = (try Self.name(call), try call.fields().given("ids")?.elements.map(\.text))
+        let closed = try await StormoClient.$queueUser.withValue(call.identity.name) {
+            try await services.client.closeDeadLetters(of: name, ids: ids, by: action)
+        }
+        return Response.object {
+            $0.member("count", closed.count)
+            $0.member("more", closed.hasMore)
+        }
+    }
+
     // MARK: Reading requests
 
     /// Returns the queue in a request's path. Throws 422 for an invalid name.
@@ -79,14 +135,13 @@ struct QueueRoutes {
         "expected 1 to \(bytesMax) letters, digits, '_', '-' or '.' (not dots alone), found \"\(found.prefix(64))\""
     }
 
-    private static func configuration(_ body: BodyValue) -> QueueConfiguration {
-        var settings = QueueConfiguration(topic: body["topic"].text)
+    private static func apply(_ body: BodyValue, to settings: inout QueueConfiguration) {
         if let topic = body.given("dead_letter_topic") { settings.deadLetterTopic = topic.text }
         if let wait = body.given("ack_wait_sec") { settings.ackWaitMs = wait.durationMs }
         if let attempts = body.given("max_attempts") { settings.attemptsMax = attempts.whole }
         if let steps = body.given("backoff_sec") { settings.backoffMs = steps.elements.map(\.durationMs) }
         if let ordered = body.given("ordered") { settings.isOrdered = ordered.flag }
-        return settings
+        if body.json["max_run_sec"] != nil { settings.runMsMax = body.given("max_run_sec")?.durationMs }
     }
 }
 
@@ -119,5 +174,22 @@ extension JSONWriter {
         member("lost", queue.lost)
         member("oldest_ready_age_sec", queue.oldestReadyAgeMs.map { Double($0) / 1_000 })
         member("topic_deleted", queue.isTopicDeleted)
+        member("max_run_sec", settings.runMsMax.map { Double($0) / 1_000 })
+        member("paused", queue.isPaused)
+        member("settled", queue.settled)
+        member("dead_open", queue.deadOpen)
+    }
+
+    fileprivate mutating func members(of item: QueuePage.Item, _ state: QueuePage.State) {
+        member("id", item.id)
+        member("state", state.rawValue)
+        member("attempt", item.attempt)
+        if let dueMs = item.dueMs {
+            member(state == .delayed ? "deliver_at" : "deadline", Timestamp.rfc3339(milliseconds: dueMs))
+        }
+        if state == .inFlight { member("age_sec", item.ageMs.map { Double($0) / 1_000 }) }
+        if let reason = item.reason { member("reason", reason) }
+        var times = RecordDocument.Timestamps()
+        if let record = item.record { RecordDocument.writeMembers(of: record, at: item.position, &times, to: &self) }
     }
 }

@@ -26,13 +26,14 @@ package struct QueueHealth {
         }
     }
 
-    /// Stalls, dead letters, and losses of queues that have caught up.
+    /// Pauses, stalls, open dead letters, and losses of queues that have caught up.
     package var notes: [String] {
         let losses = queues.filter { $0.lost > 0 && !Self.isLosing($0) }.map(Self.loss)
-        return queues.compactMap(Self.stall) + losses
-            + queues.filter { $0.dead > 0 }.map { queue in
+        let pauses = queues.filter(\.isPaused).map { "queue '\($0.name)' is paused" }
+        return pauses + queues.compactMap(Self.stall) + losses
+            + queues.filter { $0.deadOpen > 0 }.map { queue in
                 let topic = queue.configuration.deadLetterTopic ?? "?"
-                return "queue '\(queue.name)' has sent \(Self.count(queue.dead, "dead letter")) to topic '\(topic)'"
+                return "queue '\(queue.name)' has sent \(Self.count(queue.deadOpen, "dead letter")) to topic '\(topic)'"
             }
     }
 

@@ -12,11 +12,19 @@ package struct QueueBacklog: Hashable, Sendable {
     package private(set) var firstReady: Offset?
     /// Whether new records wait because the window is full.
     package let isStalled: Bool
+    /// The unsettled messages before `QueueState.next`.
+    package let unsettled: UInt64
 
     /// Counts the messages, given the offsets that the partition's log has.
     package init(_ state: QueueState, _ policy: QueuePolicy, log: Range<Offset>, nowMs: UInt64) {
         lost = state.lost
-        isStalled = state.window.count >= policy.windowMax && state.next < log.upperBound
+        let isFull = state.window.count >= policy.windowMax || state.shelves.count >= QueuePolicy.shelvesMax
+        isStalled = isFull && state.next < log.upperBound
+        unsettled = state.window.reduce(0) { $0 + $1.count } + state.shelves.reduce(0) { $0 + $1.messages }
+        // Without reading a shelf, its messages count as delayed until the last of them is due.
+        for shelf in state.shelves {
+            if shelf.lastDueMs > nowMs { delayed += shelf.messages } else { ready += shelf.messages }
+        }
         let unseen = QueueState.Entry(
             offset: state.next, count: log.upperBound - min(log.upperBound, state.next), phase: .blocked)
         for var entry in state.window + [unseen] {
@@ -24,8 +32,8 @@ package struct QueueBacklog: Hashable, Sendable {
                 inFlight += 1
                 continue
             }
-            lost += entry.dropRecords(before: log.lowerBound)
-            if entry.phase == .dying || entry.attempt >= policy.attemptsMax {
+            if entry.copyExpiryMs <= nowMs { lost += entry.dropRecords(before: log.lowerBound) }
+            if entry.isSpent(policy) {
                 inFlight += entry.count
             } else if entry.dueMs > nowMs {
                 delayed += entry.count
@@ -34,5 +42,37 @@ package struct QueueBacklog: Hashable, Sendable {
                 firstReady = firstReady ?? entry.offset
             }
         }
+    }
+}
+
+/// A message that is with a worker or delayed, as an operator sees it. Times are the cluster's.
+package struct QueueSighting: Sendable {
+    package let offset: Offset
+    package let attempt: Int
+    /// Its deadline, or the end of its delay.
+    package let dueMs: UInt64
+    /// When its worker got it, if that is known.
+    package let deliveredMs: UInt64?
+    /// Names the record's copy; 0 if it has none.
+    package let copyExpiryMs: UInt64
+}
+
+extension QueueState {
+    /// The messages that `QueueBacklog` counts as in flight, by offset.
+    package func messagesInFlight(_ policy: QueuePolicy, nowMs: UInt64) -> [QueueSighting] {
+        window.filter { $0.isHeld(atMs: nowMs) || $0.isSpent(policy) }
+            .map { $0.sighting(deliveredMs: QueueToken.deliveredMs($0.token, nowMs: nowMs)) }
+    }
+
+    /// The messages that wait for the end of their own delay, by offset.
+    package func delayedMessages(_ loaded: QueueShelves, nowMs: UInt64) -> [QueueSighting] {
+        (window + shelves.flatMap { loaded[$0] }).filter { $0.phase == .delayed && $0.dueMs > nowMs }
+            .sorted { $0.offset < $1.offset }.map { $0.sighting(deliveredMs: nil) }
+    }
+}
+
+extension QueueState.Entry {
+    fileprivate func sighting(deliveredMs: UInt64?) -> QueueSighting {
+        .init(offset: offset, attempt: Int(attempt), dueMs: dueMs, deliveredMs: deliveredMs, copyExpiryMs: copyExpiryMs)
     }
 }

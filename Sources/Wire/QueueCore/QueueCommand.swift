@@ -30,15 +30,13 @@ package enum QueueVerdict: Hashable, Sendable {
     case recordGone
 }
 
-/// A verdict on deliveries of one partition.
-package struct QueueCommand: Hashable, Sendable {
-    package var verdict: QueueVerdict
-    package var deliveries: [QueueDelivery]
-
-    package init(_ verdict: QueueVerdict, _ deliveries: [QueueDelivery]) {
-        self.verdict = verdict
-        self.deliveries = deliveries
-    }
+/// A change of one partition's state.
+package enum QueueCommand: Hashable, Sendable {
+    case settle(QueueVerdict, [QueueDelivery])
+    /// These copies are durable.
+    case markCopied([QueueCopy])
+    /// This shelf is durable. If the state no longer fits it, the result has the stale index 0.
+    case shelve(QueueShelving)
 }
 
 /// The effect of a command.
@@ -47,6 +45,8 @@ package struct QueueCommandResult: Hashable, Sendable {
     package var stale: [Int] = []
     /// Dead letters that the sender of the command must publish.
     package var letters: [QueueLetter] = []
+    /// Records that it must copy before it reports a nack as done.
+    package var copies: [QueueCopy] = []
 }
 
 /// A dead letter that is due. Its message stays unsettled until `QueueVerdict.letterPublished`.
@@ -55,11 +55,13 @@ package struct QueueLetter: Hashable, Sendable {
     package var delivery: QueueDelivery
     package var attempts: Int
     package var reason: String
+    /// Names the record's copy; 0 if it has none.
+    package var copyExpiryMs: UInt64 = 0
 }
 
 /// A receiver's demand for messages.
 package struct QueueClaim: Hashable, Sendable {
-    /// Random, not 0, and used in one round only.
+    /// A `QueueToken`, not 0, and used in one round only.
     package var token: UInt64
     /// Messages that the receiver can take, at least 1.
     package var count: Int
@@ -67,6 +69,8 @@ package struct QueueClaim: Hashable, Sendable {
     package var bytes: Int
     /// The time to settle them, in milliseconds.
     package var ackWaitMs: UInt64
+    /// Whether the receiver has messages of other rounds.
+    var hasMessages = false
 
     package init(token: UInt64, count: Int, bytes: Int, ackWaitMs: UInt64) {
         self.token = token
@@ -78,7 +82,7 @@ package struct QueueClaim: Hashable, Sendable {
 
 /// A message for a receiver.
 package struct QueueHandout: Hashable, Sendable {
-    package var offset: Offset
+    package var delivery: QueueDelivery
     package var attempt: Int
     package var record: Record
 }

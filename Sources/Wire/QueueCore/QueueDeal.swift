@@ -4,12 +4,17 @@ package import Wire
 ///
 /// Deadlines, delays and retention take effect only here, so a queue needs no timer in the cluster.
 package struct QueueDeal: Sendable {
-    /// The messages of the first claims. Claims beyond these got none.
+    /// Copies that one deal asks for.
+    private static let missingCopiesMax = 128
+
+    /// The messages of the first claims, some of which may have none. Claims beyond these got none.
     package private(set) var handouts: [[QueueHandout]] = []
     /// Dead letters that the dealing client must publish.
     package private(set) var letters: [QueueLetter] = []
     /// The first offset whose record was needed and not at hand.
     package private(set) var missing: Offset?
+    /// The copies that were needed and not at hand.
+    package private(set) var missingCopies: [QueueAttachment] = []
     /// The earliest time at which a deadline or a delay ends.
     package private(set) var nextDueMs: UInt64?
 
@@ -17,9 +22,9 @@ package struct QueueDeal: Sendable {
     private let policy: QueuePolicy
     private let nowMs: UInt64
     /// The claim being served, and the bytes that it has got.
-    private var current = 0
+    private(set) var current = 0
     private var bytes = 0
-    /// Hashes of the keys that have an unsettled record before the present one.
+    /// Hashes of the keys that have an unsettled record before the present one, or one with a worker.
     private var busyKeys: Set<UInt32> = []
     private var window: [QueueState.Entry] = []
 
@@ -33,10 +38,19 @@ package struct QueueDeal: Sendable {
         self.claims = claims
         self.policy = policy
         self.nowMs = nowMs
-        guard !claims.isEmpty else { return }
+        guard !claims.isEmpty, !policy.isPaused else { return }
+        state.unshelve(from: records.shelves, policy, nowMs: nowMs)
+        let wasFull = state.window.count >= policy.windowMax
+        // A redriven message comes before the later record of its key that a worker may have.
+        if policy.isOrdered, state.lastShelfID != 0 {
+            busyKeys = Set(state.window.lazy.filter { $0.isHeld(atMs: nowMs) }.map(\.keyHash))
+        }
         window.reserveCapacity(state.window.count + claims[0].count)
         for entry in state.window { revisit(entry, &state, records) }
         admitNewRecords(&state, records)
+        for shelf in state.shelves where shelf.dueMs > nowMs || wasFull && window.count < policy.windowMax {
+            nextDueMs = min(nextDueMs ?? .max, shelf.dueMs)
+        }
         state.window = window
         window = []
         busyKeys = []
@@ -47,34 +61,65 @@ package struct QueueDeal: Sendable {
         if entry.isHeld(atMs: nowMs), !(QueueMutation.queueIgnoresDeadline.isOn && entry.phase == .leased) {
             return keep(entry)
         }
-        if entry.offset < records.firstOffset {
+        if entry.offset < records.firstOffset, entry.copyExpiryMs <= nowMs {
             if entry.phase == .dying { state.setReason(nil, at: entry.offset) }
             state.lost += entry.dropRecords(before: records.firstOffset)
             guard entry.count > 0 else { return }
         }
-        let isSpent = entry.attempt >= policy.attemptsMax && !QueueMutation.queueTimeoutsAreFree.isOn
-        if entry.phase == .dying || isSpent {
-            let reason = "the last attempt was not acknowledged before its deadline"
+        if entry.isSpent(policy) {
+            let reason =
+                entry.dueMs >= policy.runEndMs(of: entry.token, nowMs: nowMs)
+                ? "the last attempt ran longer than max_run_sec"
+                : "the last attempt was not acknowledged before its deadline"
             letters.append(state.condemn(&entry, reason: reason, policy, nowMs: nowMs))
-            return keep(entry)
-        }
-        guard hasRoom, entry.phase != .delayed || entry.dueMs <= nowMs, !isBusy(entry.keyHash) else {
-            return keep(entry)
-        }
-        while entry.count > 0 {
-            guard let cached = records.records(from: entry.offset) else {
-                missing = missing ?? entry.offset
-                break
-            }
-            // Offsets without a record were compacted: a later record of their key has replaced them.
-            _ = entry.dropRecords(before: cached.items.first?.offset ?? cached.end)
-            guard entry.count > 0, let item = cached.items.first else { continue }
-            lease(item, keyHash: entry.keyHash, attempt: entry.attempt + 1)
+        } else if hasRoom, entry.phase != .delayed || entry.dueMs <= nowMs, !isBlocked(entry, state, records),
+            let item = firstRecord(of: &entry, &state, records), findClaim(for: entry)
+        {
+            lease(item, as: entry)
             _ = entry.dropRecords(before: item.offset + 1)
-            break
         }
         keep(entry)
     }
+
+    /// Drops an entry's offsets up to its first record, and returns that if it is at hand.
+    private mutating func firstRecord(
+        of entry: inout QueueState.Entry, _ state: inout QueueState, _ records: QueueRecords
+    ) -> QueueRecords.Item? {
+        while entry.count > 0 {
+            if entry.copyExpiryMs > nowMs {
+                let copy = QueueAttachment.copy(offset: entry.offset, expiryMs: entry.copyExpiryMs)
+                guard let found = records.copies[copy] else {
+                    if missingCopies.count < Self.missingCopiesMax { missingCopies.append(copy) }
+                    return nil
+                }
+                if let found { return found }
+            }
+            if entry.offset < records.firstOffset {
+                state.lost += entry.dropRecords(before: entry.offset + 1)
+                continue
+            }
+            guard let cached = records.records(from: entry.offset) else {
+                missing = missing ?? entry.offset
+                return nil
+            }
+            // Offsets without a record were compacted: a later record of their key has replaced them.
+            _ = entry.dropRecords(before: cached.items.first?.offset ?? cached.end)
+            if entry.count > 0, let item = cached.items.first { return item }
+        }
+        return nil
+    }
+
+    /// Ends the claims that have messages if the entry must go alone. Returns whether a claim is left.
+    private mutating func findClaim(for entry: QueueState.Entry) -> Bool {
+        while goesAlone(entry), hasRoom, claims[current].hasMessages || handouts.count > current { endClaim() }
+        return hasRoom
+    }
+
+    private func goesAlone(_ entry: QueueState.Entry) -> Bool {
+        entry.isSuspect && !QueueMutation.queueSuspectSharesBatch.isOn
+    }
+
+    private mutating func endClaim() { (current, bytes) = (current + 1, 0) }
 
     private mutating func admitNewRecords(_ state: inout QueueState, _ records: QueueRecords) {
         if state.next < records.firstOffset {
@@ -82,14 +127,14 @@ package struct QueueDeal: Sendable {
             state.next = records.firstOffset
         }
         if QueueMutation.queueBlocksBehindHead.isOn, !window.isEmpty { return }
-        while canAdmit {
+        while canAdmit, state.shelves.count < QueuePolicy.shelvesMax {
             guard let cached = records.records(from: state.next) else {
                 missing = missing ?? state.next
                 return
             }
             for item in cached.items {
                 guard canAdmit else { return }
-                admit(item)
+                admit(item, state, records)
                 state.next = item.offset + 1
             }
             state.next = cached.end
@@ -98,33 +143,30 @@ package struct QueueDeal: Sendable {
 
     private var canAdmit: Bool { hasRoom && window.count < policy.windowMax }
 
-    private mutating func admit(_ item: QueueRecords.Item) {
-        var keyHash: UInt32 = 0
-        // The high bits, because the low ones choose the partition and so are alike within one.
-        if policy.isOrdered, let key = item.record.key { keyHash = max(1, UInt32(XXH64.hash(key) >> 32)) }
-        guard isBusy(keyHash) else { return lease(item, keyHash: keyHash, attempt: 1) }
-        if let last = window.last, last.phase == .blocked, last.keyHash == keyHash, last.end == item.offset {
-            window[window.count - 1].count += 1
-        } else {
-            keep(QueueState.Entry(offset: item.offset, keyHash: keyHash, phase: .blocked))
-        }
+    private mutating func admit(_ item: QueueRecords.Item, _ state: QueueState, _ records: QueueRecords) {
+        let entry = QueueState.Entry(offset: item.offset, keyHash: policy.hash(of: item.record.key), phase: .blocked)
+        guard isBlocked(entry, state, records) else { return lease(item, as: entry) }
+        if window.last?.isContinued(by: entry) == true { window[window.count - 1].count += 1 } else { keep(entry) }
     }
 
-    private func isBusy(_ keyHash: UInt32) -> Bool { keyHash != 0 && busyKeys.contains(keyHash) }
+    private func isBlocked(_ entry: QueueState.Entry, _ state: QueueState, _ records: QueueRecords) -> Bool {
+        guard entry.keyHash != 0 else { return false }
+        return busyKeys.contains(entry.keyHash) || records.shelves.predecessor(of: entry, in: state) != nil
+    }
 
-    private mutating func lease(_ item: QueueRecords.Item, keyHash: UInt32, attempt: UInt16) {
-        let claim = claims[current]
-        keep(
-            QueueState.Entry(
-                offset: item.offset, token: claim.token, dueMs: nowMs + claim.ackWaitMs, keyHash: keyHash,
-                attempt: attempt, phase: .leased))
-        if handouts.count == current { handouts.append([]) }
-        handouts[current].append(QueueHandout(offset: item.offset, attempt: Int(attempt), record: item.record))
+    /// Gives an entry's first record to the current claim.
+    private mutating func lease(_ item: QueueRecords.Item, as entry: QueueState.Entry) {
+        let (claim, isAlone) = (claims[current], goesAlone(entry))
+        var leased = entry
+        (leased.phase, leased.count, leased.attempt) = (.leased, 1, entry.attempt + 1)
+        leased.token = isAlone ? QueueToken.alone(claim.token) : claim.token
+        leased.dueMs = nowMs + min(claim.ackWaitMs, policy.runMsMax ?? .max)
+        keep(leased)
+        while handouts.count <= current { handouts.append([]) }
+        let delivery = QueueDelivery(offset: item.offset, token: leased.token)
+        handouts[current].append(QueueHandout(delivery: delivery, attempt: Int(leased.attempt), record: item.record))
         bytes += item.bytes
-        if handouts[current].count >= claim.count || bytes >= claim.bytes {
-            current += 1
-            bytes = 0
-        }
+        if isAlone || handouts[current].count >= claim.count || bytes >= claim.bytes { endClaim() }
     }
 
     private mutating func keep(_ entry: QueueState.Entry) {

@@ -1,6 +1,6 @@
 package import Wire
 
-/// A queue's identity and settings. Creating a queue is the one write of this value.
+/// A queue's identity and settings.
 package struct QueueDefinition: Hashable, Sendable {
     /// Drawn at random when the queue is created.
     package var id: UInt64
@@ -35,11 +35,12 @@ package struct QueueDefinition: Hashable, Sendable {
 
     // MARK: Stored form
 
-    private static let version: UInt8 = 1
+    /// Whether the stored form is of version 2, which adds the longest run and the pause, and which version 0.2.0 cannot read.
+    package var isExtended: Bool { policy.runMsMax != nil || policy.isPaused }
 
     package var encoded: [UInt8] {
         var writer = ByteWriter()
-        writer.integer(Self.version)
+        writer.integer(UInt8(isExtended ? 2 : 1))
         writer.integer(id)
         writer.text(topic)
         writer.optional(topicID) { $0.integer($1.rawValue) }
@@ -49,12 +50,23 @@ package struct QueueDefinition: Hashable, Sendable {
         writer.list(policy.backoffMs) { $0.varint($1) }
         writer.bool(policy.isOrdered)
         writer.list(starts) { $0.varint($1) }
+        if isExtended {
+            writer.optional(policy.runMsMax) { $0.varint($1) }
+            writer.bool(policy.isPaused)
+        }
         return writer.bytes
     }
 
     /// Reads the stored form; throws for another version and for damaged bytes.
     package init(_ bytes: [UInt8]) throws(WireError) {
-        self = try ByteReader.read(bytes, version: Self.version, of: "a queue's definition", Self.read)
+        let version: UInt8 = bytes.first == 1 ? 1 : 2
+        self = try ByteReader.read(bytes, version: version, of: "a queue's definition") { reader throws(WireError) in
+            var definition = try Self.read(&reader)
+            guard version == 2 else { return definition }
+            definition.policy.runMsMax = try reader.bool("longest run") ? try reader.varint("longest run") : nil
+            definition.policy.isPaused = try reader.bool("paused")
+            return definition
+        }
     }
 
     private static func read(_ reader: inout ByteReader) throws(WireError) -> QueueDefinition {

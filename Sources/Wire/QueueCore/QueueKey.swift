@@ -6,6 +6,8 @@ package enum QueueKey: Hashable, Sendable {
     case definition(queue: String)
     /// `queue/NAME/ID/PARTITION` holds a `QueueState`. The id keeps a recreated queue apart from its predecessor.
     case state(queue: String, id: UInt64, partition: UInt32)
+    /// `queue/NAME/ID/letters` holds `ClosedLetters`.
+    case letters(queue: String, id: UInt64)
 
     /// The prefix of the registers of all queues.
     package static let prefix = Key.system("queue/")
@@ -13,10 +15,19 @@ package enum QueueKey: Hashable, Sendable {
     /// The prefix of one queue's registers. A queue's name has no slash.
     package static func prefix(of queue: String) -> Key { .system("queue/\(queue)/") }
 
+    /// The incarnation of the queue; nil for the definition, whose value names it.
+    package var id: UInt64? {
+        switch self {
+        case .definition: nil
+        case .state(_, let id, _), .letters(_, let id): id
+        }
+    }
+
     package var key: Key {
         switch self {
         case .definition(let queue): .system("queue/\(queue)/definition")
         case .state(let queue, let id, let partition): .system("queue/\(queue)/\(Hex.fixed(id))/\(partition)")
+        case .letters(let queue, let id): .system("queue/\(queue)/\(Hex.fixed(id))/letters")
         }
     }
 
@@ -29,6 +40,8 @@ package enum QueueKey: Hashable, Sendable {
             self = .definition(queue: parts[0])
         } else if parts.count == 3, let id = Hex.number(parts[1][...]), let partition = UInt32(parts[2]) {
             self = .state(queue: parts[0], id: id, partition: partition)
+        } else if parts.count == 3, let id = Hex.number(parts[1][...]), parts[2] == "letters" {
+            self = .letters(queue: parts[0], id: id)
         } else {
             return nil
         }

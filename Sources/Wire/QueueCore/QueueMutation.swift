@@ -18,6 +18,24 @@ package enum QueueMutation: String, CaseIterable, Sendable {
     case queueTimeoutsAreFree
     /// Promise 6: records that retention removed are skipped without being counted.
     case queueLossUncounted
+    /// A delayed message relies on the topic to keep its record.
+    case queueDelayWithoutCopy
+    /// Delayed messages stay in the window, however many there are.
+    case queueNeverShelves
+    /// A key's next record is handed out while the previous one is on a shelf.
+    case queueShelfFreesKey
+    /// An ack of a shelved message is reported as done.
+    case queueShelfLooksSettled
+    /// A message whose worker died is delivered in a batch again.
+    case queueSuspectSharesBatch
+    /// An extension moves a deadline beyond the longest run.
+    case queueExtendsForEver
+    /// A redriven message is dropped because its dead letter is not settled yet.
+    case queueRedriveMeetsDying
+    /// A receive waits for its rounds beyond its deadline.
+    case queueRoundHoldsReceive
+    /// A waiting receive is not woken when a delay ends.
+    case queueSleepsThroughDelay
 
     #if MUTANTS
         /// The rule that is broken in this task and those that it starts; nil for none.

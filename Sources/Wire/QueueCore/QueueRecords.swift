@@ -1,6 +1,6 @@
 package import Wire
 
-/// The records of one partition that a client has fetched and may still hand out.
+/// The records of one partition that a client has fetched and may still hand out, and the attachments that it has read.
 package struct QueueRecords: Sendable {
     /// A cached record.
     package struct Item: Sendable {
@@ -37,8 +37,30 @@ package struct QueueRecords: Sendable {
     package private(set) var bytes = 0
     /// Oldest fetch first. Their ranges may overlap.
     private var segments: [Segment] = []
+    /// The copies of the last read; nil for one that does not exist.
+    private(set) var copies: [QueueAttachment: Item?] = [:]
+    package internal(set) var shelves = QueueShelves()
 
     package init() {}
+
+    /// For a chore, whose reference to the shelves would make each change copy their index.
+    var withoutShelves: QueueRecords {
+        var records = self
+        records.shelves = QueueShelves()
+        return records
+    }
+
+    /// Adds shelves, and replaces the cached copies.
+    package mutating func insert(_ attachments: [(QueueAttachment, [UInt8]?)]) throws(WireError) {
+        copies = [:]
+        for (attachment, bytes) in attachments {
+            switch attachment {
+            case .shelf(let id): try shelves.insert(bytes, id: id)
+            case .copy(let offset, _):
+                copies[attachment] = .some(try bytes.map(QueueCopy.decode).map { Item(offset: offset, record: $0) })
+            }
+        }
+    }
 
     /// Takes in the ends of the log.
     package mutating func observe(firstOffset: Offset, highWatermark: Offset) {
@@ -68,6 +90,7 @@ package struct QueueRecords: Sendable {
     /// Drops the fetches whose records are all settled.
     package mutating func dropSettled(in state: QueueState) {
         segments.removeAll { !state.needsRecords(in: $0.range) }
+        if state.window.isEmpty { copies = [:] }
         bytes = segments.reduce(0) { $0 + $1.bytes }
     }
 

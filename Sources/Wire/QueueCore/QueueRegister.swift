@@ -64,7 +64,7 @@ package struct QueueRegister: Sendable {
     ) -> QueueRound {
         var next = state
         next.release(tokens: doubtedTokens)
-        let results = commands.map { next.apply($0, policy, firstOffset: records.firstOffset, nowMs: nowMs) }
+        let results = commands.map { next.apply($0, policy, records: records, nowMs: nowMs) }
         let deal = QueueDeal(&next, claims: claims, records: records, policy: policy, nowMs: nowMs)
         var request: QueueRound.Request?
         // A write in doubt could still be applied. Only another write on the same version rules that out.
@@ -75,7 +75,7 @@ package struct QueueRegister: Sendable {
         }
         return QueueRound(
             request: request, results: results, deal: deal, state: next, base: version,
-            tokens: claims.prefix(deal.handouts.count).map(\.token))
+            tokens: deal.handouts.compactMap(\.first?.delivery.token))
     }
 
     /// Takes in the outcome of a round's request. Throws when the register holds something unreadable.

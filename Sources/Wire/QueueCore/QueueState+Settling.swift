@@ -1,31 +1,54 @@
 package import Wire
 
 extension QueueState {
+    mutating func apply(
+        _ command: QueueCommand, _ policy: QueuePolicy, records: QueueRecords, nowMs: UInt64
+    ) -> QueueCommandResult {
+        switch command {
+        case .settle(let verdict, let deliveries):
+            return settle(deliveries, as: verdict, policy, records: records, nowMs: nowMs)
+        case .markCopied(let copies):
+            for copy in copies { markCopied(copy) }
+            return QueueCommandResult()
+        case .shelve(let shelving): return QueueCommandResult(stale: apply(shelving) ? [] : [0])
+        }
+    }
+
     /// Applies a verdict to each delivery whose token is still the message's. A deadline that has passed does not matter until
     /// another worker has received the message.
-    mutating func apply(
-        _ command: QueueCommand, _ policy: QueuePolicy, firstOffset: Offset, nowMs: UInt64
+    private mutating func settle(
+        _ deliveries: [QueueDelivery], as verdict: QueueVerdict, _ policy: QueuePolicy, records: QueueRecords,
+        nowMs: UInt64
     ) -> QueueCommandResult {
         var result = QueueCommandResult()
-        for (place, delivery) in command.deliveries.enumerated() {
+        for (place, delivery) in deliveries.enumerated() {
             let index = firstEntry(endingAfter: delivery.offset)
             guard index < window.count, window[index].offset <= delivery.offset, window[index].count > 0 else {
-                let isRepeatedAck = command.verdict == .ack && delivery.offset < next
+                let isRepeatedAck =
+                    verdict == .ack && delivery.offset < next
+                    && (QueueMutation.queueShelfLooksSettled.isOn || !records.shelves.holds(delivery.offset, in: self))
                 if !isRepeatedAck { result.stale.append(place) }
                 continue
             }
             var entry = window[index]
-            guard entry.token != 0, entry.token == delivery.token || QueueMutation.queueTokenUnchecked.isOn,
-                Self.permits(command.verdict, in: entry.phase)
+            guard !QueueToken.isRevoked(entry.token),
+                entry.token == delivery.token || QueueMutation.queueTokenUnchecked.isOn,
+                Self.permits(verdict, in: entry.phase)
             else {
                 result.stale.append(place)
                 continue
             }
-            if let letter = apply(command.verdict, to: &entry, policy, firstOffset: firstOffset, nowMs: nowMs) {
+            if let letter = apply(verdict, to: &entry, policy, firstOffset: records.firstOffset, nowMs: nowMs) {
                 result.letters.append(letter)
             }
+            if case .extend = verdict, entry.dueMs <= nowMs { result.stale.append(place) }
+            if entry.phase == .delayed, entry.count > 0,
+                let copy = policy.copy(of: entry, delayedBy: entry, nowMs: nowMs)
+            {
+                result.copies.append(copy)
+            }
             window[index] = entry
-            if QueueMutation.queueAckIsCumulative.isOn, command.verdict == .ack {
+            if QueueMutation.queueAckIsCumulative.isOn, verdict == .ack {
                 for earlier in 0..<index { window[earlier].count = 0 }
             }
         }
@@ -36,7 +59,7 @@ extension QueueState {
     /// The token of the only receipt that can acknowledge a message; nil if it is settled, dying or not delivered.
     package func tokenToAcknowledge(_ offset: Offset) -> UInt64? {
         let index = firstEntry(endingAfter: offset)
-        guard index < window.count, window[index].offset == offset, window[index].token != 0,
+        guard index < window.count, window[index].offset == offset, !QueueToken.isRevoked(window[index].token),
             Self.permits(.ack, in: window[index].phase)
         else { return nil }
         return window[index].token
@@ -76,7 +99,9 @@ extension QueueState {
             entry.phase = .delayed
             // Without a delay the message is ready also for a client whose clock is behind.
             entry.dueMs = delayMs == 0 ? 0 : nowMs + delayMs
-        case .extend(let ackWaitMs): entry.dueMs = nowMs + ackWaitMs
+        case .extend(let ackWaitMs):
+            let endMs = QueueMutation.queueExtendsForEver.isOn ? .max : policy.runEndMs(of: entry.token, nowMs: nowMs)
+            entry.dueMs = min(nowMs + ackWaitMs, endMs)
         case .reject(let reason): return condemn(&entry, reason: reason, policy, nowMs: nowMs)
         case .release: Self.release(&entry)
         case .letterPublished, .recordGone:
@@ -88,6 +113,7 @@ extension QueueState {
     }
 
     private static func release(_ entry: inout Entry) {
-        entry = Entry(offset: entry.offset, keyHash: entry.keyHash, attempt: entry.attempt - 1, phase: .delayed)
+        (entry.phase, entry.token, entry.dueMs) = (.delayed, QueueToken.revoked(entry.token), 0)
+        entry.attempt -= 1
     }
 }

@@ -2,7 +2,7 @@ package import Wire
 
 /// The progress of a queue in one partition: the value of one register.
 ///
-/// Records from `next` on were never looked at. A record before `next` is settled unless the window has an entry for it.
+/// Records from `next` on were never looked at. A record before `next` is settled unless the window or a shelf has an entry for it.
 package struct QueueState: Hashable, Sendable {
     /// The raw values are stored.
     enum Phase: UInt8 {
@@ -21,9 +21,11 @@ package struct QueueState: Hashable, Sendable {
         var offset: Offset
         /// More than 1 only when blocked. It is 0 for a settled entry that is about to be removed.
         var count: UInt64 = 1
-        /// The token of the last delivery; 0 when no receipt is valid.
+        /// The `QueueToken` of the last delivery.
         var token: UInt64 = 0
         var dueMs: UInt64 = 0
+        /// Until then the records have copies, and do not depend on the topic's retention.
+        var copyExpiryMs: UInt64 = 0
         /// 0 when the record need not wait for others. Keys with equal hashes only wait for each other needlessly.
         var keyHash: UInt32 = 0
         var attempt: UInt16 = 0
@@ -33,6 +35,21 @@ package struct QueueState: Hashable, Sendable {
 
         /// Whether a worker or the publisher of its dead letter may still settle it.
         func isHeld(atMs nowMs: UInt64) -> Bool { (phase == .leased || phase == .dying) && nowMs < dueMs }
+
+        /// Whether a worker has died with it, given that it is not held.
+        var isSuspect: Bool { phase == .leased || QueueToken.isAlone(token) }
+
+        /// Whether it must become a dead letter, given that it is not held.
+        func isSpent(_ policy: QueuePolicy) -> Bool {
+            phase == .dying
+                || phase == .leased && attempt >= policy.attemptsMax && !QueueMutation.queueTimeoutsAreFree.isOn
+        }
+
+        /// Whether both form one run of blocked records.
+        func isContinued(by other: Entry) -> Bool {
+            phase == .blocked && other.phase == .blocked && end == other.offset && keyHash == other.keyHash
+                && copyExpiryMs == other.copyExpiryMs
+        }
 
         /// Removes the records before an offset, and returns their number.
         mutating func dropRecords(before limit: Offset) -> UInt64 {
@@ -55,8 +72,12 @@ package struct QueueState: Hashable, Sendable {
     package internal(set) var dead: UInt64 = 0
     /// Records that retention removed before they were settled.
     package internal(set) var lost: UInt64 = 0
-    /// In order of offset. It has at most twice `QueuePolicy.windowMax` entries, since each blocked run can add its head.
+    /// In order of offset. It can exceed `QueuePolicy.windowMax`, since each blocked run can add its head and its copied part.
     var window: [Entry] = []
+    /// In order of id.
+    var shelves: [QueueShelf.Reference] = []
+    /// 0 if the partition never had a shelf.
+    var lastShelfID: UInt64 = 0
     private(set) var reasons: [Offset: String] = [:]
     private var reasonBytes = 0
 
@@ -66,6 +87,7 @@ package struct QueueState: Hashable, Sendable {
     package mutating func seek(to offset: Offset) {
         next = offset
         window = []
+        shelves = []
         reasons = [:]
         reasonBytes = 0
     }
@@ -82,7 +104,7 @@ package struct QueueState: Hashable, Sendable {
 
     /// Counts the unsettled records before an offset as lost. A restored log reports a gap there, as if they were compacted.
     package mutating func loseRecords(before first: Offset) {
-        for index in window.indices where window[index].offset < first {
+        for index in window.indices where window[index].offset < first && window[index].copyExpiryMs == 0 {
             setReason(nil, at: window[index].offset)
             lost += window[index].dropRecords(before: first)
         }
@@ -118,7 +140,7 @@ package struct QueueState: Hashable, Sendable {
         entry.dueMs = nowMs + policy.letterLeaseMs
         let letter = QueueLetter(
             delivery: QueueDelivery(offset: entry.offset, token: entry.token), attempts: Int(entry.attempt),
-            reason: reasons[entry.offset] ?? "")
+            reason: reasons[entry.offset] ?? "", copyExpiryMs: entry.copyExpiryMs)
         if QueueMutation.queueSettlesBeforeLetter.isOn {
             dead += 1
             entry.count = 0

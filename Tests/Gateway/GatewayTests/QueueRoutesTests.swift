@@ -52,7 +52,7 @@ import Wire
             try #require(receipts.count == 3, "\(received.text)")
             let first = """
                 {"receipt":"\(receipts[0])","attempt":1,"partition":0,"offset":0,"timestamp":"1970-01-01T00:00:01.000Z",\
-                "key":"k","value":{"n":1},"headers":{"h":"x"}}
+                "key":"k","value":{"n":1},"headers":{"h":"x"},"id":"0@0","queue":"q"}
                 """
             #expect(received.text.contains(first))
             #expect(try await gateway.receive(#"{"wait_ms":20}"#).isEmpty)
@@ -174,6 +174,39 @@ import Wire
         }
     }
 
+    @Test func aLiveQueueIsChangedAndItsDeadLettersReturn() async throws {
+        try await RealGateway.with { gateway in
+            try await gateway.createJobs(values: 3)
+            let limited = try await gateway.call("PATCH /queues/q", #"{"max_run_sec":600,"max_attempts":9}"#)
+            #expect(limited.body?["max_run_sec"]?.integer == 600, "\(limited.text)")
+            let unlimited = try await gateway.call("PATCH /queues/q", #"{"max_run_sec":null}"#)
+            #expect(unlimited.body?["max_run_sec"] == .null && unlimited.body?["max_attempts"]?.integer == 9)
+            #expect(try await gateway.call("PATCH /queues/q", #"{"ordered":true}"#).status == "422")
+
+            let first = try await gateway.call("POST /receive", #"{"queues":["q"]}"#).strings("messages", "receipt")
+                .joined()
+            let rest = try await gateway.call("POST /queues/q/receive", #"{"max":9,"ack":["\#(first)"]}"#)
+            #expect(rest.text.hasSuffix(#""stale":[]}"#), "\(rest.text)")
+            let page = try await gateway.call("GET /queues/q/messages?state=in_flight&limit=1")
+            let next = try await gateway.call(
+                "GET /queues/q/messages?state=in_flight&cursor=\(page.body?["next_cursor"]?.string ?? "")")
+            #expect(page.strings("items", "id") + next.strings("items", "id") == ["0@1", "0@2"])
+
+            _ = try await gateway.settle("reject", rest.strings("messages", "receipt"), #","reason":"bad""#)
+            #expect(
+                try await gateway.call("GET /queues/q/messages?state=dead").strings("items", "reason") == [
+                    "bad", "bad",
+                ])
+            #expect(try await gateway.call("POST /queues/q/redrive", #"{"ids":["one"]}"#).status == "422")
+            #expect(try await gateway.call("POST /queues/q/discard", #"{"ids":[]}"#).body?["count"]?.integer == 0)
+            #expect(
+                try await gateway.call("POST /queues/q/redrive", #"{"ids":["0@2"]}"#).text
+                    == #"{"count":1,"more":false}"#)
+            #expect(try await gateway.call("POST /queues/q/receive", "{}").strings("messages", "id") == ["0@2"])
+            #expect(try await gateway.call("GET /queues/q").body?["dead_open"]?.integer == 1)
+        }
+    }
+
     @Test func grantsCoverTheQueueItsTopicAndItsDeadLetters() async throws {
         try await RealGateway.with({ $0.auditTopic = "audit" }) { gateway in
             try await gateway.createJobs(values: 1)
@@ -192,6 +225,13 @@ import Wire
                 (worker, "POST /queues/q/receive", "{}", "200"),
                 (worker, "POST /queues/q/ack", #"{"receipts":[]}"#, "200"),
                 (worker, "POST /queues/mine/ack", #"{"receipts":[]}"#, "403"), (worker, "DELETE /queues/q", nil, "403"),
+                (worker, "PATCH /queues/q", "{}", "403"), (worker, "POST /queues/q/redrive", "{}", "403"),
+                (worker, "GET /queues/q/messages?state=dead", nil, "200"),
+                (owner, "GET /queues/q/messages?state=dead", nil, "403"),
+                (worker, "POST /receive", #"{"queues":["q"]}"#, "200"),
+                (worker, "POST /receive", #"{"queues":["q","mine"]}"#, "403"),
+                (owner, "PATCH /queues/mine", #"{"dead_letter_topic":"invoices"}"#, "403"),
+                (owner, "POST /queues/mine/discard", "{}", "200"),
             ]
             for (token, head, body, status) in cases {
                 let answer = try await gateway.call(head, body, as: token)

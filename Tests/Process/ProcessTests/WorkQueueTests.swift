@@ -63,6 +63,36 @@ extension ProcessTests {
             }
         }
 
+        @Test func `an operator looks after a queue whose worker runs commands side by side`() async throws {
+            try await TestCluster.with(nodes: 1) { cluster, client in
+                _ = try await client.topic("jobs", creating: TopicConfiguration(partitions: 1))
+                for command in ["create jobs", "create urgent", "alter jobs --max-attempts 1"] {
+                    #expect(try await cluster.command("queue \(command)").code == 0)
+                }
+                try await publish(["a", "b", "c"], by: client)
+                let work = "stormo queue work urgent jobs --concurrency 2 -o jsonl"
+                let hung = try await cluster.shell("\(work) --count 3 --time-limit 200ms -- sleep 600 2> errors")
+                #expect(hung == [#"{"failed":3,"succeeded":0}"#, "0"])
+                #expect(
+                    try await cluster.command("queue peek jobs").output.contains(
+                        "sleep exceeded its time limit of 200ms"))
+                #expect(try await cluster.command("queue pause jobs").output.contains("jobs (paused)"))
+                for code in [0, 1] { #expect(try await Int(cluster.command("queue discard jobs 0@2").code) == code) }
+                #expect(try await cluster.command("queue redrive jobs").output == "2 dead letters redriven\n")
+                #expect(try await cluster.command("queue resume jobs").code == 0)
+                // Each command waits for the other.
+                let job = "touch $STORMO_MESSAGE_ID; until [ -e 0@0 -a -e 0@1 ]; do sleep 0.05; done"
+                #expect(
+                    try await cluster.shell("\(work) --count 2 -- sh -c '\(job)'") == [
+                        #"{"failed":0,"succeeded":2}"#, "0",
+                    ])
+
+                _ = try await cluster.command("token create app --allow read:topic:jobs --allow read:queue:*")
+                let removed = try await cluster.command("token disallow app read:topic:jobs").output
+                #expect(removed.contains("through queue 'jobs'") && !removed.contains("urgent"), "\(removed)")
+            }
+        }
+
         /// Starts a worker, and sends it SIGTERM once its command has the first attempt at a message.
         private func startWorker(_ cluster: TestCluster, waitingFor gate: String) async throws -> StormoProcess {
             let job = "echo began $STORMO_MESSAGE_ATTEMPT; until [ -e \(gate) ]; do sleep 0.05; done"

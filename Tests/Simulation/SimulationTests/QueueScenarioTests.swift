@@ -11,7 +11,11 @@ import Testing
             statistics.merge(result.statistics)
         }
         #expect(statistics.count(.faults, "gateways crashed") > 0)
-        for outcome in ["dead letters", "receipts stale", "rounds of queues in doubt", "messages lost to retention"] {
+        let outcomes = [
+            "dead letters", "receipts stale", "rounds of queues in doubt", "messages lost to retention",
+            "records copied", "shelves written", "messages redriven",
+        ]
+        for outcome in outcomes {
             #expect(statistics.count(.outcomes, outcome) > 0, "no scenario has \(outcome)")
         }
     }

@@ -41,13 +41,13 @@ import Wire
         mutating func receive(_ count: Int = 100) throws -> [String] {
             let round = plan(counts: [count])
             try confirm(round)
-            return round.deal.handouts.joined().map { "\($0.offset)#\($0.attempt)" }
+            return round.deal.handouts.joined().map { "\($0.delivery.offset)#\($0.attempt)" }
         }
 
         /// Returns whether the verdict was accepted.
         @discardableResult
         mutating func settle(_ verdict: QueueVerdict, _ offset: Offset, token: UInt64) throws -> Bool {
-            let round = plan([QueueCommand(verdict, [QueueDelivery(offset: offset, token: token)])])
+            let round = plan([.settle(verdict, [QueueDelivery(offset: offset, token: token)])])
             try confirm(round)
             return round.results[0].stale.isEmpty
         }
@@ -72,9 +72,9 @@ import Wire
         partition.nowMs += 1
         #expect(try partition.receive() == ["0#2"])
         #expect(try !partition.settle(.ack, 0, token: 1))
-        #expect(try partition.settle(.ack, 0, token: 3))
-        #expect(try partition.settle(.ack, 0, token: 3))
-        #expect(try !partition.settle(nack, 0, token: 3))
+        #expect(try partition.settle(.ack, 0, token: QueueToken.alone(3)))
+        #expect(try partition.settle(.ack, 0, token: QueueToken.alone(3)))
+        #expect(try !partition.settle(nack, 0, token: QueueToken.alone(3)))
     }
 
     @Test func `a made-up token settles nothing`() throws {
@@ -134,7 +134,8 @@ import Wire
         #expect(try partition.receive() == ["1#1", "5#1"])
         partition.records = Partition("   a b ").records
         partition.nowMs += 100
-        #expect(try partition.receive() == ["3#1", "5#2"])
+        #expect(try partition.receive() == ["3#1"])
+        #expect(try partition.receive() == ["5#2"])
         #expect((partition.register.state.next, partition.register.state.lost) == (7, 0))
     }
 

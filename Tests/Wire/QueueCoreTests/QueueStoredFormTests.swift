@@ -3,7 +3,7 @@ import Wire
 
 @testable import QueueCore
 
-/// The bytes below are version 1 of the stored forms. Every later release must read them.
+/// The bytes below are the stored forms. Every later release must read them.
 @Suite struct QueueStoredFormTests {
     private static let definition = """
         01 0807060504030201 0400 6a6f6273 01 1100000000000000 0600 712e64656164 b0ea01 0500 02000000 e807 904e 01 02000000 00 ac02
@@ -44,17 +44,66 @@ import Wire
         #expect(try state.encoded == bytes(Self.state))
     }
 
+    @Test func `version 2 of a definition and of a state is read and written`() throws {
+        let stored = try bytes("02" + Self.definition.dropFirst(2) + "01 e807 01")
+        let definition = try QueueDefinition(stored)
+        #expect(definition.policy.runMsMax == 1_000 && definition.policy.isPaused && definition.encoded == stored)
+        let text = """
+            02 ac02 00 00 0900000000000000 01000000 0700000000000000 01 05 e807 d00f
+            09 0a 01 b817 0100 aa00000000000000 e807
+            """
+        let state = try QueueState(bytes(text))
+        #expect(
+            state.lastShelfID == 9
+                && state.shelves == [.init(id: 7, taken: 1, messages: 5, dueMs: 1_000, lastDueMs: 2_000)])
+        #expect(
+            state.window == [
+                .init(offset: 10, token: 0xAA, dueMs: 1_000, copyExpiryMs: 3_000, attempt: 1, phase: .delayed)
+            ])
+        #expect(try state.encoded == bytes(text))
+    }
+
+    @Test func `shelves, copies and closed letters of version 1 are read and written`() throws {
+        let shelf = QueueShelf([
+            .init(offset: 5, count: 3, keyHash: 7, phase: .blocked),
+            .init(
+                offset: 4, token: QueueToken.alone(9), dueMs: 1_000, copyExpiryMs: 2_000, keyHash: 7, attempt: 2,
+                phase: .delayed),
+        ])
+        let storedShelf = try bytes("01 04 00 01 e807 d00f 07000000 0200 05 03 00 e807 00 07000000 0000")
+        #expect(try QueueShelf(storedShelf) == shelf && shelf.encoded == storedShelf)
+
+        let record = Record(key: [0x6B], value: [1, 2], headers: [.init(name: "h", value: [3])], timestampMs: 9)
+        let copy = try bytes("01 0900000000000000 01 01000000 6b 0100 0100 68 01000000 03 0102")
+        #expect(
+            try QueueCopy.decode(copy) == record && QueueCopy.encode(record) == copy
+                && copy.count <= record.encodedCount)
+
+        var closed = ClosedLetters()
+        closed.attach(to: TopicID(0x11))
+        closed.count = 4
+        for offsets: Range<Offset> in [9..<10, 0..<2, 3..<5, 2..<3] { closed.close(offsets, in: 1) }
+        let letters = try bytes("01 01 1100000000000000 04 0100 00 05 0100 09 01")
+        #expect(try ClosedLetters(letters) == closed && closed.encoded == letters)
+        #expect([1, 5, 9].map { closed.firstOpen(from: $0, in: 1) } == [5, 5, 10])
+    }
+
     @Test func `keys keep their names`() {
         let keys: [QueueKey] = [.definition(queue: "q"), .state(queue: "q", id: 0xAB, partition: 12)]
         #expect(keys.map(\.key.description) == ["\0queue/q/definition", "\0queue/q/00000000000000ab/12"])
         #expect(keys.map { QueueKey($0.key) } == keys)
+        let addresses = [QueueAttachment.shelf(id: 0xC), .copy(offset: 16, expiryMs: 255)].map {
+            QueueAttachment.Address(queue: "q", id: 0xAB, partition: 1, attachment: $0)
+        }
+        #expect(addresses.map(\.key.description) == ["\0queue-data/q/ab/1/c", "\0queue-data/q/ab/1/10/ff"])
+        #expect(addresses.map { QueueAttachment.Address($0.key) } == addresses)
         #expect(QueueKey(Key("queue/q/definition")) == nil)
     }
 
     @Test func `another version is refused, and damaged bytes are refused or read as a sound state`() throws {
         let stored = try bytes(Self.state)
-        #expect(throws: WireError.self) { try QueueState([2] + stored.dropFirst()) }
-        #expect(throws: WireError.self) { try QueueDefinition([2] + bytes(Self.definition).dropFirst()) }
+        #expect(throws: WireError.self) { try QueueState([3] + stored.dropFirst()) }
+        #expect(throws: WireError.self) { try QueueDefinition([3] + bytes(Self.definition).dropFirst()) }
         var random = SplitMix64(seed: 1)
         for _ in 0..<2_000 {
             var damaged = stored
@@ -71,7 +120,11 @@ import Wire
         for index in 1...UInt64(2 * QueuePolicy.windowMax) {
             var entry = QueueState.Entry(offset: index << 41, token: index, keyHash: 1, attempt: 1, phase: .leased)
             _ = state.condemn(&entry, reason: String(repeating: "x", count: 2_000), policy, nowMs: 1 << 50)
+            entry.copyExpiryMs = 1 << 48
             state.window.append(entry)
+        }
+        state.shelves = (1...UInt64(QueuePolicy.shelvesMax)).map {
+            .init(id: $0, taken: 8_192, messages: 1 << 20, dueMs: 1 << 48, lastDueMs: 1 << 48)
         }
         #expect(state.encoded.count <= WireLimits.valueBytesMax)
         #expect(try QueueState(state.encoded) == state)

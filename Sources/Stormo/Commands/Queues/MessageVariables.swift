@@ -12,7 +12,7 @@ enum MessageVariables {
         let record = message.record
         let key = record.key ?? []
         return [
-            "STORMO_QUEUE": queue, "STORMO_MESSAGE_TOPIC": topic,
+            "STORMO_QUEUE": queue, "STORMO_MESSAGE_TOPIC": topic, "STORMO_MESSAGE_ID": message.id,
             "STORMO_MESSAGE_PARTITION": "\(message.position.partition)",
             "STORMO_MESSAGE_OFFSET": "\(message.position.offset)", "STORMO_MESSAGE_ATTEMPT": "\(message.attempt)",
             "STORMO_MESSAGE_TIMESTAMP": Timestamp.rfc3339(milliseconds: record.timestampMs),

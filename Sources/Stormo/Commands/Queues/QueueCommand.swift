@@ -8,8 +8,11 @@ import WireTransport
 /// `stormo queue`: work queues.
 struct QueueCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "queue", abstract: "Create and show work queues, and run a command for each message.",
-        subcommands: [List.self, Show.self, Create.self, Delete.self, Seek.self, QueueWorkCommand.self],
+        commandName: "queue", abstract: "Create, show and look after work queues, and run a command for each message.",
+        subcommands: [
+            List.self, Show.self, Create.self, Alter.self, Pause.self, Resume.self, Delete.self, Seek.self, Peek.self,
+            Redrive.self, Discard.self, QueueWorkCommand.self,
+        ],
         defaultSubcommand: List.self)
 
     struct List: AsyncParsableCommand {
@@ -46,7 +49,7 @@ struct QueueCommand: AsyncParsableCommand {
     struct Create: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Create a queue, and its topic if that does not exist.",
-            discussion: "Settings cannot be changed later. Exits with 1 when the queue exists with other settings.")
+            discussion: "Exits with 1 when the queue exists with other settings, which 'stormo queue alter' changes.")
 
         @Argument(help: "The queue.") var queue: String
         @Option(help: "The topic whose records it hands out. Default: the queue's name.") var topic: String?
@@ -57,6 +60,7 @@ struct QueueCommand: AsyncParsableCommand {
         var backoff = "1s,10s,1m"
         @Flag(help: "Hand out the records of one key one at a time, in order.") var ordered = false
         @Option(help: "The topic for dead letters. Default: QUEUE.dead.") var deadLetterTopic: String?
+        @Option(help: "How long one attempt may take with all its extensions. Default: no limit.") var maxRun: String?
         @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
@@ -66,22 +70,19 @@ struct QueueCommand: AsyncParsableCommand {
                     "a queue's name is 1 to \(QueueLimits.nameBytesMax) letters, digits, '_', '-' or '.' (not dots alone)"
                 )
             }
-            let settings = QueueConfiguration(
-                topic: try TopicCommand.name(topic ?? queue), ackWaitMs: try Self.milliseconds(ackWait, "--ack-wait"),
+            var settings = QueueConfiguration(
+                topic: try TopicCommand.name(topic ?? queue),
+                ackWaitMs: try QueueCommand.milliseconds(ackWait, "--ack-wait"),
                 attemptsMax: maxAttempts,
-                backoffMs: try backoff.split(separator: ",").map { try Self.milliseconds(String($0), "--backoff") },
+                backoffMs: try QueueCommand.backoffMs(backoff),
                 isOrdered: ordered, deadLetterTopic: try deadLetterTopic.map(TopicCommand.name))
+            settings.runMsMax = try maxRun.flatMap(QueueCommand.runMs)
             let start = try QueueCommand.place(from, "--from")
-            let report = try await QueueCommand.connect(flags) { [queue] client in
+            let report = try await QueueCommand.connect(flags) { [queue, settings] client in
                 try await client.createQueue(queue, settings, from: start)
                 return try await QueueCommand.report(queue, by: client)
             }
             format.print(report, lines: report.lines)
-        }
-
-        private static func milliseconds(_ text: String, _ option: String) throws -> UInt64 {
-            if let ms = Quantity.durationMs(text, unit: "s") { return ms }
-            throw ValidationError("\(option) takes times such as 500ms, 30s or 5m, found '\(text.prefix(80))'")
         }
     }
 
@@ -146,7 +147,18 @@ struct QueueCommand: AsyncParsableCommand {
         }
     }
 
-    private static func report(_ name: String, by client: StormoClient) async throws(QueueError) -> QueueReport {
+    static func milliseconds(_ text: String, _ option: String) throws -> UInt64 {
+        if let ms = Quantity.durationMs(text, unit: "s") { return ms }
+        throw ValidationError("\(option) takes times such as 500ms, 30s or 5m, found '\(text.prefix(80))'")
+    }
+
+    static func backoffMs(_ text: String) throws -> [UInt64] {
+        try text.split(separator: ",").map { try milliseconds(String($0), "--backoff") }
+    }
+
+    static func runMs(_ text: String) throws -> UInt64? { text == "none" ? nil : try milliseconds(text, "--max-run") }
+
+    static func report(_ name: String, by client: StormoClient) async throws(QueueError) -> QueueReport {
         guard let queue = try await client.queue(name) else { throw .unknownQueue(name) }
         return QueueReport(queue)
     }

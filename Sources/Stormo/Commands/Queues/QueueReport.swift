@@ -24,6 +24,9 @@ struct QueueReport: Encodable, Sendable, Hashable {
     let backoffSec: [Double]
     let ordered: Bool
     let deadLetterTopic: String?
+    let maxRunSec: Double?
+    let paused: Bool
+    let deadOpen: UInt64
     /// Absent while a partition has no primary.
     let ready: UInt64?
     let inFlight: UInt64
@@ -40,6 +43,7 @@ struct QueueReport: Encodable, Sendable, Hashable {
         (maxAttempts, ordered, deadLetterTopic) = (settings.attemptsMax, settings.isOrdered, settings.deadLetterTopic)
         (ready, inFlight, delayed, dead, lost) = (queue.ready, queue.inFlight, queue.delayed, queue.dead, queue.lost)
         oldestReadyAgeSec = queue.oldestReadyAgeMs.map(Self.seconds)
+        (maxRunSec, paused, deadOpen) = (settings.runMsMax.map(Self.seconds), queue.isPaused, queue.deadOpen)
         partitions = queue.partitions.map {
             Partition(
                 partition: $0.index, ready: $0.ready, inFlight: $0.inFlight, delayed: $0.delayed, dead: $0.dead,
@@ -53,7 +57,7 @@ struct QueueReport: Encodable, Sendable, Hashable {
         for queue in reports {
             let backlog = cells(
                 queue.ready, [queue.inFlight, queue.delayed, queue.dead, queue.lost], queue.oldestReadyAgeSec)
-            table.add([queue.name, queue.topicText] + backlog)
+            table.add([queue.nameText, queue.topicText] + backlog)
         }
         return table.lines
     }
@@ -66,11 +70,15 @@ struct QueueReport: Encodable, Sendable, Hashable {
             let backlog = Self.cells(row.ready, [row.inFlight, row.delayed, row.dead, row.lost], row.oldestReadyAgeSec)
             table.add(["\(row.partition)"] + backlog)
         }
+        let limit = maxRunSec.map { ", longest run \(Self.setting($0))" } ?? ""
+        let open = deadOpen == dead ? [] : ["\(dead - deadOpen) of its \(dead) dead letters were redriven or discarded"]
         return [
-            "queue \(name) on topic \(topicText)\(ordered ? ", ordered by key" : "")",
-            "ack wait \(Self.setting(ackWaitSec)), backoff \(backoff), dead letters to \(deadLetterTopic ?? "?") after attempt \(maxAttempts)",
-        ].map(TerminalText.line) + (partitions.isEmpty ? [] : [""] + table.lines)
+            "queue \(nameText) on topic \(topicText)\(ordered ? ", ordered by key" : "")",
+            "ack wait \(Self.setting(ackWaitSec))\(limit), backoff \(backoff), dead letters to \(deadLetterTopic ?? "?") after attempt \(maxAttempts)",
+        ].map(TerminalText.line) + open + (partitions.isEmpty ? [] : [""] + table.lines)
     }
+
+    private var nameText: String { paused ? "\(name) (paused)" : name }
 
     private var topicText: String { topicDeleted ? "\(topic) (deleted)" : topic }
 

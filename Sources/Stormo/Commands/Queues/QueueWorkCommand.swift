@@ -5,27 +5,30 @@ import StormoClient
 /// `stormo queue work`: runs a command for each message.
 struct QueueWorkCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "work", abstract: "Run a command for each message of a queue, one at a time.",
-        usage: "stormo queue work <queue> [<options>] -- <command> ...",
+        commandName: "work", abstract: "Run a command for each message of one or more queues.",
+        usage: "stormo queue work <queue> [<more-queues> ...] [<options>] -- <command> ...",
         discussion: """
             The command reads the message's value from standard input. Exit code 0 acknowledges the message. Any other \
             outcome returns it to the queue, which retries it after the backoff, or makes it a dead letter after the last \
-            attempt. Start more workers to handle more messages at a time.
+            attempt. Of several queues, the first one that has a message is served.
 
             The deadline is extended while the command runs. The command is killed if that fails until the deadline, or if \
             this process dies, because another worker then gets the message.
 
-            The environment has STORMO_QUEUE, and STORMO_MESSAGE_ followed by TOPIC, PARTITION, OFFSET, ATTEMPT, TIMESTAMP, \
+            The environment has STORMO_QUEUE, and STORMO_MESSAGE_ followed by ID, TOPIC, PARTITION, OFFSET, ATTEMPT, TIMESTAMP, \
             KEY, KEY_BASE64 and HEADERS (JSON).
 
-            After SIGINT, SIGTERM or SIGHUP the worker lets the running command finish and exits with 0. A second signal \
-            stops the command and returns its message. Exits with 126 or 127 when the command cannot be started.
+            After SIGINT, SIGTERM or SIGHUP the worker lets the running commands finish and exits with 0. A second signal \
+            stops them and returns their messages. Exits with 126 or 127 when the command cannot be started.
 
             Standard output is the command's. With -o json or jsonl, it ends with the numbers of commands that succeeded \
             and failed.
             """)
 
     @Argument(help: "The queue.") var queue: String
+    @Argument(help: "Queues of lower priority.") var moreQueues: [String] = []
+    @Option(help: "Commands that run at a time, up to 256.") var concurrency = 1
+    @Option(help: "Stop a command after this time, as in 2m, and count the attempt as failed.") var timeLimit: String?
     @Option(help: "Exit after this many messages, whatever their outcome.") var count: Int?
     @OptionGroup var flags: ClientFlags
     @OptionGroup var format: OutputOptions
@@ -36,14 +39,24 @@ struct QueueWorkCommand: AsyncParsableCommand {
             throw ValidationError("name the command after '--': stormo queue work jobs -- ./job.sh")
         }
         guard count ?? 1 >= 1 else { throw ValidationError("--count is at least 1") }
+        guard (1...256).contains(concurrency) else { throw ValidationError("--concurrency is 1 to 256") }
     }
 
     func run() async throws {
+        let limitMs = try timeLimit.map { try QueueCommand.milliseconds($0, "--time-limit") }
+        guard limitMs.map(QueueLimits.runMs.contains) ?? true else {
+            throw ValidationError("--time-limit is 100ms to 7d")
+        }
+        let names = [queue] + moreQueues
         do {
-            let tally = try await QueueCommand.connect(flags) { [queue, command, count] client in
-                guard let found = try await client.queue(queue) else { throw QueueError.unknownQueue(queue) }
-                let worker = QueueWorker(client: client, queue: found, command: command)
-                try await Self.runUntilSignal(worker, count: count ?? .max)
+            let tally = try await QueueCommand.connect(flags) { [command, count, concurrency] client in
+                var queues: [QueueInfo] = []
+                for name in names {
+                    guard let found = try await client.queue(name) else { throw QueueError.unknownQueue(name) }
+                    queues.append(found)
+                }
+                let worker = QueueWorker(client: client, queues: queues, command: command, limitMs: limitMs)
+                try await Self.runUntilSignal(worker, count: count ?? .max, concurrency: concurrency)
                 return worker.tally
             }
             format.print(tally, lines: [])
@@ -53,9 +66,9 @@ struct QueueWorkCommand: AsyncParsableCommand {
         }
     }
 
-    private static func runUntilSignal(_ worker: QueueWorker, count: Int) async throws {
+    private static func runUntilSignal(_ worker: QueueWorker, count: Int, concurrency: Int) async throws {
         let signals = try EndingSignals.takeForService()
-        let working = Task { try await worker.run(count: count) }
+        let working = Task { try await worker.run(count: count, concurrency: concurrency) }
         let listening = Task { () -> Int32? in
             var received = signals.makeAsyncIterator()
             guard await received.next() != nil else { return nil }

@@ -1,10 +1,11 @@
 import CommandKit
+import Settings
 import StormoClient
 import Synchronization
 import Wire
 import WireTransport
 
-/// Takes a queue's messages one at a time, runs a command for each, and settles the message by the command's exit code.
+/// Takes messages from queues, runs a command for each, and settles the message by the command's exit code.
 final class QueueWorker: Sendable {
     /// The time between SIGTERM and SIGKILL for a command that must stop, in ms.
     static let stopGraceMs: UInt64 = 5_000
@@ -19,53 +20,65 @@ final class QueueWorker: Sendable {
 
     private struct State {
         var tally = Tally()
-        var running: GuardedCommand?
+        /// Receives that were begun.
+        var begun = 0
+        var running: [QueueReceipt: GuardedCommand] = [:]
         var isAborted = false
     }
 
     private let client: StormoClient
-    private let queue: String
-    private let settings: QueueConfiguration
+    private let queues: [QueueInfo]
     private let command: [String]
+    private let limitMs: UInt64?
+    /// The shortest of the queues' settings, since one receive serves them all.
+    private let ackWaitMs: UInt64
     private let state = Mutex(State())
 
-    init(client: StormoClient, queue: QueueInfo, command: [String]) {
-        self.client = client
-        self.queue = queue.name
-        settings = queue.configuration
-        self.command = command
+    init(client: StormoClient, queues: [QueueInfo], command: [String], limitMs: UInt64?) {
+        (self.client, self.queues, self.command, self.limitMs) = (client, queues, command, limitMs)
+        ackWaitMs = queues.reduce(QueueLimits.ackWaitMs.upperBound) { min($0, $1.configuration.ackWaitMs) }
     }
 
     var tally: Tally { state.withLock(\.tally) }
 
     /// Whether a command is running.
-    var isBusy: Bool { state.withLock { $0.running != nil } }
+    var isBusy: Bool { state.withLock { !$0.running.isEmpty } }
 
-    /// Handles `count` messages. Cancellation ends it after the present message is settled.
-    func run(count: Int) async throws {
-        for _ in 0..<count {
-            guard let message = try await nextMessage() else { return }
-            try await Task { try await handle(message) }.value
+    /// Handles `count` messages. Cancellation and errors end it after the present messages are settled.
+    func run(count: Int, concurrency: Int) async throws {
+        try await withThrowingDiscardingTaskGroup { group in
+            for _ in 0..<concurrency {
+                group.addTask { [self] in
+                    while state.withLock({ exchange(&$0.begun, with: $0.begun + 1) }) < count {
+                        guard let (message, queue) = try await nextMessage() else { return }
+                        try await Task { try await handle(message, of: queue) }.value
+                    }
+                }
+            }
         }
     }
 
-    /// Stops the running command. Its message goes back to the queue, and the attempt does not count.
+    /// Stops the running commands. Their messages go back to their queues, and the attempts do not count.
     func abort() async {
         let running = state.withLock { state in
             state.isAborted = true
-            return state.running
+            return Array(state.running.values)
         }
-        await running?.stop(graceMs: Self.stopGraceMs)
+        await withDiscardingTaskGroup { group in
+            for command in running { group.addTask { await command.stop(graceMs: Self.stopGraceMs) } }
+        }
     }
 
     /// Waits through failures of the cluster. Returns nil when the task is cancelled.
-    private func nextMessage() async throws(QueueError) -> QueueMessage? {
+    private func nextMessage() async throws(QueueError) -> (QueueMessage, QueueInfo)? {
         var pause = Backoff(pauseMs: Self.retryPauseMs)
         while !Task.isCancelled {
             do {
-                let messages = try await client.receive(
-                    from: queue, waitMs: QueueLimits.waitMsMax, ackWaitMs: settings.ackWaitMs)
-                if let message = messages.first { return message }
+                let found = try await client.receive(
+                    fromFirstOf: queues.map(\.name), waitMs: QueueLimits.waitMsMax, ackWaitMs: ackWaitMs)
+                if let message = found?.messages.first, let queue = queues.first(where: { $0.name == found?.queue }) {
+                    return (message, queue)
+                }
             } catch {
                 if Task.isCancelled { break }
                 guard error.isTransient else { throw error }
@@ -76,8 +89,8 @@ final class QueueWorker: Sendable {
         return nil
     }
 
-    private func handle(_ message: QueueMessage) async throws {
-        let receipts = [message.receipt]
+    private func handle(_ message: QueueMessage, of info: QueueInfo) async throws {
+        let (receipts, queue, settings) = ([message.receipt], info.name, info.configuration)
         let running: GuardedCommand
         do {
             running = try GuardedCommand.start(
@@ -87,21 +100,24 @@ final class QueueWorker: Sendable {
             _ = try? await client.release(receipts, in: queue)
             throw error
         }
-        state.withLock { $0.running = running }
-        let extending = Task { await keepExtending(message, for: running) }
+        state.withLock { $0.running[message.receipt] = running }
+        let extending = Task { await keepExtending(message, in: queue, for: running) }
+        let limiting = Task { await enforceLimit(on: running, settings) }
         let exit = await running.wait()
         extending.cancel()
+        limiting.cancel()
+        let failure = await limiting.value ?? (exit == .code(0) ? nil : "ended with \(exit)")
         let isAborted = state.withLock { state in
-            state.running = nil
-            if exit == .code(0) { state.tally.succeeded += 1 } else { state.tally.failed += 1 }
+            state.running[message.receipt] = nil
+            if failure == nil { state.tally.succeeded += 1 } else { state.tally.failed += 1 }
             return state.isAborted
         }
-        if exit == .code(0) {
+        if failure == nil {
             try await settle(message) { () throws(QueueError) in try await client.ack(receipts, in: queue) }
         } else if isAborted {
             _ = try? await client.release(receipts, in: queue)
-        } else {
-            let reason = "\(command[0]) ended with \(exit)"
+        } else if let failure {
+            let reason = "\(command[0]) \(failure)"
             report(message, reason)
             try await settle(message) { () throws(QueueError) in
                 try await client.nack(receipts, in: queue, reason: reason)
@@ -109,17 +125,27 @@ final class QueueWorker: Sendable {
         }
     }
 
+    /// Stops a command that runs too long, and returns why. At the queue's own limit another worker gets the message, so the
+    /// command has no time to clean up beyond that.
+    private func enforceLimit(on running: GuardedCommand, _ settings: QueueConfiguration) async -> String? {
+        let queueMs = settings.runMsMax ?? .max
+        let ms = min(limitMs ?? .max, queueMs)
+        guard ms < .max, (try? await Task.sleep(for: .milliseconds(ms))) != nil else { return nil }
+        await running.stop(graceMs: min(Self.stopGraceMs, queueMs - ms))
+        return "exceeded its time limit of \(Quantity.durationText(ms))"
+    }
+
     /// When the command must be dead if the message was taken or extended at `ms`. The margin covers the delay of a delivery.
-    private func deadlineMs(from ms: UInt64) -> UInt64 { ms + settings.ackWaitMs * 9 / 10 }
+    private func deadlineMs(from ms: UInt64) -> UInt64 { ms + ackWaitMs * 9 / 10 }
 
     /// Extends the message's deadline and the command's until it is cancelled, and stops the command if the message is lost.
-    private func keepExtending(_ message: QueueMessage, for running: GuardedCommand) async {
-        let intervalMs = settings.ackWaitMs / 4
+    private func keepExtending(_ message: QueueMessage, in queue: String, for running: GuardedCommand) async {
+        let intervalMs = ackWaitMs / 4
         var pauseMs = intervalMs
         while (try? await Task.sleep(for: .milliseconds(pauseMs))) != nil {
             let sentMs = SystemClock.monotonicMs
             do {
-                guard try await client.extend([message.receipt], in: queue, ackWaitMs: settings.ackWaitMs).isEmpty
+                guard try await client.extend([message.receipt], in: queue, ackWaitMs: ackWaitMs).isEmpty
                 else { break }
                 running.setDeadline(deadlineMs(from: sentMs))
                 pauseMs = intervalMs
@@ -137,7 +163,7 @@ final class QueueWorker: Sendable {
     private func settle(
         _ message: QueueMessage, by send: () async throws(QueueError) -> [QueueReceipt]
     ) async throws(QueueError) {
-        let untilMs = SystemClock.monotonicMs + settings.ackWaitMs
+        let untilMs = SystemClock.monotonicMs + ackWaitMs
         var pause = Backoff(pauseMs: Self.retryPauseMs)
         while true {
             do {
@@ -155,7 +181,7 @@ final class QueueWorker: Sendable {
 
     private func report(_ message: QueueMessage, _ text: String) {
         Console.error(
-            "stormo: message \(message.position.partition)@\(message.position.offset), attempt \(message.attempt): \(text)"
+            "stormo: message \(message.id), attempt \(message.attempt): \(text)"
         )
     }
 }

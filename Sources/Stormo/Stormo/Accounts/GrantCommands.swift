@@ -1,6 +1,7 @@
 import ArgumentParser
 import CommandKit
 import Gateway
+import StormoClient
 
 /// A command whose subcommands `allow` and `disallow` change the grants of its accounts.
 protocol GrantHolder: SendableMetatype {
@@ -53,7 +54,9 @@ struct DisallowCommand<Holder: GrantHolder>: AsyncParsableCommand {
     static var configuration: CommandConfiguration {
         CommandConfiguration(
             commandName: "disallow", abstract: "Remove grants from a \(Holder.noun), and end its open streams.",
-            discussion: "Without its last grant the \(Holder.noun) may do nothing.")
+            discussion:
+                "Without its last grant the \(Holder.noun) may do nothing. A grant for a queue also opens the records of its topic, so the command names the queues through which a removed topic stays readable."
+        )
     }
 
     @OptionGroup var arguments: GrantArguments
@@ -66,6 +69,8 @@ struct GrantArguments: ParsableArguments {
     private struct Result: Encodable, Sendable {
         let name: String
         let grants: [String]
+        /// Queues that still deliver a topic whose grant was removed.
+        let openQueues: [String]?
     }
 
     @Argument(help: "Its name.") var name: String
@@ -79,9 +84,34 @@ struct GrantArguments: ParsableArguments {
         // The session's name is cut at 255 bytes, and must keep its end, which says who ran the command.
         let summary = String(decoding: Grants(grants).summary.utf8.prefix(100), as: UTF8.self)
         let session = try ClientSession(flags, name: "\(Holder.noun) \(verb) \(name) \(summary)")
-        let result = try await session.changeAccounts { accounts throws(AccountError) in
-            try Holder.changeGrants(of: name, change, in: &accounts)
+        let (result, open) = try await session.run { client in
+            let (before, after) = try await Accounts.changeInUpgradeOrder(in: client) { accounts throws(AccountError) in
+                var unchanged = accounts
+                return (
+                    try? Holder.changeGrants(of: name, .add([]), in: &unchanged),
+                    try Holder.changeGrants(of: name, change, in: &accounts)
+                )
+            }
+            return (after, await Self.openQueues(before: before, after: after, in: client))
         }
-        format.print(Result(name: name, grants: result.texts), lines: ["the grants of \(name): \(result.summary)"])
+        let warnings = open.map {
+            "\(name) still reads topic '\($0.configuration.topic)' through queue '\($0.name)': remove its grant for that queue too"
+        }
+        format.print(
+            Result(name: name, grants: result.texts, openQueues: open.isEmpty ? nil : open.map(\.name)),
+            lines: ["the grants of \(name): \(result.summary)"] + warnings)
+    }
+
+    private static func openQueues(before: Grants?, after: Grants, in client: StormoClient) async -> [QueueInfo] {
+        guard let before, !Set(before.all).isSubset(of: after.all) else { return [] }
+        do {
+            return try await client.queues().filter {
+                before.reads(.topic, $0.configuration.topic) && !after.reads(.topic, $0.configuration.topic)
+                    && after.reads(.queue, $0.name)
+            }
+        } catch {
+            Console.error("stormo: it is unknown whether a queue still opens a removed topic: \(error)")
+            return []
+        }
     }
 }

@@ -19,6 +19,12 @@ package enum QueueBackup {
     /// Returns the value to save for a key under `keyPrefix`, given the ids of the saved topics. A queue whose topic was deleted is
     /// marked, so that a restore does not attach it to a later topic of the same name.
     package static func saved(_ value: VersionedValue, of key: Key, topics: Set<TopicID>) -> VersionedValue {
+        if case .letters = QueueKey(key), var letters = try? ClosedLetters(value.value),
+            letters.topicID.map(topics.contains) == false
+        {
+            letters.attach(to: nil)
+            return VersionedValue(value: letters.encoded, version: value.version)
+        }
         guard case .definition = QueueKey(key), var definition = try? QueueDefinition(value.value),
             let topicID = definition.topicID, !topics.contains(topicID)
         else { return value }

@@ -1,7 +1,7 @@
 import QueueCore
 import Wire
 
-/// The settings of a work queue. They are fixed when the queue is created.
+/// The settings of a work queue. `alterQueue` changes all but `topic` and `isOrdered`.
 public struct QueueConfiguration: Hashable, Sendable {
     /// The topic whose records the queue hands out.
     public var topic: String
@@ -15,6 +15,8 @@ public struct QueueConfiguration: Hashable, Sendable {
     public var isOrdered: Bool
     /// The topic for dead letters, created on first use. Nil stands for `defaultDeadLetterTopic(of:)`, and is never returned.
     public var deadLetterTopic: String?
+    /// How long one attempt may take with all its extensions, in milliseconds; nil for no limit.
+    public var runMsMax: UInt64?
 
     public init(
         topic: String, ackWaitMs: UInt64 = 30_000, attemptsMax: Int = 5, backoffMs: [UInt64] = [1_000, 10_000, 60_000],
@@ -38,6 +40,14 @@ extension QueueConfiguration {
             topic: definition.topic, ackWaitMs: definition.ackWaitMs, attemptsMax: Int(definition.policy.attemptsMax),
             backoffMs: definition.policy.backoffMs, isOrdered: definition.policy.isOrdered,
             deadLetterTopic: definition.deadLetterTopic)
+        runMsMax = definition.policy.runMsMax
+    }
+
+    /// The policy of validated settings.
+    var policy: QueuePolicy {
+        var policy = QueuePolicy(attemptsMax: UInt16(attemptsMax), backoffMs: backoffMs, isOrdered: isOrdered)
+        policy.runMsMax = runMsMax
+        return policy
     }
 
     /// Returns the settings with the dead-letter topic filled in, or throws for the first one that is out of range.
@@ -54,6 +64,7 @@ extension QueueConfiguration {
         try QueueLimits.check(.attempts, attemptsMax, in: QueueLimits.attempts, "attempts")
         try QueueLimits.check(.backoff, backoffMs.count, in: 0...QueueLimits.backoffStepsMax, "steps")
         for delayMs in backoffMs { try QueueLimits.check(.backoff, delayMs, in: QueueLimits.delayMs, "ms") }
+        if let runMsMax { try QueueLimits.check(.longestRun, runMsMax, in: QueueLimits.runMs, "ms") }
         return complete
     }
 }

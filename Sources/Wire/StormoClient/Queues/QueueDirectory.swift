@@ -2,7 +2,7 @@ import Logging
 import QueueCore
 import Wire
 
-/// Creates, describes, moves and deletes queues. Receiving and settling are `QueueEngine`'s.
+/// Creates, describes, changes, moves and deletes queues. Receiving and settling are `QueueEngine`'s.
 struct QueueDirectory: Sendable {
     let client: StormoClient
 
@@ -11,6 +11,7 @@ struct QueueDirectory: Sendable {
         let name: String
         let definition: QueueDefinition
         let states: [UInt32: QueueState]
+        let letters: ClosedLetters?
     }
 
     // MARK: Reading
@@ -51,10 +52,11 @@ struct QueueDirectory: Sendable {
         for queue in queues {
             let topic = topics.first { $0.id == queue.definition.topicID }
             let partitions = try await (topic?.partitions ?? []).mapConcurrently { await describe($0, of: queue) }
-            described.append(
-                QueueInfo(
-                    name: queue.name, configuration: QueueConfiguration(queue.definition),
-                    isTopicDeleted: topic == nil, partitions: partitions))
+            var info = QueueInfo(
+                name: queue.name, configuration: QueueConfiguration(queue.definition), isTopicDeleted: topic == nil,
+                partitions: partitions)
+            (info.isPaused, info.deadClosed) = (queue.definition.policy.isPaused, queue.letters?.count ?? 0)
+            described.append(info)
         }
         return described
     }
@@ -73,20 +75,26 @@ struct QueueDirectory: Sendable {
         {
             ageMs = nowMs - min(nowMs, found.appendedMs)
         }
-        return QueueInfo.Partition(
+        var info = QueueInfo.Partition(
             index: partition.index, ready: log == nil ? nil : backlog.ready, inFlight: backlog.inFlight,
             delayed: backlog.delayed, dead: state.dead, lost: backlog.lost, oldestReadyAgeMs: ageMs,
             isStalled: backlog.isStalled)
+        let open = definition.initialState(of: partition.index).next + backlog.unsettled
+        info.settled = state.next - min(state.next, open)
+        return info
     }
 
     private func scan(_ name: String?, max: Int = QueueLimits.registersMax) async throws(QueueError) -> [Found] {
         var definitions: [(name: String, value: QueueDefinition)] = []
         var states: [UInt64: [UInt32: QueueState]] = [:]
-        for item in try await registers(of: name, max: max, keysOnly: false) {
+        var letters: [UInt64: ClosedLetters] = [:]
+        for item in try await registers(of: name, max: max) {
             guard let bytes = VersionedValue(item.cell)?.value, let key = QueueKey(item.key) else { continue }
             switch key {
             case .definition(let queue):
                 definitions.append((queue, try Self.decode(queue) { () throws(WireError) in try .init(bytes) }))
+            case .letters(let queue, let id):
+                letters[id] = try Self.decode(queue) { () throws(WireError) in try ClosedLetters(bytes) }
             case .state(let queue, let id, let partition):
                 states[id, default: [:]][partition] = try Self.decode(queue) { () throws(WireError) in
                     try QueueState(bytes)
@@ -94,14 +102,15 @@ struct QueueDirectory: Sendable {
             }
         }
         return definitions.sorted { $0.name < $1.name }.map {
-            Found(name: $0.name, definition: $0.value, states: states[$0.value.id] ?? [:])
+            Found(
+                name: $0.name, definition: $0.value, states: states[$0.value.id] ?? [:], letters: letters[$0.value.id])
         }
     }
 
-    private func registers(of name: String?, max: Int, keysOnly: Bool) async throws(QueueError) -> [ScanItem] {
+    private func registers(of name: String?, max: Int) async throws(QueueError) -> [ScanItem] {
         let prefix = name.map(QueueKey.prefix(of:)) ?? QueueKey.prefix
         return try await inCluster { () throws(ClientError) in
-            try await client.scanAll(prefix: prefix.description, max: max, keysOnly: keysOnly)
+            try await client.scanAll(prefix: prefix.description, max: max)
         }
     }
 
@@ -139,10 +148,11 @@ struct QueueDirectory: Sendable {
                 id: id, topic: topic.name, topicID: topic.id,
                 deadLetterTopic: wanted.deadLetterTopic ?? QueueConfiguration.defaultDeadLetterTopic(of: name),
                 ackWaitMs: wanted.ackWaitMs,
-                policy: QueuePolicy(
-                    attemptsMax: UInt16(wanted.attemptsMax), backoffMs: wanted.backoffMs, isOrdered: wanted.isOrdered),
+                policy: wanted.policy,
                 starts: try await find(start, in: topic.partitions.map(\.index), of: topic).map(\.offset))
             do throws(ClientError) {
+                if definition.isExtended { try await client.require(.managedQueues) }
+                try await QueueLetters.closeEarlierLetters(of: name, definition, client: client)
                 let key = QueueKey.definition(queue: name).key
                 if try await client.compareAndSet(key, definition.encoded, if: .absent).applied { return true }
             } catch {
@@ -151,6 +161,33 @@ struct QueueDirectory: Sendable {
             }
         }
         throw .cluster(failure)
+    }
+
+    /// See `StormoClient.alterQueue`.
+    func alter(_ name: String, isPaused: Bool?, _ change: (inout QueueConfiguration) -> Void) async throws(QueueError) {
+        for _ in 0..<QueueLimits.conflictsMax {
+            let queue = try await OpenQueue(name, client: client)
+            var (next, settings) = (queue.definition, QueueConfiguration(queue.definition))
+            change(&settings)
+            settings = try settings.validated(for: name)
+            guard settings.topic == next.topic else { throw .invalid(.topic, "it cannot be changed") }
+            guard settings.isOrdered == next.policy.isOrdered else { throw .invalid(.ordered, "it cannot be changed") }
+            (next.ackWaitMs, next.policy) = (settings.ackWaitMs, settings.policy)
+            next.deadLetterTopic = settings.deadLetterTopic ?? next.deadLetterTopic
+            next.policy.isPaused = isPaused ?? queue.definition.policy.isPaused
+            guard next != queue.definition else { return }
+            let answer = try await inCluster { () throws(ClientError) in
+                if next.isExtended { try await client.require(.managedQueues) }
+                return try await client.compareAndSet(
+                    QueueKey.definition(queue: name).key, next.encoded, if: .version(queue.version))
+            }
+            guard answer.applied else { continue }
+            await client.router.queues.engine(of: name)?.verify()
+            // Other clients read the definition again within this time.
+            try? await Task.sleep(for: .milliseconds(QueueTuning.verifyMs + 200))
+            return
+        }
+        throw .cluster(.overloaded("other clients keep changing queue '\(name)'"))
     }
 
     /// See `StormoClient.deleteQueue`. The definition goes first: while it exists, a missing state means "not started".
@@ -168,23 +205,31 @@ struct QueueDirectory: Sendable {
         return existed
     }
 
-    /// Deletes the states of a queue's earlier incarnations. Any that are left are ignored, and go with the next deletion.
+    /// Deletes the registers and attachments of a queue's earlier incarnations. Any that are left are ignored, and go with the next deletion.
     func deleteOrphanedStates(of name: String) async {
-        do throws(QueueError) {
-            let keys = try await registers(of: name, max: QueueLimits.registersMax, keysOnly: true).map(\.key)
-            let present = try await definition(of: name)?.value.id
-            let orphans = keys.filter { if case .state(_, let id, _) = QueueKey($0) { id != present } else { false } }
-            _ = try await orphans.mapConcurrently { key throws(QueueError) in
-                try await inCluster { () throws(ClientError) in try await client.delete(key) }
+        do throws(ClientError) {
+            for prefix in [QueueKey.prefix(of: name), QueueAttachment.prefix(of: name)] {
+                try await client.forEachPage(prefix: prefix.description, keysOnly: true) { items throws(ClientError) in
+                    // After the page, so that it has no key of a newer queue.
+                    let stored = try await client.get(QueueKey.definition(queue: name).key)
+                    let present = stored.flatMap { try? QueueDefinition($0.value) }?.id
+                    guard stored == nil || present != nil else { return }
+                    let orphans = items.map(\.key).filter {
+                        (QueueKey($0)?.id ?? QueueAttachment.Address($0)?.id ?? present) != present
+                    }
+                    _ = try await pipelined(orphans, inFlightMax: QueueLimits.requestsAtOnceMax) {
+                        key throws(ClientError) in
+                        try await client.delete(key)
+                    }
+                }
             }
         } catch { client.router.engine.logger.info("registers of the deleted queue '\(name)' are left: \(error)") }
     }
 
     /// See `StormoClient.seek(queue:partition:to:)`.
     func seek(_ name: String, partition: UInt32?, to place: OffsetQuery) async throws(QueueError) -> [RecordPosition] {
-        try QueueLimits.check(name: name)
-        guard let definition = try await definition(of: name)?.value else { throw .unknownQueue(name) }
-        let topic = try await topic(of: name, definition)
+        let queue = try await OpenQueue(name, client: client)
+        let (definition, topic) = (queue.definition, queue.topic)
         if let partition, Int(partition) >= topic.partitions.count {
             throw .invalid(.partition, "expected 0 to \(topic.partitions.count - 1), found \(partition)")
         }
@@ -215,6 +260,13 @@ struct QueueDirectory: Sendable {
                     }
                 }
             }
+            if var letters = queue.letters, letters.topicID != nil {
+                _ = try await inCluster { () throws(ClientError) in
+                    letters.topicID = try await client.topic(definition.deadLetterTopic)?.id
+                    return try await client.put(
+                        QueueKey.letters(queue: queue.name, id: definition.id).key, letters.encoded)
+                }
+            }
             let key = QueueKey.definition(queue: queue.name).key
             _ = try await inCluster { () throws(ClientError) in try await client.put(key, definition.encoded) }
         }
@@ -238,7 +290,7 @@ struct QueueDirectory: Sendable {
         let key = QueueKey.state(queue: name, id: definition.id, partition: partition).key
         var found = try await inCluster { () throws(ClientError) in try await client.get(key) }
         // Enough tries to meet the pause of a client that writes without a break.
-        for _ in 0..<4 * QueueLimits.writesInARowMax {
+        for _ in 0..<4 * QueueTuning.writesInARowMax {
             var state = definition.initialState(of: partition)
             if let found { state = try Self.decode(name) { () throws(WireError) in try QueueState(found.value) } }
             change(&state)

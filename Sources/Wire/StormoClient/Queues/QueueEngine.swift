@@ -1,308 +1,366 @@
+import Logging
 import QueueCore
 import Wire
 import WireTransport
 
-/// Serves all receives and settlements of one queue in one client.
-///
-/// Every event ends in `advance()`, which starts the rounds and reads that are needed, returns the receives that are due, and sets
-/// the one timer. Waiters are served in order of arrival, and partitions in rotation.
+/// Runs the `QueueScheduler` of one queue: it holds the callers' continuations, and a task for each request.
 actor QueueEngine {
-    /// Waiters that one deal serves, so that its cost does not grow with their number.
-    private static let takersMax = 256
+    private struct TransactionCaller: Sendable {
+        let trace: TraceContext?
+        /// Gets nil if the transaction has had no effect and will get no turn.
+        let continuation: CheckedContinuation<Result<Transacted, ClientError>?, Never>
+    }
 
     nonisolated let name: String
-    nonisolated let definition: QueueDefinition
-    nonisolated let client: StormoClient
+    /// The queue's incarnation, which its receipts name.
+    nonisolated let id: UInt64
+    private let client: StormoClient
+    private let tuning: QueueTuning
+    private var scheduler: QueueScheduler
+    private var queue: OpenQueue
+    /// The last check of whether all clients can read shelves and copies, and its result.
+    private var formatCheck: Task<Void, Never>?
+    private var protectsDelays = false
 
-    private(set) var lanes: [QueueLane] = []
-    /// Set when the engine closes; every later operation fails with it.
-    private(set) var closure: QueueError?
-    /// The id of the newest waiter, and so the newest ticket.
-    private(set) var lastWaiterID: UInt64 = 0
-    private var waiters: [QueueWaiter] = []
-    private var settlements = 0
-    /// The partition that deals first.
-    private var rotation = 0
+    private var lastRequest: UInt64 = 0
+    private var receives: [UInt64: CheckedContinuation<Result<[QueueBatch], QueueFault>, Never>] = [:]
+    private var settlements: [UInt64: (Result<[Int], QueueFault>) -> Void] = [:]
+    private var transactions: [UInt32: WaitingTransactions<TransactionCaller>] = [:]
+    private var transactionCount = 0
+    private var timer: Task<Void, Never>?
+    private var watch: Task<Void, Never>?
 
-    // Times are monotonic, in milliseconds.
-    private var usedMs = SystemClock.monotonicMs
-    private var timer: (task: Task<Void, Never>, atMs: UInt64)?
-    /// The watch of the queue's registers, and when a patient waiter last needed it.
-    private var watch: (task: Task<Void, Never>, neededMs: UInt64)?
-    private var verifiedMs = SystemClock.monotonicMs
-    private var verifiedTicket: UInt64 = 0
-    private var isVerifying = false
-
-    init(name: String, definition: QueueDefinition, partitions: Int, client: StormoClient) {
-        self.name = name
-        self.definition = definition
-        self.client = client
-        lanes = (0..<UInt32(partitions)).map { QueueLane(index: $0, queue: name, definition: definition) }
+    init(_ queue: OpenQueue) {
+        (self.queue, name, id, client) = (queue, queue.name, queue.definition.id, queue.client)
+        tuning = QueueTuning(patienceMs: 2 * client.configuration.operationTimeoutMs)
+        scheduler = QueueScheduler(
+            queue.definition, partitions: queue.topic.partitions.count, tuning: tuning, seed: .random(in: 0 ... .max),
+            at: client.queueTime)
     }
 
     /// Sets the timer, so that the engine closes even if it is never used.
-    func start() { advance() }
-
-    /// How long a command is retried, and how long a receive waits for its sweep, in milliseconds.
-    var patienceMs: UInt64 { 2 * client.configuration.operationTimeoutMs }
+    func start() {
+        checkFormat()
+        handle(.tick)
+    }
 
     // MARK: Operations
 
-    /// See `StormoClient.receive`.
-    func receive(max: Int, waitMs: UInt64, ackWaitMs: UInt64?) async throws(QueueError) -> [QueueMessage] {
-        try admit(waiting: waiters.count, "receives")
+    /// See `StormoClient.receive`. If the acks fail, it takes no messages.
+    func receive(
+        _ demand: QueueDemand, acknowledging receipts: [QueueReceipt] = []
+    ) async throws(QueueError) -> (messages: [QueueMessage], stale: [QueueReceipt]) {
+        try await check(receipts)
         guard !Task.isCancelled else { throw .cancelled }
-        lastWaiterID += 1
-        let id = lastWaiterID
-        let result: Result<[QueueMessage], QueueError> = await withTaskCancellationHandler {
+        let number = try admit(waiting: receives.count, "receives")
+        var ack: (input: QueueScheduler.Input, result: AsyncStream<Result<[Int], QueueFault>>)?
+        if !receipts.isEmpty {
+            let ackNumber = try admit(waiting: settlements.count, "settlements")
+            let (results, sink) = AsyncStream.makeStream(of: Result<[Int], QueueFault>.self)
+            settlements[ackNumber] = { result in
+                sink.yield(result)
+                if case .failure = result { Task { self.handle(.cancel(number)) } }
+            }
+            ack = (.settle(ackNumber, receipts.map { ($0.partition, $0.delivery) }, .ack), results)
+        }
+        let result = await withTaskCancellationHandler {
             await withCheckedContinuation { continuation in
-                waiters.append(
-                    QueueWaiter(
-                        id: id, needsSweep: watch == nil, max: max, waitMs: waitMs,
-                        ackWaitMs: ackWaitMs ?? definition.ackWaitMs, nowMs: usedMs, continuation: continuation))
-                advance()
+                receives[number] = continuation
+                handle(
+                    .receive(number, max: demand.max, waitMs: demand.waitMs, ackWaitMs: demand.ackWaitMs),
+                    with: ack?.input)
             }
         } onCancel: {
-            Task { await self.cancelWaiter(id) }
+            Task { await self.handle(.cancel(number)) }
         }
-        let messages = try result.get()
-        guard Task.isCancelled else { return messages }
-        release(messages)
-        advance()
-        throw .cancelled
+        let messages = ((try? result.get()) ?? []).flatMap { batch in
+            batch.handouts.map { QueueMessage($0, in: batch.partition, ofQueue: id) }
+        }
+        do throws(QueueFault) {
+            let stale = try await ack?.result.first { @Sendable _ in true }?.get() ?? []
+            _ = try result.get()
+            guard !Task.isCancelled else { throw .cancelled }
+            return (messages, stale.map { receipts[$0] })
+        } catch {
+            release(messages)
+            throw explain(error)
+        }
     }
 
-    /// Applies a verdict, publishes the dead letters that follow from it, and returns the stale receipts.
-    func settle(_ receipts: [QueueReceipt], as verdict: QueueVerdict) async throws(QueueError) -> [QueueReceipt] {
-        if let index = receipts.firstIndex(where: { Int($0.partition) >= lanes.count }) {
-            // Another client may know of an added partition already.
-            if let failure = await verify() { throw failure }
-            guard receipts.allSatisfy({ Int($0.partition) < lanes.count }) else {
-                throw .invalidReceipt(queue: name, index: index)
-            }
-        }
-        try admit(waiting: settlements, "settlements")
+    /// Applies a verdict, waits for the dead letters and copies that follow from it, and returns the stale receipts.
+    func settle(
+        _ receipts: [QueueReceipt], as verdict: @Sendable (QueueDefinition) -> QueueVerdict
+    ) async throws(QueueError) -> [QueueReceipt] {
+        try await check(receipts)
         guard !receipts.isEmpty else { return [] }
-        settlements += 1
-        defer { settlements -= 1 }
-        let outcome = await withCheckedContinuation { continuation in
-            enqueue(receipts, as: verdict, continuation)
-            advance()
+        let verdict = verdict(queue.definition)
+        if case .nack = verdict { await formatCheck?.value }
+        return try await submit { .settle($0, receipts.map { ($0.partition, $0.delivery) }, verdict) }.map {
+            receipts[$0]
         }
-        let publications = outcome.letters.map { startPublishing($0.letters, of: $0.partition) }
-        for publication in publications { await publication.value }
-        if let failure = outcome.failure { throw failure }
-        return outcome.stale.sorted().map { receipts[$0] }
+    }
+
+    /// Gives back messages that no caller will see. If that fails, they come back at their deadline.
+    func release(_ messages: [QueueMessage]) {
+        guard !messages.isEmpty else { return }
+        lastRequest += 1
+        handle(.settle(lastRequest, messages.map { ($0.receipt.partition, $0.receipt.delivery) }, .release))
+    }
+
+    /// Puts messages back into a partition.
+    func redrive(_ messages: [QueueRedrive], in partition: UInt32) async throws(QueueError) {
+        if Int(partition) >= scheduler.partitions, let failure = await verify() { throw failure }
+        for _ in 0..<QueueLimits.conflictsMax where Int(partition) < scheduler.partitions {
+            if try await submit({ .redrive($0, partition: partition, messages) }).isEmpty { return }
+        }
+        throw explain(.late)
     }
 
     /// Sends a transaction that acknowledges messages of a partition, in that partition's next turn.
     func transact(_ request: Transact, in partition: UInt32) async throws(ClientError) -> Transacted {
-        guard Int(partition) < lanes.count, closure == nil else { return try await client.sendOnce(request) }
-        do throws(QueueError) { try admit(waiting: settlements, "settlements") } catch {
+        guard Int(partition) < scheduler.partitions, scheduler.closure == nil else {
+            return try await client.sendOnce(request)
+        }
+        do throws(QueueError) { _ = try admit(waiting: transactionCount, "transactions") } catch {
             throw TransactionError.queue(entry: "acks[0]", error).clientError
         }
-        settlements += 1
-        defer { settlements -= 1 }
+        transactionCount += 1
+        defer { transactionCount -= 1 }
         let result = await withCheckedContinuation { continuation in
             let caller = TransactionCaller(trace: Tracing.current, continuation: continuation)
-            let deadlineMs = usedMs + patienceMs
-            lanes[Int(partition)].turns.add(.init(request: request, caller: caller, deadlineMs: deadlineMs))
-            advance()
+            let deadlineMs = SystemClock.monotonicMs + tuning.patienceMs
+            transactions[partition, default: .init()].add(
+                .init(request: request, caller: caller, deadlineMs: deadlineMs))
+            handle(.transactionWaits(partition: partition))
         }
         if let result { return try result.get() }
         // The queue may be gone, but a node may still have the outcome of an earlier try.
-        guard closure == nil else { return try await client.sendOnce(request) }
+        guard scheduler.closure == nil else { return try await client.sendOnce(request) }
         client.router.engine.counters.overloaded.count()
         throw .overloaded("the transaction got no turn in partition \(partition) of queue '\(name)'")
     }
 
-    private func admit(waiting: Int, _ kind: StaticString) throws(QueueError) {
-        if let closure { throw closure }
+    private func check(_ receipts: [QueueReceipt]) async throws(QueueError) {
+        for (index, receipt) in receipts.enumerated() {
+            let isIssued = receipt.isIssued(by: id)
+            // Another client may know of an added partition already.
+            if isIssued, Int(receipt.partition) >= scheduler.partitions, let failure = await verify() { throw failure }
+            guard isIssued, Int(receipt.partition) < scheduler.partitions else {
+                throw .invalidReceipt(queue: name, index: index)
+            }
+        }
+    }
+
+    /// Returns the number of a new request.
+    private func admit(waiting: Int, _ kind: StaticString) throws(QueueError) -> UInt64 {
         guard waiting < QueueLimits.waitingMax else {
             throw client.overloadedQueue("\(waiting) \(kind) wait for queue '\(name)' already")
         }
-        usedMs = SystemClock.monotonicMs
+        lastRequest += 1
+        return lastRequest
     }
 
-    /// Adds a command to each partition that the receipts name. There must be at least one receipt.
-    func enqueue(
-        _ receipts: [QueueReceipt], as verdict: QueueVerdict,
-        _ continuation: CheckedContinuation<QueueSettlement.Outcome, Never>?
-    ) {
-        let byPartition = Dictionary(grouping: receipts.indices) { receipts[$0].partition }
-        let settlement = continuation.map { QueueSettlement(partitions: byPartition.count, continuation: $0) }
-        let deadlineMs = SystemClock.monotonicMs + patienceMs
-        for (partition, places) in byPartition {
-            let command = QueueCommand(verdict, places.map { receipts[$0].delivery })
-            lanes[Int(partition)].commands.append(
-                QueueLane.Pending(command: command, settlement: settlement, places: places, deadlineMs: deadlineMs))
+    private func submit(_ input: (UInt64) -> QueueScheduler.Input) async throws(QueueError) -> [Int] {
+        let number = try admit(waiting: settlements.count, "settlements")
+        let result = await withCheckedContinuation { continuation in
+            settlements[number] = { continuation.resume(returning: $0) }
+            handle(input(number))
+        }
+        return try result.mapError(explain).get()
+    }
+
+    private func explain(_ fault: QueueFault) -> QueueError {
+        switch fault {
+        case .failed(let error), .unknown(let error):
+            error as? QueueError ?? .cluster(error as? ClientError ?? .refused(.internalError, "\(error)"))
+        case .unreadable(let error): .cluster(QueueDirectory.unreadable(name, error))
+        case .late: client.overloadedQueue("queue '\(name)' was not changed in time")
+        case .full: client.overloadedQueue("too many redriven or delayed messages wait in queue '\(name)'")
+        case .gone: .unknownQueue(name)
+        case .cancelled: .cancelled
         }
     }
 
-    /// Gives back messages that no caller will see.
-    func release(_ messages: [QueueMessage]) {
-        if !messages.isEmpty { enqueue(messages.map(\.receipt), as: .release, nil) }
-    }
+    // MARK: Outputs
 
-    private func cancelWaiter(_ id: UInt64) {
-        guard let index = waiters.firstIndex(where: { $0.id == id }) else { return }
-        let waiter = waiters.remove(at: index)
-        waiter.resume(with: .failure(.cancelled))
-        release(waiter.messages)
-        advance()
-    }
-
-    // MARK: Advancing
-
-    func advance() {
-        guard closure == nil else { return }
-        let nowMs = SystemClock.monotonicMs
-        let clusterMs = client.router.nowMs
-        var takers = Array(waiters.lazy.filter { $0.wantsMessages(nowMs: nowMs) }.prefix(Self.takersMax))
-        let first = rotation
-        for step in lanes.indices {
-            let index = (first + step) % lanes.count
-            if lanes[index].turns.isDue { startTransactions(in: lanes[index], nowMs: nowMs) }
-            guard startRound(in: lanes[index], for: takers, nowMs: nowMs, clusterMs: clusterMs) else { continue }
-            rotation = index + 1
-            takers.removeAll { !$0.hasRoom }
-        }
-        let demand = returnDueWaiters(nowMs: nowMs)
-        var wakeMs = min(demand.nextDueMs, nowMs + QueueLimits.upkeepMs)
-        for lane in lanes {
-            dismissTransactions(of: lane, dueByMs: nowMs)
-            startTransactions(in: lane, nowMs: nowMs)
-            wakeMs = min(wakeMs, lane.turns.wakeMs(after: nowMs))
-            startReads(in: lane, for: demand, nowMs: nowMs)
-            if lane.roundsResumeMs > nowMs { wakeMs = min(wakeMs, lane.roundsResumeMs) }
-            guard demand.isHungry else { continue }
-            if lane.readsResumeMs > nowMs { wakeMs = min(wakeMs, lane.readsResumeMs) }
-            if let dueMs = lane.exhaustion?.nextDueMs, dueMs > clusterMs {
-                wakeMs = min(wakeMs, nowMs + (dueMs - clusterMs))
+    private func handle(_ input: QueueScheduler.Input, with settlement: QueueScheduler.Input? = nil) {
+        let time = client.queueTime
+        for output in scheduler.handle(input, with: settlement, at: time) {
+            switch output {
+            case .received(let number, let result): receives.removeValue(forKey: number)?.resume(returning: result)
+            case .settled(let number, let result): settlements.removeValue(forKey: number)?(result)
+            case .request(let partition, let request):
+                Task {
+                    if let response = await perform(request, in: partition) {
+                        handle(.response(partition: partition, response))
+                    }
+                }
+            case .verify:
+                Task {
+                    await verify()
+                    handle(.verified)
+                }
+            case .watch(let isNeeded):
+                exchange(&watch, with: isNeeded ? Task { await watchRegisters() } : nil)?.cancel()
+            case .wake(let atMs):
+                let next = Task {
+                    try? await Task.sleep(for: .milliseconds(atMs - min(atMs, time.localMs)))
+                    guard !Task.isCancelled else { return }
+                    dismissTransactions()
+                    handle(.tick)
+                }
+                exchange(&timer, with: next)?.cancel()
+            case .closed:
+                client.router.queues.remove(self)
+                timer?.cancel()
+                watch?.cancel()
+                dismissTransactions()
             }
         }
-        keepUp(demand, nowMs: nowMs)
-        setTimer(atMs: wakeMs, nowMs: nowMs)
     }
 
-    /// What the remaining waiters need.
-    struct Demand {
-        /// Whether a waiter wants more messages.
-        var isHungry = false
-        /// Whether such a waiter has a long wait.
-        var isPatient = false
-        /// The newest ticket of such a waiter.
-        var ticket: UInt64 = 0
-        var nextDueMs = UInt64.max
-    }
-
-    private func returnDueWaiters(nowMs: UInt64) -> Demand {
-        var demand = Demand()
-        guard !waiters.isEmpty else { return demand }
-        usedMs = nowMs
-        let sweep = QueueWaiter.Sweep(
-            drainedTicket: lanes.reduce(verifiedTicket) { min($0, $1.drainedTicket) }, timeoutMs: patienceMs)
-        let laneFailure = lanes.first { $0.failure != nil }?.failure
-        waiters.removeAll { waiter in
-            let dueMs = waiter.dueMs(sweep)
-            guard dueMs > nowMs else {
-                // An empty list would claim that there is no message, which is not known while a partition fails.
-                let late = waiter.isInRound ? ClientError.overloaded("queue '\(name)' was not changed in time") : nil
-                let failure = waiter.messages.isEmpty ? waiter.failure ?? laneFailure ?? late : nil
-                waiter.resume(with: failure.map { .failure(.cluster($0)) } ?? .success(waiter.messages))
-                return true
+    private func perform(_ request: QueueRequest, in index: UInt32) async -> QueueResponse? {
+        let partition = queue.partition(index)
+        switch request {
+        case .round(let round): return .round(await attempt { try await send(round, to: partition.key) })
+        case .readState: return .state(await attempt { try await client.cell(of: partition.key) })
+        case .fetch(let offset, let bytesMax, let waitMs):
+            let fetched = await attempt { try await partition.fetch(from: offset, bytesMax: bytesMax, waitMs: waitMs) }
+            return .fetched(fetched, isPoll: waitMs > 0)
+        case .load(let attachments): return .loaded(await attempt { try await partition.load(attachments) })
+        case .delete(let attachments):
+            await partition.delete(attachments)
+            return nil
+        case .chore(let number, let chore, let cached):
+            let result = await attempt { try await QueueChores.perform(chore, in: partition, cached: cached) }
+            if case .failure(let fault) = result, case .publish = chore, scheduler.closure == nil {
+                client.router.engine.logger.warning(
+                    "dead letters of queue '\(name)' wait for topic '\(queue.definition.deadLetterTopic)': \(explain(fault))"
+                )
             }
-            demand.nextDueMs = min(demand.nextDueMs, dueMs)
-            if waiter.wantsMessages(nowMs: nowMs) {
-                demand.isHungry = true
-                demand.isPatient = demand.isPatient || waiter.isPatient
-                demand.ticket = max(demand.ticket, waiter.ticket)
-            }
-            return false
+            return .chore(number: number, result)
+        case .transact(let turn):
+            await sendTransactions(in: index)
+            return .transacted(turn)
         }
-        return demand
     }
 
-    /// Starts and stops the watch, checks the queue and its topic, and closes the engine when it is idle.
-    private func keepUp(_ demand: Demand, nowMs: UInt64) {
-        let isDrained = lanes.contains(where: \.isDrained)
-        if demand.isPatient, isDrained {
-            watch = (watch?.task ?? Task { await watchRegisters() }, nowMs)
-        } else if let (task, neededMs) = watch, nowMs > neededMs + QueueLimits.followMs {
-            task.cancel()
-            watch = nil
-        }
-        let isOverdue = usedMs >= verifiedMs + QueueLimits.upkeepMs
-        if !isVerifying, isOverdue || isDrained && demand.ticket > verifiedTicket {
-            isVerifying = true
-            Task {
-                await verify()
-                isVerifying = false
-                advance()
+    private func attempt<Value: Sendable>(_ body: () async throws -> Value) async -> Result<Value, QueueFault> {
+        do { return .success(try await body()) } catch {
+            switch error as? ClientError {
+            case .outcomeUnknown: return .failure(.unknown(error))
+            case .closed: handle(.close(.failed(error)))
+            case .refused(.unknownTopic, _): await verify()
+            default: break
             }
+            return .failure(.failed(error))
         }
-        if nowMs > usedMs + QueueLimits.idleMs, settlements == 0 { close(.unknownQueue(name)) }
     }
 
-    private func setTimer(atMs: UInt64, nowMs: UInt64) {
-        guard closure == nil, atMs < timer?.atMs ?? .max else { return }
-        timer?.task.cancel()
-        let task = Task {
-            try? await Task.sleep(for: .milliseconds(atMs - nowMs))
-            guard !Task.isCancelled else { return }
-            timer = nil
-            advance()
+    private func send(_ request: QueueRound.Request, to key: Key) async throws(ClientError) -> QueueRegister.Outcome {
+        guard case .write(let value, let condition) = request else { return .found(try await client.cell(of: key)) }
+        let answer = try await client.compareAndSet(key, value, if: condition)
+        guard answer.applied else { return .found(answer.current) }
+        // The register may have been absent because the queue was deleted. Its messages must not be delivered again.
+        if condition == .absent, let failure = await verify() {
+            if case .unknownQueue = failure { await QueueDirectory(client: client).deleteOrphanedStates(of: name) }
+            throw .outcomeUnknown("\(failure)")
         }
-        timer = (task, atMs)
+        return .applied(answer.version)
+    }
+
+    // MARK: Transactions
+
+    private func sendTransactions(in partition: UInt32) async {
+        guard let group = transactions[partition]?.removeGroup() else { return }
+        requestTurn(in: partition)
+        let traces = group.members.compactMap(\.caller.trace)
+        let response: Result<Transacted, ClientError> = await Tracing.$current.withValue(
+            traces.first(where: \.isSampled) ?? traces.first
+        ) {
+            do throws(ClientError) { return .success(try await client.sendOnce(group.combined.request())) } catch {
+                return .failure(error)
+            }
+        }
+        for (caller, result) in transactions[partition]?.end(group, response) ?? [] {
+            caller.continuation.resume(returning: result)
+        }
+        dismissTransactions()
+        requestTurn(in: partition)
+    }
+
+    private func requestTurn(in partition: UInt32) {
+        if transactions[partition]?.isEmpty == false { handle(.transactionWaits(partition: partition)) }
+    }
+
+    /// Ends the waiting transactions that are overdue, or all of them when the engine has closed.
+    private func dismissTransactions() {
+        let nowMs = scheduler.closure == nil ? SystemClock.monotonicMs : .max
+        for partition in Array(transactions.keys) {
+            for caller in transactions[partition]?.removeOverdue(nowMs: nowMs) ?? [] {
+                caller.continuation.resume(returning: nil)
+            }
+        }
     }
 
     // MARK: The queue and its topic
 
-    /// Checks that the queue and its topic still exist, and adds new partitions. Returns why that could not be confirmed.
+    /// Reads the queue's settings and its topic again. Returns why they could not be confirmed.
     @discardableResult
     func verify() async -> QueueError? {
-        guard closure == nil else { return closure }
-        let ticket = lastWaiterID
-        defer {
-            verifiedTicket = max(verifiedTicket, ticket)
-            verifiedMs = SystemClock.monotonicMs
-        }
-        let directory = QueueDirectory(client: client)
+        if let closure = scheduler.closure { return explain(closure) }
         do throws(QueueError) {
-            // A restore keeps the id and changes the topic's, so the whole definition is compared.
-            guard try await directory.definition(of: name)?.value == definition else { throw .unknownQueue(name) }
-            let topic = try await directory.topic(of: name, definition)
-            while lanes.count < topic.partitions.count {
-                lanes.append(QueueLane(index: UInt32(lanes.count), queue: name, definition: definition))
-            }
+            let found = try await OpenQueue(name, client: client)
+            // A restore keeps the queue's id and changes the topic's.
+            guard found.definition.id == id, found.topic.id == queue.topic.id else { throw .unknownQueue(name) }
+            if found.version >= queue.version { queue = found }
+            checkFormat()
+            configure()
             return nil
         } catch {
             switch error {
-            case .unknownQueue, .topicDeleted, .cluster(.closed): close(error)
+            case .unknownQueue, .topicDeleted, .cluster(.closed): handle(.close(.failed(error)))
             default: break
             }
             return error
         }
     }
 
-    /// Ends all operations that are not in a round, and all reads.
-    func close(_ error: QueueError) {
-        guard closure == nil else { return }
-        closure = error
-        client.router.queues.remove(self)
-        timer?.task.cancel()
-        watch?.task.cancel()
-        for waiter in waiters { waiter.resume(with: .failure(error)) }
-        waiters = []
-        for lane in lanes {
-            lane.poll?.cancel()
-            dismissTransactions(of: lane, dueByMs: .max)
-            failCommands(of: lane, with: error)
+    private func configure() {
+        var definition = queue.definition
+        if protectsDelays { definition.policy.protectDelays(from: queue.topic.configuration) }
+        handle(.configure(definition, partitions: queue.topic.partitions.count))
+    }
+
+    /// The check asks every node, so only a nack waits for it.
+    private func checkFormat() {
+        guard !protectsDelays, formatCheck == nil else { return }
+        formatCheck = Task {
+            protectsDelays = (try? await client.require(.protectedDelays)) != nil
+            formatCheck = nil
+            configure()
         }
     }
 
-    func failCommands(of lane: QueueLane, with error: QueueError) {
-        for pending in lane.commands { pending.settlement?.finish(lane.index, places: pending.places, .failure(error)) }
-        lane.commands = []
+    /// Follows what other clients write, until the task is cancelled: their acks unblock keys, and their nacks make messages ready.
+    private func watchRegisters() async {
+        do {
+            for try await event in client.watch(prefix: QueueKey.prefix(of: name).bytes) {
+                switch event.change {
+                case .put(let key, let found):
+                    guard case .state(_, id, let partition) = QueueKey(key), Int(partition) < scheduler.partitions
+                    else { continue }
+                    handle(.response(partition: partition, .changed(found.value, version: found.version)))
+                case .delete, .reset: await verify()
+                case .nothing: break
+                }
+            }
+        } catch {
+            if error is ClientError { handle(.close(.failed(error))) }
+        }
     }
+}
+
+extension StormoClient {
+    fileprivate var queueTime: QueueTime { QueueTime(localMs: SystemClock.monotonicMs, clusterMs: router.nowMs) }
 }

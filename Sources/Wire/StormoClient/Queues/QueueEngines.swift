@@ -3,10 +3,11 @@ import Wire
 
 /// The engines of the queues that a client works on. An engine removes itself when it closes.
 final class QueueEngines: Sendable {
-    private let engines = Mutex<[String: QueueEngine]>([:])
+    /// Each engine with the `StormoClient.queueUser` that opened it.
+    private let engines = Mutex<[String: (engine: QueueEngine, user: String)]>([:])
 
     /// Returns a queue's engine if it is open.
-    func engine(of name: String) -> QueueEngine? { engines.withLock { $0[name] } }
+    func engine(of name: String) -> QueueEngine? { engines.withLock { $0[name]?.engine } }
 
     /// Runs an operation on a queue's engine. When the engine turns out to be closed or to serve a deleted incarnation of the
     /// queue, the operation runs again on a new one.
@@ -26,23 +27,23 @@ final class QueueEngines: Sendable {
     }
 
     func remove(_ engine: QueueEngine) {
-        engines.withLock { if $0[engine.name] === engine { $0[engine.name] = nil } }
+        engines.withLock { if $0[engine.name]?.engine === engine { $0[engine.name] = nil } }
     }
 
     private func open(_ name: String, client: StormoClient) async throws(QueueError) -> QueueEngine {
-        try QueueLimits.check(name: name)
-        let directory = QueueDirectory(client: client)
-        guard let definition = try await directory.definition(of: name)?.value else { throw .unknownQueue(name) }
-        let topic = try await directory.topic(of: name, definition)
-        let engine: QueueEngine? = engines.withLock { engines in
-            if let other = engines[name] { return other }
-            guard engines.count < QueueLimits.enginesMax else { return nil }
-            engines[name] = QueueEngine(
-                name: name, definition: definition, partitions: topic.partitions.count, client: client)
-            return engines[name]
-        }
-        guard let engine else {
-            throw client.overloadedQueue("this client works on \(QueueLimits.enginesMax) queues already")
+        let (queue, user) = (try await OpenQueue(name, client: client), StormoClient.queueUser)
+        let engine = try engines.withLock { engines throws(QueueError) in
+            if let other = engines[name] { return other.engine }
+            guard engines.values.count(where: { $0.user == user }) < QueueLimits.enginesOfUserMax else {
+                let subject = user.isEmpty ? "this client" : user
+                throw client.overloadedQueue("\(subject) works on \(QueueLimits.enginesOfUserMax) queues already")
+            }
+            guard engines.count < QueueLimits.enginesMax else {
+                throw client.overloadedQueue("this gateway works on \(QueueLimits.enginesMax) queues already")
+            }
+            let engine = QueueEngine(queue)
+            engines[name] = (engine, user)
+            return engine
         }
         await engine.start()
         return engine
@@ -50,6 +51,9 @@ final class QueueEngines: Sendable {
 }
 
 extension StormoClient {
+    /// For whom a gateway works in this task. The queues that it opens count towards that user's bound.
+    @TaskLocal package static var queueUser = ""
+
     /// Counts a refusal for a bound of queues, and returns its error.
     func overloadedQueue(_ detail: String) -> QueueError {
         router.engine.counters.overloaded.count()

@@ -5,6 +5,8 @@ public enum QueueError: Error, Hashable, Sendable, CustomStringConvertible {
         case name, topic, attempts, backoff, max, wait, delay, receipts, partition
         case ackWait = "ack wait"
         case deadLetterTopic = "dead-letter topic"
+        case ordered, queues, ids, limit
+        case longestRun = "longest run"
     }
 
     /// No queue has this name.
@@ -27,7 +29,7 @@ public enum QueueError: Error, Hashable, Sendable, CustomStringConvertible {
         switch self {
         case .unknownQueue(let queue): "queue '\(queue)' does not exist"
         case .conflict(let queue, let existing):
-            "queue '\(queue)' exists with other settings, on topic '\(existing.topic)': delete it first, or choose another name"
+            "queue '\(queue)' exists with other settings, on topic '\(existing.topic)': change them with 'stormo queue alter' or PATCH /queues/\(queue), or choose another name"
         case .topicDeleted(let queue, let topic):
             "topic '\(topic)' of queue '\(queue)' was deleted: delete the queue and create it again"
         case .invalidReceipt(let queue, let index): "the receipt at index \(index) was not issued by queue '\(queue)'"

@@ -18,6 +18,8 @@ public struct QueueInfo: Hashable, Sendable {
         public var oldestReadyAgeMs: UInt64?
         /// Whether the partition has so many unsettled messages that it hands out no new record until some are settled.
         public var isStalled: Bool
+        /// Records that the queue has left behind since its start: acknowledged, dead, lost or skipped.
+        public var settled: UInt64 = 0
 
         public init(
             index: UInt32, ready: UInt64?, inFlight: UInt64, delayed: UInt64, dead: UInt64, lost: UInt64,
@@ -39,6 +41,10 @@ public struct QueueInfo: Hashable, Sendable {
     /// Whether the queue's topic was deleted. Such a queue has no partitions and delivers nothing.
     public var isTopicDeleted: Bool
     public var partitions: [Partition]
+    /// A paused queue takes records and settlements, and delivers nothing.
+    public var isPaused = false
+    /// Dead letters that were redriven or discarded.
+    public var deadClosed: UInt64 = 0
 
     public init(name: String, configuration: QueueConfiguration, isTopicDeleted: Bool, partitions: [Partition]) {
         self.name = name
@@ -55,6 +61,10 @@ public struct QueueInfo: Hashable, Sendable {
     public var delayed: UInt64 { sum(\.delayed) }
     /// Dead letters of all partitions.
     public var dead: UInt64 { sum(\.dead) }
+    /// Dead letters that were neither redriven nor discarded. Their topic's retention may have removed some.
+    public var deadOpen: UInt64 { dead - min(dead, deadClosed) }
+    /// Settled records in all partitions.
+    public var settled: UInt64 { sum(\.settled) }
     /// Records lost to retention in all partitions.
     public var lost: UInt64 { sum(\.lost) }
     /// The age of the oldest ready message in the partitions that answered, in milliseconds.

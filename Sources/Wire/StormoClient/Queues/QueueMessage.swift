@@ -1,3 +1,4 @@
+import QueueCore
 public import Wire
 
 /// One delivery of a record to a worker.
@@ -14,5 +15,30 @@ public struct QueueMessage: Hashable, Sendable {
         self.attempt = attempt
         self.position = position
         self.record = record
+    }
+
+    /// Names the message within its queue, in every attempt and after every redrive.
+    public var id: String { position.messageID }
+
+    /// Whether a worker has died with the message. It comes without others, and should not run beside others either.
+    public var isAlone: Bool { QueueToken.isAlone(receipt.delivery.token) }
+
+    init(_ handout: QueueHandout, in partition: UInt32, ofQueue id: UInt64) {
+        self.init(
+            receipt: QueueReceipt(queueID: id, partition: partition, delivery: handout.delivery),
+            attempt: handout.attempt,
+            position: RecordPosition(partition: partition, offset: handout.delivery.offset), record: handout.record)
+    }
+}
+
+extension RecordPosition {
+    /// The position as `PARTITION@OFFSET`.
+    package var messageID: String { "\(partition)@\(offset)" }
+
+    /// Reads a `messageID`.
+    package init?(messageID: String) {
+        let parts = messageID.split(separator: "@", omittingEmptySubsequences: false)
+        guard parts.count == 2, let partition = UInt32(parts[0]), let offset = Offset(parts[1]) else { return nil }
+        self.init(partition: partition, offset: offset)
     }
 }

@@ -16,16 +16,18 @@ package struct SavedQueue: Sendable {
     /// The saved definition with the id that a restore gives it. The same backup always yields the same id.
     private var definition: QueueDefinition
     private var states: [UInt32: QueueState] = [:]
+    private var attachments: [UInt32: [(QueueAttachment, [UInt8])]] = [:]
+    private let closedLetters: [UInt8]?
 
     package var topic: String { definition.topic }
     /// Nil when the topic was deleted before the backup.
     package var topicID: TopicID? { definition.topicID }
 
-    /// Returns the name of the queue to which a register belongs; nil for any other key.
+    /// Returns the name of the queue to which a register or an attachment belongs; nil for any other key.
     package static func name(of key: Key) -> String? {
         switch QueueKey(key) {
-        case .definition(let queue), .state(let queue, _, _): queue
-        case nil: nil
+        case .definition(let queue), .state(let queue, _, _), .letters(let queue, _): queue
+        case nil: QueueAttachment.Address(key)?.queue
         }
     }
 
@@ -36,7 +38,11 @@ package struct SavedQueue: Sendable {
         self.target = target
         do throws(WireError) {
             definition = try QueueDefinition(bytes)
+            closedLetters = registers[QueueKey.letters(queue: name, id: definition.id).key]
             for (key, bytes) in registers {
+                if let address = QueueAttachment.Address(key), address.queue == name, address.id == definition.id {
+                    attachments[address.partition, default: []].append((address.attachment, bytes))
+                }
                 guard case .state(name, definition.id, let partition) = QueueKey(key) else { continue }
                 states[partition] = try QueueState(bytes)
             }
@@ -77,14 +83,21 @@ package struct SavedQueue: Sendable {
             var state = states[partition] ?? definition.initialState(of: partition)
             state.truncate(to: saved[index].upperBound)
             state.loseRecords(before: saved[index].lowerBound)
-            let key = QueueKey.state(queue: target, id: definition.id, partition: partition).key
-            return try await inCluster { () throws(ClientError) in try await client.put(key, state.encoded) }
+            let stored = QueuePartition(client: client, name: target, definition: definition, index: partition)
+            return try await inCluster { () throws(ClientError) in
+                try await stored.store(attachments[partition] ?? [])
+                return try await client.put(stored.key, state.encoded)
+            }
         }
         var attached = definition
         attached.topicID = topic
         let condition: Condition = existing.map { .version($0.version) } ?? .absent
         let answer = try await inCluster { () throws(ClientError) in
-            try await client.compareAndSet(QueueKey.definition(queue: target).key, attached.encoded, if: condition)
+            if let closedLetters {
+                try await client.put(QueueKey.letters(queue: target, id: definition.id).key, closedLetters)
+            }
+            return try await client.compareAndSet(
+                QueueKey.definition(queue: target).key, attached.encoded, if: condition)
         }
         guard answer.applied else { throw .cluster(.overloaded("another client is changing queue '\(target)'")) }
         await directory.deleteOrphanedStates(of: target)

@@ -25,6 +25,14 @@ extension StormoClient {
         try await QueueDirectory(client: self).describe(name).first
     }
 
+    /// Changes a queue's settings, and pauses or resumes it. Settled messages stay settled. The call takes a second, in which the
+    /// other clients learn of the change. `change` runs again if another change comes first.
+    public func alterQueue(
+        _ name: String, isPaused: Bool? = nil, _ change: (inout QueueConfiguration) -> Void = { _ in }
+    ) async throws(QueueError) {
+        try await QueueDirectory(client: self).alter(name, isPaused: isPaused, change)
+    }
+
     /// Deletes a queue and ends its waiting receives. Its topic and its dead letters stay. Returns false when it did not exist.
     @discardableResult
     public func deleteQueue(_ name: String) async throws(QueueError) -> Bool {
@@ -40,6 +48,50 @@ extension StormoClient {
         try await QueueDirectory(client: self).seek(queue, partition: partition, to: place)
     }
 
+    /// Shows up to `limit` messages without taking them. `start` is the `next` of the previous page.
+    public func peek(
+        _ queue: String, _ state: QueuePage.State, from start: RecordPosition? = nil, limit: Int = 100
+    ) async throws(QueueError) -> QueuePage {
+        try QueueLimits.check(.limit, limit, in: 1...QueueLimits.batchMax, "messages")
+        let (queue, start) = (
+            try await OpenQueue(queue, client: self), start ?? RecordPosition(partition: 0, offset: 0)
+        )
+        var page = QueuePage(limit: limit)
+        do throws(ClientError) {
+            if state == .dead {
+                try await QueueLetters(queue).fill(&page, from: start)
+            } else {
+                try await page.fill(with: state, of: queue, from: start)
+            }
+        } catch { throw .cluster(error) }
+        return page
+    }
+
+    /// Gives dead letters back to their queue, and to no other: those with these message ids, or all. Each keeps its id, key and
+    /// headers, and has all its attempts again. The call works for a few seconds; repeat it while it returns `hasMore`.
+    @discardableResult
+    public func redrive(_ queue: String, ids: [String]? = nil) async throws(QueueError) -> (count: Int, hasMore: Bool) {
+        try await closeDeadLetters(of: queue, ids: ids, by: .redrive)
+    }
+
+    /// Drops dead letters from a queue's list, as `redrive` selects them. Their records stay in the dead-letter topic.
+    @discardableResult
+    public func discard(_ queue: String, ids: [String]? = nil) async throws(QueueError) -> (count: Int, hasMore: Bool) {
+        try await closeDeadLetters(of: queue, ids: ids, by: .discard)
+    }
+
+    /// Redrives or discards.
+    package func closeDeadLetters(
+        of queue: String, ids: [String]?, by action: DeadLetterAction
+    ) async throws(QueueError) -> (count: Int, hasMore: Bool) {
+        try QueueLimits.check(.ids, ids?.count ?? 0, in: 0...QueueLimits.batchMax, "ids")
+        let positions = try ids?.map { id throws(QueueError) in
+            if let position = RecordPosition(messageID: id) { return position }
+            throw .invalid(.ids, "expected message ids such as 3@120, found \(String(id.prefix(64)).debugDescription)")
+        }
+        return try await QueueLetters.close(positions.map(Set.init), of: OpenQueue(queue, client: self), by: action)
+    }
+
     // MARK: Working
 
     /// Takes up to `max` messages. It returns as soon as there is one, and returns none when `waitMs` has passed. Each message is
@@ -49,12 +101,15 @@ extension StormoClient {
     public func receive(
         from queue: String, max: Int = 1, waitMs: UInt64 = 0, ackWaitMs: UInt64? = nil
     ) async throws(QueueError) -> [QueueMessage] {
-        try QueueLimits.check(.max, max, in: 1...QueueLimits.batchMax, "messages")
-        try QueueLimits.check(.wait, waitMs, in: 0...QueueLimits.waitMsMax, "ms")
-        if let ackWaitMs { try QueueLimits.check(.ackWait, ackWaitMs, in: QueueLimits.ackWaitMs, "ms") }
-        return try await router.queues.withEngine(of: queue, client: self) { engine throws(QueueError) in
-            try await engine.receive(max: max, waitMs: waitMs, ackWaitMs: ackWaitMs)
-        }
+        try await receive(from: queue, QueueDemand(max: max, waitMs: waitMs, ackWaitMs: ackWaitMs)).messages
+    }
+
+    /// The same for the first of several queues that has a message, so that earlier queues have priority. Returns nil when
+    /// `waitMs` has passed.
+    public func receive(
+        fromFirstOf queues: [String], max: Int = 1, waitMs: UInt64 = 0, ackWaitMs: UInt64? = nil
+    ) async throws(QueueError) -> (queue: String, messages: [QueueMessage])? {
+        try await receive(fromFirstOf: queues, QueueDemand(max: max, waitMs: waitMs, ackWaitMs: ackWaitMs))
     }
 
     /// Settles messages as done, durably. Returns the stale receipts, whose messages have gone to another worker or are becoming dead
@@ -101,14 +156,11 @@ extension StormoClient {
     }
 
     private func settle(
-        _ receipts: [QueueReceipt], in queue: String, as verdict: (QueueDefinition) -> QueueVerdict
+        _ receipts: [QueueReceipt], in queue: String, as verdict: @Sendable (QueueDefinition) -> QueueVerdict
     ) async throws(QueueError) -> [QueueReceipt] {
         try QueueLimits.check(.receipts, receipts.count, in: 0...QueueLimits.batchMax, "receipts")
         return try await router.queues.withEngine(of: queue, client: self) { engine throws(QueueError) in
-            if let index = receipts.firstIndex(where: { !$0.isIssued(by: engine.definition.id) }) {
-                throw .invalidReceipt(queue: queue, index: index)
-            }
-            return try await engine.settle(receipts, as: verdict(engine.definition))
+            try await engine.settle(receipts, as: verdict)
         }
     }
 }

@@ -127,10 +127,10 @@ extension StormoClient {
         for (index, ack) in acks.enumerated() {
             do throws(QueueError) {
                 let id = try await router.queues.withEngine(of: ack.queue, client: self) { engine throws(QueueError) in
-                    guard ack.receipt.isIssued(by: engine.definition.id) else {
+                    guard ack.receipt.isIssued(by: engine.id) else {
                         throw .invalidReceipt(queue: ack.queue, index: index)
                     }
-                    return engine.definition.id
+                    return engine.id
                 }
                 let key = QueueKey.state(queue: ack.queue, id: id, partition: ack.receipt.partition).key
                 resolved.append(.init(key: key, offset: ack.receipt.delivery.offset, token: ack.receipt.delivery.token))

@@ -1,39 +1,46 @@
 import QueueCore
 import Wire
 
-/// The next step of a queue's producer, workers or gateways. A gateway's step is void once its `run` has crashed.
+/// The next step of a queue's producer, workers or gateways.
 enum QueueStep {
+    /// A gateway's step is void once its run has crashed.
+    enum OfGateway {
+        case serve(QueueRequest, sinceMs: UInt64)
+        case tick(atMs: UInt64)
+        case verify
+        /// A watch is a read that repeats.
+        case watch
+        /// The deadline of a receive has passed.
+        case expect(receive: UInt64)
+        case redrive(Offset)
+    }
+
     case produce
     case work(worker: Int)
-    case fetch(gateway: Int, run: Int, from: Offset)
-    case publish(gateway: Int, run: Int, QueueLetter)
+    case gateway(Int, run: Int, OfGateway)
     /// A gateway waits no longer for the answer to a request.
     case giveUp(request: Int)
 }
 
 /// A gateway's share of a queue, as the client library keeps it. A crash loses all of it.
 struct SimulatedGateway {
-    /// A command, with the index of its `QueueHistory.Settlement`.
-    typealias Command = (command: QueueCommand, settlement: Int?)
-
-    /// The round under way.
-    struct Flight {
-        let request: Int
-        let round: QueueRound
-        let commands: [Command]
-        let claims: [(worker: Int, claim: QueueClaim)]
-        let planned: QueueHistory.Moment
+    /// A request to the queue's register.
+    enum Call {
+        case round(settlements: [UInt64], planned: QueueHistory.Moment, written: QueueState?)
+        case readState, watch
     }
 
     let skewMs: Int64
     var run = 0
-    var register = QueueRegister(initial: QueueState(next: 0))
-    var records = QueueRecords()
-    var commands: [Command] = []
-    /// Workers that wait for messages.
-    var receivers: [Int] = []
-    var flight: Flight?
-    var isFetching = false
+    var scheduler: QueueScheduler
+    var timerMs: UInt64?
+    var isWatching = false
+    var calls: [Int: Call] = [:]
+    /// The worker of each receive.
+    var receives: [UInt64: Int] = [:]
+    /// Each one's index in the history, and when the write that applied it was planned.
+    var settlements: [UInt64: (index: Int, effective: QueueHistory.Moment?)] = [:]
+    var redrives: [UInt64: Offset] = [:]
 }
 
 /// One partition of a topic. The simulator's topics have their own scenarios, so a list stands in for the log here.
@@ -62,10 +69,10 @@ struct SimulatedLog {
     }
 
     func items(in range: Range<Offset>) -> [QueueRecords.Item] {
-        range.filter { removed[$0] == nil }.map {
-            QueueRecords.Item(offset: $0, record: Record(key: keys[Int($0)], value: [], timestampMs: $0))
-        }
+        range.filter { removed[$0] == nil }.map { QueueRecords.Item(offset: $0, record: record(at: $0)) }
     }
+
+    func record(at offset: Offset) -> Record { Record(key: keys[Int(offset)], value: [], timestampMs: offset) }
 }
 
 /// All clients of a scenario's queue.
@@ -79,11 +86,17 @@ struct QueueClients {
     /// The messages that each worker holds.
     var held: [[QueueDelivery]] = []
     var log = SimulatedLog()
+    /// They are plain keys that never change, so a table stands in for the cluster.
+    var attachments: [QueueAttachment: [UInt8]] = [:]
+    /// The settings that a gateway finds when it checks the queue.
+    var policy = QueuePolicy(attemptsMax: 1, backoffMs: [], isOrdered: false)
+    /// When each lease was first written.
+    var leases: [QueueDelivery: QueueHistory.Moment] = [:]
     var history = QueueHistory()
     /// The newest state that a gateway has written or read. A write with an unknown outcome shows only in a later read.
     var latest = (state: QueueState(next: 0), version: Ballot.zero)
-    /// The message that its worker never finishes, once the faults are over.
-    var slowOffset: Offset?
+    /// What workers do with the first delivery of some messages once the faults are over. They acknowledge all others.
+    var verdicts: [Offset: QueueVerdict] = [:]
     var requests = 0
     var endsMs: UInt64 = 0
     var isOver = false

@@ -15,6 +15,8 @@ struct QueueHistory {
         let id: QueueDelivery
         let attempt: Int
         let planned: Moment
+        /// The messages of its receive.
+        let batch: Int
     }
 
     /// A worker's verdict on one delivery. Without an answer it may or may not have been applied.
@@ -30,18 +32,40 @@ struct QueueHistory {
     var settlements: [Settlement] = []
     /// The first publishing of each dead letter.
     var letters: [Offset: (letter: QueueLetter, stamp: UInt64)] = [:]
+    /// The deliveries that have a dead letter.
+    var published: Set<QueueDelivery> = []
+    /// When a message's redrive was first sent, and whether one has succeeded. The other checks cover the time before.
+    var redrives: [Offset: (stamp: UInt64, isDone: Bool)] = [:]
+    /// Messages whose record was in the log when a nack with a delay was confirmed.
+    var delayed: Set<Offset> = []
 
-    /// Returns the broken promises. `skewMs` is how far the clocks of two gateways may differ.
-    func failures(_ plan: QueuePlan, log: SimulatedLog, skewMs: UInt64) -> [Failure] {
+    /// Returns the broken promises. `skewMs` is how far the clocks of two gateways may differ. Records from `limitedEnd` on
+    /// came after the limit of attempts was lifted.
+    func failures(_ plan: QueuePlan, log: SimulatedLog, skewMs: UInt64, limitedEnd: Offset) -> [Failure] {
         let deliveries = Dictionary(
             grouping: deliveries.sorted { $0.planned.stamp < $1.planned.stamp }, by: \.id.offset)
         let settlements = Dictionary(grouping: settlements, by: \.id.offset)
         let messages = (0..<log.end).map { offset in
-            Message(
-                offset: offset, deliveries: deliveries[offset] ?? [], settlements: settlements[offset] ?? [],
-                letter: letters[offset], removed: log.removed[offset], leaseMs: plan.ackWaitMs - skewMs)
+            let end = redrives[offset]?.stamp ?? .max
+            return Message(
+                offset: offset, deliveries: (deliveries[offset] ?? []).filter { $0.planned.stamp < end },
+                settlements: (settlements[offset] ?? []).filter { $0.sent < end }.map { settlement in
+                    var settlement = settlement
+                    if settlement.answer?.effective.stamp ?? 0 > end { settlement.answer = nil }
+                    return settlement
+                },
+                letter: letters[offset], removed: log.removed[offset], leaseMs: plan.ackWaitMs - skewMs,
+                runMs: plan.policy.runMsMax.map { $0 - skewMs })
         }
-        var failures = messages.flatMap { $0.deliveryFailures(plan.policy) + $0.receiptFailures() }
+        var failures = messages.flatMap {
+            $0.deliveryFailures(plan.policy, isLimited: $0.offset < limitedEnd) + $0.receiptFailures()
+        }
+        for message in messages where redrives[message.offset]?.isDone == true {
+            guard message.deliveries.count == deliveries[message.offset]?.count ?? 0, !diedAgain(message.offset) else {
+                continue
+            }
+            failures.append(message.failure("redrives", "is not delivered after its redrive"))
+        }
         guard plan.policy.isOrdered else { return failures }
         for (index, message) in messages.enumerated() {
             guard let key = log.keys[index], let first = message.deliveries.first?.planned.stamp else { continue }
@@ -56,6 +80,9 @@ struct QueueHistory {
         }
         return failures
     }
+
+    /// The deliveries before a second letter may all have gone to gateways that crashed.
+    private func diedAgain(_ offset: Offset) -> Bool { published.count { $0.offset == offset } > 1 }
 
     /// Returns the offsets that no worker has acknowledged and that have no dead letter.
     func unhandled(before end: Offset) -> [Offset] {
@@ -73,6 +100,7 @@ struct QueueHistory {
         let removed: UInt64?
         /// The true time for which a delivery or an extension holds on every gateway's clock.
         let leaseMs: UInt64
+        let runMs: UInt64?
 
         func failure(_ check: String, _ detail: String) -> Failure {
             Failure(check: check, detail: "offset \(offset) \(detail)")
@@ -99,14 +127,19 @@ struct QueueHistory {
                 default: return false
                 }
             }
-            return moment.ms < sinceMs + leaseMs
+            return moment.ms < sinceMs + leaseMs && moment.ms < runMs.map { delivery.planned.ms + $0 } ?? .max
         }
 
-        func deliveryFailures(_ policy: QueuePolicy) -> [Failure] {
+        func deliveryFailures(_ policy: QueuePolicy, isLimited: Bool) -> [Failure] {
             var failures: [Failure] = []
             for (earlier, later) in zip(deliveries, deliveries.dropFirst()) where isHeld(earlier, at: later.planned) {
                 failures.append(
                     failure("one worker", "is delivered again at \(later.planned.ms) ms, before its deadline"))
+            }
+            let afterDeath = deliveries.drop { delivery in settlements.contains { $0.id == delivery.id } }.dropFirst()
+            if let shared = afterDeath.first(where: { $0.batch > 1 }) {
+                failures.append(
+                    failure("deadly jobs", "shares a batch at \(shared.planned.ms) ms, after its worker died"))
             }
             guard let last = deliveries.last?.planned.stamp else { return failures }
             let isAcknowledged = settlements.contains {
@@ -116,7 +149,7 @@ struct QueueHistory {
             if let letter, letter.stamp < last {
                 failures.append(failure("dead letters", "is delivered after its letter"))
             }
-            if let attempt = deliveries.map(\.attempt).max(), attempt > policy.attemptsMax {
+            if let attempt = deliveries.map(\.attempt).max(), attempt > policy.attemptsMax, isLimited {
                 failures.append(failure("attempts", "has attempt \(attempt) of \(policy.attemptsMax)"))
             }
             return failures

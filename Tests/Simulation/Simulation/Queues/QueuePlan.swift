@@ -30,6 +30,8 @@ struct QueuePlan: Sendable {
     var crashes = 0.0
     /// The chance that a worker does anything but acknowledge a message.
     var mishaps = 0.0
+    /// The chance that a dead letter is redriven.
+    var redrives = 0.0
 }
 
 extension Scenario {
@@ -57,6 +59,10 @@ extension Scenario {
         plan.spanMs = dice.pick(isDense ? 500...3_000 : 1_000...6_000)
         plan.crashes = dice.chance(0.6) ? dice.pick(0...0.1) : 0
         plan.mishaps = dice.pick(0.05...0.7)
+        plan.policy.shelveAfterMs = dice.pick(0...100)
+        plan.policy.copyAfterMs = plan.cleanup == .retention ? 0 : nil
+        plan.policy.runMsMax = dice.chance(0.4) ? plan.ackWaitMs + dice.pick(0...100) : nil
+        plan.redrives = dice.chance(0.5) ? dice.pick(0...1.0) : 0
         queues = plan
     }
 }

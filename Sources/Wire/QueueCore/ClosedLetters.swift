@@ -1,0 +1,74 @@
+package import Wire
+
+/// The records of a dead-letter topic that a queue is done with: redriven, discarded, or another queue's.
+package struct ClosedLetters: Hashable, Sendable {
+    /// Ranges at which no further one is begun, so that the value stays below 1 MiB.
+    private static let rangesMax = 32_768
+
+    /// The incarnation of the dead-letter topic to which the offsets belong.
+    package var topicID: TopicID?
+    /// The queue's own letters that were closed, in any topic.
+    package var count: UInt64 = 0
+    /// For each partition, in order and with gaps between them.
+    private var ranges: [[Range<Offset>]] = []
+
+    package init() {}
+
+    /// Whether too many open letters lie between closed ones to close single further ones.
+    package var isFull: Bool { ranges.reduce(0) { $0 + $1.count } >= Self.rangesMax }
+
+    /// Forgets the offsets unless they belong to this topic.
+    package mutating func attach(to topic: TopicID?) {
+        if topicID != topic { (topicID, ranges) = (topic, []) }
+    }
+
+    /// Returns the first offset from the given one on that is not closed.
+    package func firstOpen(from offset: Offset, in partition: UInt32) -> Offset {
+        guard let closed = ranges.dropFirst(Int(partition)).first,
+            let range = closed[closed.partitionPoint { $0.upperBound > offset }...].first, range.contains(offset)
+        else { return offset }
+        return range.upperBound
+    }
+
+    /// Adds offsets, and joins the ranges that then touch.
+    package mutating func close(_ offsets: Range<Offset>, in partition: UInt32) {
+        guard !offsets.isEmpty else { return }
+        let index = Int(partition)
+        while ranges.count <= index { ranges.append([]) }
+        let first = ranges[index].partitionPoint { $0.upperBound >= offsets.lowerBound }
+        let touching = first..<ranges[index].partitionPoint { $0.lowerBound > offsets.upperBound }
+        let joined = ranges[index][touching].reduce(offsets) {
+            min($0.lowerBound, $1.lowerBound)..<max($0.upperBound, $1.upperBound)
+        }
+        ranges[index].replaceSubrange(touching, with: [joined])
+    }
+
+    package var encoded: [UInt8] {
+        var writer = ByteWriter()
+        writer.integer(UInt8(1))
+        writer.optional(topicID) { $0.integer($1.rawValue) }
+        writer.varint(count)
+        for (partition, closed) in ranges.enumerated() {
+            for range in closed {
+                writer.integer(UInt16(partition))
+                writer.varint(range.lowerBound)
+                writer.varint(range.upperBound - range.lowerBound)
+            }
+        }
+        return writer.bytes
+    }
+
+    /// Reads the stored form; throws for another version and for damaged bytes.
+    package init(_ bytes: [UInt8]) throws(WireError) {
+        self = try ByteReader.read(bytes, version: 1, of: "a queue's closed letters") { reader throws(WireError) in
+            var closed = ClosedLetters()
+            if try reader.bool("topic id") { closed.topicID = TopicID(try reader.integer("topic id")) }
+            closed.count = try reader.varint("closed letters")
+            while reader.remaining > 0 {
+                let (partition, first) = (try reader.integer("partition", as: UInt16.self), try reader.varint("offset"))
+                closed.close(first..<first + (try reader.varint("length")), in: UInt32(partition))
+            }
+            return closed
+        }
+    }
+}

@@ -1,0 +1,202 @@
+import Wire
+
+/// A client's cached state and records of one partition, and the reads that keep them current. All waiters share these reads.
+struct QueueCache {
+    /// The one read under way, apart from the poll. A refresh reads the state and then the log, and so sees everything that was
+    /// written before its ticket was issued.
+    private enum Read {
+        case refresh(ticket: UInt64)
+        case records(from: Offset)
+        case attachments
+    }
+
+    private(set) var register: QueueRegister
+    private(set) var records = QueueRecords()
+    /// Whether the register was read at least once.
+    private(set) var isLoaded = false
+    /// The last failure of the register or the log. A successful refresh clears it.
+    private(set) var fault: QueueFault?
+    /// Waiters with a ticket up to this one can get nothing more from this partition.
+    private(set) var drainedTicket: UInt64 = 0
+    /// This partition's share of the cache.
+    var bytesMax = 0
+
+    /// Whether the last deal left a claim unfilled, and nothing has changed since.
+    private var isExhausted = false
+    /// What the last deal lacked, even if later records filled its claims. Otherwise a retry would wait behind the whole backlog.
+    private var missing: Offset?
+    private var missingCopies: [QueueAttachment] = []
+    /// When the last deal expected a message to become ready, in cluster time.
+    private var nextDueMs = UInt64.max
+    /// The next new record after a round that is delivering messages.
+    private var readAheadFrom: Offset?
+
+    private var read: Read?
+    private var isPolling = false
+    private var refreshedTicket: UInt64 = 0
+    private var resumeMs: UInt64 = 0
+    private var backoff = Backoff(pauseMs: QueueTuning.retryPauseMs)
+
+    init(initial state: QueueState) { register = QueueRegister(initial: state) }
+
+    /// Whether there is nothing to hand out, as far as the last fetch and the cached state tell.
+    var isDrained: Bool { isExhausted && missing ?? .max >= records.highWatermark && missingCopies.isEmpty }
+
+    var hasAllShelves: Bool { records.shelves.missing(in: register.state).isEmpty }
+
+    func mayHaveMessages(at time: QueueTime) -> Bool { isLoaded && (!isExhausted || nextDueMs <= time.clusterMs) }
+
+    /// The next local time at which a read may start or a message becomes ready.
+    func wakeMs(_ time: QueueTime) -> UInt64 {
+        let isAwaited = isExhausted && nextDueMs > time.clusterMs && nextDueMs != .max
+        return min(
+            resumeMs > time.localMs ? resumeMs : .max, isAwaited ? time.localMs + nextDueMs - time.clusterMs : .max)
+    }
+
+    /// Makes the next waiter cause a deal.
+    mutating func invalidate() { isExhausted = false }
+
+    /// Lets the waiters return whose refresh has found nothing.
+    mutating func endSweep() { if isDrained { drainedTicket = refreshedTicket } }
+
+    mutating func observe(firstOffset: Offset) { records.observe(firstOffset: firstOffset, highWatermark: 0) }
+
+    // MARK: Rounds
+
+    mutating func plan(_ commands: [QueueCommand], _ claims: [QueueClaim], _ context: QueueContext) -> QueueRound {
+        records.shelves.dropUnreferenced(by: register.state)
+        for case .shelve(let shelving) in commands { records.shelves.insert(shelving.shelf, id: shelving.id) }
+        let round = register.plan(
+            commands, claims, records: records, policy: context.definition.policy, nowMs: context.time.clusterMs)
+        (isExhausted, missing, missingCopies) = (round.deal.hasRoom, round.deal.missing, round.deal.missingCopies)
+        nextDueMs = QueueMutation.queueSleepsThroughDelay.isOn ? .max : round.deal.nextDueMs ?? .max
+        readAheadFrom = round.deal.handouts.isEmpty ? nil : round.state.next
+        return round
+    }
+
+    /// Returns whether the round's results hold. If not, it can be planned again.
+    mutating func conclude(
+        _ round: QueueRound, _ response: Result<QueueRegister.Outcome, QueueFault>
+    ) throws(QueueFault) -> Bool {
+        readAheadFrom = nil
+        var conclusion = QueueRegister.Conclusion.void
+        defer { if conclusion != .confirmed { (isExhausted, drainedTicket) = (false, 0) } }
+        if case .failure(.unknown) = response { _ = try? register.conclude(round, .unknown) }
+        let outcome = try response.get()
+        do { conclusion = try register.conclude(round, outcome) } catch { throw .unreadable(error) }
+        guard conclusion != .deleted else { throw .gone }
+        isLoaded = true
+        // The deal describes the round's state, which the copy does not hold if another write has overtaken it.
+        if register.state != round.state { isExhausted = false }
+        records.dropSettled(in: register.state)
+        return conclusion == .confirmed
+    }
+
+    mutating func fail(_ fault: QueueFault, _ context: inout QueueContext) {
+        self.fault = fault
+        pause(&context)
+    }
+
+    private mutating func pause(_ context: inout QueueContext) {
+        resumeMs = context.nowMs + backoff.pause(jitter: context.random.next())
+    }
+
+    // MARK: Reads
+
+    mutating func nextRead(for demand: QueueContext.Demand, _ context: QueueContext) -> QueueRequest? {
+        guard read == nil, context.nowMs >= resumeMs else { return nil }
+        if demand.isHungry, !isLoaded || fault != nil || isDrained && demand.ticket > refreshedTicket {
+            read = .refresh(ticket: context.lastWaiterID)
+            return .readState
+        }
+        let attachments = records.shelves.missing(in: register.state) + missingCopies
+        if !attachments.isEmpty {
+            read = .attachments
+            return .load(attachments)
+        }
+        if let offset = offsetToLoad {
+            read = .records(from: offset)
+            return fetch(from: offset)
+        }
+        guard demand.isPatient, !isPolling, isExhausted, let missing else { return nil }
+        isPolling = true
+        return fetch(from: missing, waitMs: QueueTuning.pollMs)
+    }
+
+    private func fetch(from offset: Offset, waitMs: UInt32 = 0) -> QueueRequest {
+        .fetch(from: offset, bytesMax: min(QueueTuning.fetchBytesMax, bytesMax / 16), waitMs: waitMs)
+    }
+
+    /// The offset to fetch without waiting: a record that a deal has missed, or else the read-ahead for the next batch.
+    private var offsetToLoad: Offset? {
+        if let missing, missing < records.highWatermark, records.firstMissing(from: missing) == missing {
+            return missing
+        }
+        guard let next = readAheadFrom, records.bytes <= bytesMax / 2 else { return nil }
+        let end = records.firstMissing(from: next)
+        return end - next < QueueTuning.readAheadMin && end < records.highWatermark ? end : nil
+    }
+
+    mutating func observe(_ bytes: [UInt8], version: Ballot) throws(QueueFault) {
+        do { guard try register.observe(bytes, version: version) else { return } } catch { throw .unreadable(error) }
+        isExhausted = false
+        records.dropSettled(in: register.state)
+    }
+
+    /// Takes in the first half of a refresh, and returns the second. The next round or check notices a deleted register.
+    mutating func insert(state: Result<Cell?, QueueFault>, _ context: inout QueueContext) -> QueueRequest? {
+        do throws(QueueFault) {
+            if let cell = try state.get(), case .value(let bytes) = cell.content {
+                try observe(bytes, version: cell.version)
+            }
+        } catch {
+            endRead(error, &context)
+            return nil
+        }
+        isLoaded = true
+        // With new records at hand, only the ends of the log are needed.
+        let next = max(register.state.next, records.firstOffset)
+        return fetch(from: records.records(from: next) == nil ? next : .max)
+    }
+
+    mutating func insert(
+        _ fetched: Result<QueueResponse.Fetched, QueueFault>, isPoll: Bool, _ context: inout QueueContext
+    ) {
+        if isPoll { isPolling = false }
+        do throws(QueueFault) {
+            let before = (records.firstOffset, records.highWatermark)
+            let fetched = try fetched.get()
+            records.insert(fetched, bytesMax: bytesMax)
+            if !fetched.offsets.isEmpty || before != (records.firstOffset, records.highWatermark) {
+                isExhausted = false
+            }
+            if !isPoll { endRead(nil, &context) }
+        } catch {
+            if isPoll { fail(error, &context) } else { endRead(error, &context) }
+        }
+    }
+
+    mutating func insert(attachments: Result<[(QueueAttachment, [UInt8]?)], QueueFault>, _ context: inout QueueContext)
+    {
+        missingCopies = []
+        do throws(QueueFault) {
+            let found = try attachments.get()
+            do { try records.insert(found) } catch { throw .unreadable(error) }
+            endRead(nil, &context)
+        } catch { endRead(error, &context) }
+    }
+
+    private mutating func endRead(_ failure: QueueFault?, _ context: inout QueueContext) {
+        isExhausted = false
+        if let failure { fail(failure, &context) }
+        switch exchange(&read, with: nil) {
+        case .refresh(let ticket):
+            (refreshedTicket, fault) = (ticket, failure)
+            if failure == nil { backoff.reset() } else { drainedTicket = ticket }
+        case .records(let offset):
+            // A primary that serves less than an earlier one has reported is not asked in a tight loop.
+            if failure == nil, records.firstMissing(from: offset) == offset { pause(&context) }
+        case .attachments, nil: break
+        }
+    }
+}

@@ -1,0 +1,256 @@
+import Wire
+
+/// The writes of a client to one partition. A round folds everything that waits into one compare-and-set. Times are local.
+struct QueueLane {
+    /// A command that waits for a round.
+    private struct Pending {
+        let command: QueueCommand
+        let settlement: UInt64?
+        /// The index in the caller's request of each delivery; none if the caller does not care which are stale.
+        let places: [Int]
+        let deadlineMs: UInt64
+        /// The failure of an earlier round that may have applied the command.
+        var doubt: QueueFault?
+    }
+
+    /// The round under way, with the waiter of each claim.
+    private struct Flight {
+        let round: QueueRound
+        let commands: [Pending]
+        let takers: [(waiter: UInt64, handouts: [QueueHandout])]
+        /// The shelves that the round may make unnecessary.
+        let shelves: [UInt64]
+        let startedMs: UInt64
+    }
+
+    let index: UInt32
+    private(set) var cache: QueueCache
+    private var commands: [Pending] = []
+    private var flight: Flight?
+    private var turns = TransactionTurns()
+    private var writesInARow = 0
+    /// No round starts before this time.
+    private var resumeMs: UInt64 = 0
+    private var backoff = Backoff(pauseMs: QueueTuning.retryPauseMs)
+
+    private var chores: [UInt64: (chore: QueueChore, settlement: UInt64?)] = [:]
+    private var lastChore: UInt64 = 0
+    /// The chore of `QueueUpkeep` that is under way.
+    private var upkeep: UInt64?
+    /// Whether a plan was made since the last search for such a chore.
+    private var needsUpkeep = false
+    private var upkeepResumeMs: UInt64 = 0
+
+    init(index: UInt32, _ definition: QueueDefinition) {
+        self.index = index
+        cache = QueueCache(initial: definition.initialState(of: index))
+    }
+
+    // MARK: Inputs
+
+    mutating func configure(cacheBytesMax: Int) {
+        cache.bytesMax = cacheBytesMax
+        cache.invalidate()
+    }
+
+    mutating func requestTurn() { turns.request() }
+
+    mutating func enqueue(_ command: QueueCommand, for id: UInt64?, places: [Int] = [], _ context: inout QueueContext) {
+        context.beginPart(of: id)
+        let deadlineMs = context.nowMs + context.tuning.patienceMs
+        commands.append(Pending(command: command, settlement: id, places: places, deadlineMs: deadlineMs))
+    }
+
+    /// Gives back messages that no caller will see.
+    mutating func release(_ handouts: [QueueHandout], _ context: inout QueueContext) {
+        enqueue(.settle(.release, handouts.map(\.delivery)), for: nil, &context)
+    }
+
+    /// Redriven messages arrive on a shelf, because the window may have no room for them.
+    mutating func redrive(_ messages: [QueueRedrive], for id: UInt64, _ context: inout QueueContext) {
+        let state = cache.register.state
+        guard state.shelves.count < QueuePolicy.shelvesMax else {
+            return context.outputs.append(.settled(id, .failure(.full)))
+        }
+        let shelf = QueueShelf(messages.map { $0.entry(context.definition.policy) })
+        let shelving = QueueShelving(id: context.random.next() | 1, shelf: shelf, previousID: state.lastShelfID)
+        start(.shelve(shelving), for: id, &context)
+    }
+
+    mutating func handle(_ response: QueueResponse, _ context: inout QueueContext) {
+        switch response {
+        case .round(let outcome): endRound(outcome, &context)
+        case .state(let cell):
+            if let next = cache.insert(state: cell, &context) { send(next, &context) }
+        case .fetched(let fetched, let isPoll): cache.insert(fetched, isPoll: isPoll, &context)
+        case .loaded(let attachments): cache.insert(attachments: attachments, &context)
+        case .chore(let number, let result): endChore(number, result, &context)
+        case .transacted(let turn): turns.end(turn, at: context.time)
+        // An unreadable state fails the next round or refresh, which reports it.
+        case .changed(let bytes, let version): try? cache.observe(bytes, version: version)
+        }
+    }
+
+    /// Fails the waiting commands whose deadline is at most `dueByMs`.
+    mutating func failCommands(dueByMs: UInt64, with fault: QueueFault, _ context: inout QueueContext) {
+        let count = commands.prefix { $0.deadlineMs <= dueByMs }.count
+        for pending in commands[..<count] { context.endPart(of: pending.settlement, fault: pending.doubt ?? fault) }
+        commands.removeFirst(count)
+    }
+
+    // MARK: Advancing
+
+    /// Starts the next round, transaction or chore if the partition is free. Returns whether a waiter gets messages.
+    mutating func startWrites(mayDeal: Bool, _ context: inout QueueContext) -> Bool {
+        if !commands.isEmpty { failCommands(dueByMs: context.nowMs, with: cache.fault ?? .late, &context) }
+        guard flight == nil else { return false }
+        if turns.isDue { startTransactions(&context) }
+        if cache.hasAllShelves {
+            startUpkeep(&context)
+            startRound(mayDeal: mayDeal, &context)
+            if flight == nil { startUpkeep(&context) }
+        }
+        if flight == nil { startTransactions(&context) }
+        writesInARow = flight == nil ? 0 : writesInARow + 1
+        // A full window has room again after its upkeep.
+        if upkeep == nil || cache.register.state.window.count < context.definition.policy.windowMax { cache.endSweep() }
+        return flight?.takers.isEmpty == false
+    }
+
+    /// Starts the next read, and returns when the partition needs a tick.
+    mutating func startReads(for demand: QueueContext.Demand, _ context: inout QueueContext) -> UInt64 {
+        if let read = cache.nextRead(for: demand, context) { send(read, &context) }
+        let isAwaited = demand.isHungry || !commands.isEmpty
+        return min(
+            turns.wakeMs(after: context.nowMs), resumeMs > context.nowMs ? resumeMs : .max,
+            commands.first?.deadlineMs ?? .max, isAwaited ? cache.wakeMs(context.time) : .max)
+    }
+
+    private func send(_ request: QueueRequest, _ context: inout QueueContext) {
+        context.outputs.append(.request(partition: index, request))
+    }
+
+    private mutating func startTransactions(_ context: inout QueueContext) {
+        if let turn = turns.begin(nowMs: context.nowMs) { send(.transact(turn), &context) }
+    }
+
+    // MARK: Rounds
+
+    private mutating func startRound(mayDeal: Bool, _ context: inout QueueContext) {
+        let mustWrite = !commands.isEmpty || cache.register.isInDoubt
+        guard context.nowMs >= resumeMs, !turns.blocksRounds(nowMs: context.nowMs),
+            mustWrite || cache.mayHaveMessages(at: context.time)
+        else { return }
+        let claims = mayDeal && cache.isLoaded ? context.claims() : []
+        guard mustWrite || !claims.isEmpty else { return }
+        let round = cache.plan(commands.map(\.command), claims.map(\.claim), context)
+        needsUpkeep = true
+        let takers = zip(claims, round.deal.handouts).map { (waiter: $0.waiter, handouts: $1) }.filter { !$1.isEmpty }
+        for (waiter, handouts) in takers { context.updateWaiter(waiter) { $0.beginRound(handouts) } }
+        for (waiter, _) in claims.prefix(round.deal.current) { context.updateWaiter(waiter) { $0.stopGathering() } }
+        guard let request = round.request else { return }
+        var shelves = cache.register.state.shelves.map(\.id)
+        for case .shelve(let shelving) in commands.lazy.map(\.command) { shelves.append(shelving.id) }
+        flight = Flight(
+            round: round, commands: exchange(&commands, with: []), takers: takers, shelves: shelves,
+            startedMs: context.nowMs)
+        send(.round(request), &context)
+    }
+
+    private mutating func endRound(_ outcome: Result<QueueRegister.Outcome, QueueFault>, _ context: inout QueueContext)
+    {
+        guard let flight = exchange(&flight, with: nil) else { return }
+        do throws(QueueFault) {
+            guard try cache.conclude(flight.round, outcome) else { return retry(flight, after: nil, &context) }
+            confirm(flight, &context)
+        } catch {
+            retry(flight, after: error, &context)
+            cache.fail(error, &context)
+            resumeMs = context.nowMs + backoff.pause(jitter: context.random.next())
+        }
+    }
+
+    private mutating func confirm(_ flight: Flight, _ context: inout QueueContext) {
+        let round = flight.round
+        for (pending, result) in zip(flight.commands, round.results) {
+            if !result.letters.isEmpty { start(.publish(result.letters), for: pending.settlement, &context) }
+            if !result.copies.isEmpty { start(.copy(result.copies), for: pending.settlement, &context) }
+            context.endPart(
+                of: pending.settlement, stale: result.stale.compactMap { pending.places.dropFirst($0).first })
+        }
+        for (waiter, handouts) in flight.takers {
+            let batch = QueueBatch(partition: index, handouts: handouts)
+            if !context.updateWaiter(waiter, { $0.confirmRound(batch) }) { release(handouts, &context) }
+        }
+        if !round.deal.letters.isEmpty { start(.publish(round.deal.letters), for: nil, &context) }
+        let unused = flight.shelves.filter { round.state.shelf($0) == nil }
+        if !unused.isEmpty { send(.delete(unused.map(QueueAttachment.shelf)), &context) }
+        backoff.reset()
+        turns.endRound()
+        // Another client learns the version from its refusal, and needs one more round trip to use it.
+        if writesInARow > QueueTuning.writesInARowMax {
+            resumeMs = context.nowMs + 1 + 2 * (context.nowMs - flight.startedMs)
+        }
+    }
+
+    /// Takes back a round's handouts, and keeps its commands for the next round unless they have failed for good.
+    private mutating func retry(_ flight: Flight, after fault: QueueFault?, _ context: inout QueueContext) {
+        writesInARow = 0
+        for (waiter, handouts) in flight.takers {
+            context.updateWaiter(waiter) { $0.voidRound(handouts, after: fault) }
+        }
+        var repeated = flight.commands
+        if case .unknown = fault {
+            for place in repeated.indices { repeated[place].doubt = fault }
+        } else if let fault {
+            for pending in repeated { context.endPart(of: pending.settlement, fault: pending.doubt ?? fault) }
+            return
+        }
+        commands = repeated + commands
+    }
+
+    // MARK: Chores
+
+    private mutating func start(_ chore: QueueChore, for id: UInt64?, _ context: inout QueueContext) {
+        context.beginPart(of: id)
+        lastChore += 1
+        chores[lastChore] = (chore, id)
+        send(.chore(number: lastChore, chore, cached: cache.records.withoutShelves), &context)
+    }
+
+    private mutating func startUpkeep(_ context: inout QueueContext) {
+        guard needsUpkeep, upkeep == nil, context.nowMs >= upkeepResumeMs else { return }
+        needsUpkeep = false
+        var copying: Set<Offset> = []
+        for case (.copy(let copies), _) in chores.values { copying.formUnion(copies.map(\.offsets.lowerBound)) }
+        guard
+            let chore = QueueUpkeep.chore(
+                for: cache.register.state, cache.records.shelves, context.definition.policy, copying: copying,
+                shelfID: context.random.next() | 1, nowMs: context.time.clusterMs)
+        else { return }
+        start(chore, for: nil, &context)
+        upkeep = lastChore
+    }
+
+    private mutating func endChore(
+        _ number: UInt64, _ result: Result<(commands: [QueueCommand], firstOffset: Offset), QueueFault>,
+        _ context: inout QueueContext
+    ) {
+        guard let (chore, id) = chores.removeValue(forKey: number) else { return }
+        if upkeep == number { upkeep = nil }
+        cache.invalidate()
+        switch result {
+        case .success(let (commands, firstOffset)):
+            needsUpkeep = false
+            cache.observe(firstOffset: firstOffset)
+            let places = if case .shelve = chore { [0] } else { [Int]() }
+            for command in commands { enqueue(command, for: id, places: places, &context) }
+            context.endPart(of: id)
+        case .failure(let fault):
+            // A dying message is safe, and a later deal takes its letter over.
+            if case .publish = chore { return context.endPart(of: id) }
+            (needsUpkeep, upkeepResumeMs) = (true, context.nowMs + QueueTuning.retryPauseMs.upperBound)
+            context.endPart(of: id, fault: fault)
+        }
+    }
+}

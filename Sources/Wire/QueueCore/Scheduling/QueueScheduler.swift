@@ -1,0 +1,149 @@
+import Wire
+
+/// Decides all receives and settlements of one queue in one client.
+///
+/// After each input it starts the rounds and reads that are needed, answers the receives that are due, and sets the one timer.
+/// Waiters are served in order of arrival, and partitions in rotation.
+package struct QueueScheduler: Sendable {
+    /// Set when the scheduler closes; every later request fails with it.
+    package private(set) var closure: QueueFault?
+    private var context: QueueContext
+    private var lanes: [QueueLane] = []
+    /// The partition that deals first.
+    private var rotation = 0
+    /// Receives that came with an ack. Most are served by the ack's own round, and every sixteenth by the next partition.
+    private var foldedReceives: UInt64 = 0
+
+    // Times are local.
+    private var usedMs: UInt64
+    private var timerMs = UInt64.max
+    /// When a patient waiter last needed the watch; nil while there is no watch.
+    private var watchNeededMs: UInt64?
+    private var verifiedMs: UInt64
+    private var verifiedTicket: UInt64 = 0
+    /// The check under way. Deals wait for it after an idle time, in which the queue may have been paused.
+    private var check: (ticket: UInt64, holdsDeals: Bool)?
+
+    /// Starts with a definition that was read just now. `seed` must differ between all clients.
+    package init(_ definition: QueueDefinition, partitions: Int, tuning: QueueTuning, seed: UInt64, at time: QueueTime)
+    {
+        context = QueueContext(tuning: tuning, definition: definition, time: time, seed: seed)
+        (usedMs, verifiedMs) = (time.localMs, time.localMs)
+        configure(definition, partitions: partitions)
+    }
+
+    package var definition: QueueDefinition { context.definition }
+    package var partitions: Int { lanes.count }
+
+    /// Takes in one event, and returns what the shell must do. A receive can bring a settlement along, to share its round.
+    package mutating func handle(_ input: Input, with settlement: Input? = nil, at time: QueueTime) -> [Output] {
+        context.time = time
+        let wasIdle = context.isIdle
+        var preferred: Int?
+        if let settlement, case .settle(_, let deliveries, _) = settlement {
+            apply(settlement)
+            foldedReceives += 1
+            if !foldedReceives.isMultiple(of: 16) { preferred = deliveries.last.map { Int($0.partition) } }
+        }
+        apply(input)
+        if let closure { failRequests(with: closure) } else { advance(wasIdle: wasIdle, preferring: preferred) }
+        return exchange(&context.outputs, with: [])
+    }
+
+    private mutating func apply(_ input: Input) {
+        switch input {
+        case .receive(let id, let max, let waitMs, let ackWaitMs):
+            context.add(
+                QueueWaiter(
+                    id: id, needsSweep: watchNeededMs == nil, max: max, waitMs: waitMs, ackWaitMs: ackWaitMs,
+                    nowMs: context.nowMs))
+        case .cancel(let id):
+            for batch in context.failWaiter(id, with: .cancelled) {
+                lanes[Int(batch.partition)].release(batch.handouts, &context)
+            }
+        case .settle(let id, let deliveries, let verdict):
+            // Each partition gets one command, so the order of the groups has no effect.
+            for (partition, places) in Dictionary(grouping: deliveries.indices, by: { deliveries[$0].partition }) {
+                let command = QueueCommand.settle(verdict, places.map { deliveries[$0].delivery })
+                lanes[Int(partition)].enqueue(command, for: id, places: places, &context)
+            }
+        case .redrive(let id, let partition, let messages): lanes[Int(partition)].redrive(messages, for: id, &context)
+        case .transactionWaits(let partition):
+            usedMs = context.nowMs
+            lanes[Int(partition)].requestTurn()
+        case .response(let partition, let response):
+            lanes[Int(partition)].handle(response, &context)
+            if case .gone = lanes[Int(partition)].cache.fault { close(.gone) }
+        case .configure(let definition, let partitions):
+            if definition != context.definition || partitions > lanes.count {
+                configure(definition, partitions: partitions)
+            }
+        case .verified:
+            (verifiedTicket, verifiedMs) = (check?.ticket ?? verifiedTicket, context.nowMs)
+            check = nil
+        case .tick: timerMs = .max
+        case .close(let fault): close(fault)
+        }
+    }
+
+    private mutating func configure(_ definition: QueueDefinition, partitions: Int) {
+        context.definition = definition
+        while lanes.count < partitions { lanes.append(QueueLane(index: UInt32(lanes.count), definition)) }
+        let share = context.tuning.cacheBytesMax / max(1, lanes.count)
+        for index in lanes.indices { lanes[index].configure(cacheBytesMax: share) }
+    }
+
+    private mutating func advance(wasIdle: Bool, preferring preferred: Int?) {
+        let nowMs = context.nowMs
+        if !context.isIdle { usedMs = nowMs }
+        guard nowMs <= usedMs + QueueTuning.idleMs else { return close(.gone) }
+        if usedMs >= verifiedMs + QueueTuning.verifyMs { verify(holdingDeals: wasIdle) }
+        let (first, mayDeal) = (preferred ?? rotation, check?.holdsDeals != true)
+        var (drainedTicket, isDrained) = (verifiedTicket, false)
+        var fault: QueueFault?
+        for step in lanes.indices {
+            let index = (first + step) % lanes.count
+            if lanes[index].startWrites(mayDeal: mayDeal, &context), preferred == nil { rotation = index + 1 }
+            drainedTicket = min(drainedTicket, lanes[index].cache.drainedTicket)
+            isDrained = isDrained || lanes[index].cache.isDrained
+            fault = fault ?? lanes[index].cache.fault
+        }
+        let demand = context.answerWaiters(drainedTicket: drainedTicket, partitionFault: fault)
+        var wakeMs = min(demand.nextDueMs, nowMs + QueueTuning.verifyMs)
+        if !context.isIdle, check == nil { wakeMs = min(wakeMs, verifiedMs + QueueTuning.verifyMs) }
+        for index in lanes.indices { wakeMs = min(wakeMs, lanes[index].startReads(for: demand, &context)) }
+        if isDrained, demand.ticket > verifiedTicket { verify(holdingDeals: false) }
+        updateWatch(isNeeded: isDrained && demand.isPatient)
+        guard wakeMs < timerMs else { return }
+        timerMs = wakeMs
+        context.outputs.append(.wake(atMs: wakeMs))
+    }
+
+    private mutating func verify(holdingDeals: Bool) {
+        guard check == nil else { return }
+        check = (context.lastWaiterID, holdingDeals)
+        context.outputs.append(.verify)
+    }
+
+    private mutating func updateWatch(isNeeded: Bool) {
+        if isNeeded {
+            if exchange(&watchNeededMs, with: context.nowMs) == nil { context.outputs.append(.watch(true)) }
+        } else if let neededMs = watchNeededMs, context.nowMs > neededMs + QueueTuning.followMs {
+            watchNeededMs = nil
+            context.outputs.append(.watch(false))
+        }
+    }
+
+    private mutating func close(_ fault: QueueFault) {
+        guard closure == nil else { return }
+        closure = fault
+        // First, so that a caller that tries again does not find this scheduler.
+        context.outputs.insert(.closed, at: 0)
+    }
+
+    /// A command in a round under way still gets that round's result.
+    private mutating func failRequests(with fault: QueueFault) {
+        while let id = context.waiters.last?.id { _ = context.failWaiter(id, with: fault) }
+        for index in lanes.indices { lanes[index].failCommands(dueByMs: .max, with: fault, &context) }
+    }
+}

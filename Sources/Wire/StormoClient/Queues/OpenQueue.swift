@@ -1,0 +1,33 @@
+import QueueCore
+import Wire
+
+extension StoredFormat {
+    /// Version 2 of a queue's definition and state, when an operator asks for it.
+    static let managedQueues = StoredFormat(
+        "pauses, run limits and redrives of queues", feature: .transactions, roles: [.gateway, .tool])
+    /// Version 2 of a state, when a nack would cause it. That also waits for users' own programs, which may be workers.
+    static let protectedDelays = StoredFormat(
+        "long delays of queues", feature: .transactions, roles: [.gateway, .tool, .agent])
+}
+
+/// A queue and its topic, as they were read at one moment.
+struct OpenQueue: Sendable {
+    let client: StormoClient
+    let name: String
+    let definition: QueueDefinition
+    /// The version of the definition.
+    let version: Ballot
+    let topic: TopicInfo
+
+    init(_ name: String, client: StormoClient) async throws(QueueError) {
+        try QueueLimits.check(name: name)
+        let directory = QueueDirectory(client: client)
+        guard let found = try await directory.definition(of: name) else { throw .unknownQueue(name) }
+        (self.client, self.name, definition, version) = (client, name, found.value, found.version)
+        topic = try await directory.topic(of: name, found.value)
+    }
+
+    func partition(_ index: UInt32) -> QueuePartition {
+        QueuePartition(client: client, name: name, definition: definition, index: index)
+    }
+}

@@ -1,0 +1,90 @@
+import Logging
+import QueueCore
+import Wire
+
+/// Writes a partition's dead letters, copies and shelves.
+struct QueueChores {
+    private let partition: QueuePartition
+    private var cache: QueueRecords
+
+    /// Returns the commands that record the chore in the partition's state, and the start of the log as far as it is known.
+    static func perform(
+        _ chore: QueueChore, in partition: QueuePartition, cached: QueueRecords
+    ) async throws(ClientError) -> (commands: [QueueCommand], firstOffset: Offset) {
+        var chores = QueueChores(partition: partition, cache: cached)
+        var commands: [QueueCommand] = []
+        switch chore {
+        case .publish(let letters):
+            for start in stride(from: 0, to: letters.count, by: QueueLimits.requestsAtOnceMax) {
+                commands += try await chores.publish(letters[start...].prefix(QueueLimits.requestsAtOnceMax))
+            }
+        case .copy(let copies):
+            try await chores.store(copies)
+            commands = [.markCopied(copies)]
+        case .shelve(let shelving):
+            try await partition.store([(.shelf(id: shelving.id), shelving.shelf.encoded)])
+            commands = [.shelve(shelving)]
+        }
+        return (commands, chores.cache.firstOffset)
+    }
+
+    private mutating func store(_ copies: [QueueCopy]) async throws(ClientError) {
+        var values: [(QueueAttachment, [UInt8])] = []
+        for copy in copies {
+            for offset in copy.offsets {
+                guard
+                    let record = try await partition.record(
+                        at: offset, copyExpiryMs: copy.previousExpiryMs, cache: &cache)
+                else { continue }
+                values.append((.copy(offset: offset, expiryMs: copy.expiryMs), QueueCopy.encode(record)))
+                if values.count == QueueLimits.requestsAtOnceMax {
+                    try await partition.store(exchange(&values, with: []))
+                }
+            }
+        }
+        try await partition.store(values)
+    }
+
+    private mutating func publish(_ letters: ArraySlice<QueueLetter>) async throws(ClientError) -> [QueueCommand] {
+        var found: [(delivery: QueueDelivery, record: Record)] = []
+        var gone: [QueueDelivery] = []
+        for letter in letters {
+            let original = try await partition.record(
+                at: letter.delivery.offset, copyExpiryMs: letter.copyExpiryMs, cache: &cache)
+            if let original {
+                found.append((letter.delivery, record(of: letter, original)))
+            } else {
+                gone.append(letter.delivery)
+            }
+        }
+        let (partition, topic) = (partition, partition.definition.deadLetterTopic)
+        if !found.isEmpty {
+            _ = try await partition.client.router.topicDirectory.askedNow(topic, creating: TopicConfiguration())
+        }
+        _ = try await pipelined(found, inFlightMax: found.count) { letter throws(ClientError) in
+            // Every client derives the same number, so a letter that is published again is stored once.
+            let receipt = QueueReceipt(
+                queueID: partition.definition.id, partition: partition.index, delivery: letter.delivery)
+            let producerID = XXH64.hash(Array(receipt.description.utf8))
+            if let error = await partition.client.publishOnce(topic, [letter.record], producerID: producerID).error {
+                throw error
+            }
+        }
+        return [.settle(.recordGone, gone), .settle(.letterPublished, found.map(\.delivery))]
+    }
+
+    /// A record near the size limit loses the reason, and then the other headers of a dead letter, but none of its content.
+    private func record(of letter: QueueLetter, _ original: Record) -> Record {
+        let position = RecordPosition(partition: partition.index, offset: letter.delivery.offset)
+        for reason in [letter.reason, ""] {
+            let record = DeadLetter(
+                topic: partition.definition.topic, position: position, group: partition.name, attempts: letter.attempts,
+                reason: reason
+            ).record(of: original)
+            if record.encodedCount <= WireLimits.recordBytesMax { return record }
+        }
+        partition.client.router.engine.logger.warning(
+            "the dead letter of message \(position.messageID) of queue '\(partition.name)' has no room for its origin")
+        return original
+    }
+}

@@ -1,0 +1,78 @@
+import QueueCore
+public import Wire
+
+/// Messages of a queue that were looked at, and not taken.
+public struct QueuePage: Sendable {
+    /// Which messages a page has.
+    public enum State: String, CaseIterable, Sendable {
+        case inFlight = "in_flight"
+        case delayed
+        /// Dead letters that were neither redriven nor discarded.
+        case dead
+    }
+
+    /// One message. Times are in milliseconds.
+    public struct Item: Sendable {
+        /// The position in the queue's topic, also for a dead letter.
+        public var position: RecordPosition
+        /// Nil if the topic has removed it.
+        public var record: Record?
+        /// Its deliveries so far.
+        public var attempt: Int
+        /// Its deadline or the end of its delay, since 1970; nil for a dead letter.
+        public var dueMs: UInt64?
+        /// How long its worker has had it, if that is known.
+        public var ageMs: UInt64?
+        /// Why it is a dead letter.
+        public var reason: String?
+
+        /// See `QueueMessage.id`.
+        public var id: String { position.messageID }
+    }
+
+    public private(set) var items: [Item] = []
+    /// Where the next page begins; nil after the last one. Any page may be short or empty.
+    public internal(set) var next: RecordPosition?
+    private let limit: Int
+    private var bytes = 0
+
+    init(limit: Int) { self.limit = limit }
+
+    var isFull: Bool { items.count >= limit || bytes >= QueueLimits.batchBytesMax }
+
+    mutating func add(_ item: Item) {
+        items.append(item)
+        bytes += item.record?.encodedCount ?? 0
+    }
+
+    /// Adds a queue's messages in flight, or its delayed ones.
+    mutating func fill(with wanted: State, of queue: OpenQueue, from start: RecordPosition) async throws(ClientError) {
+        for index in queue.topic.partitions.map(\.index) where index >= start.partition {
+            let partition = queue.partition(index)
+            let (state, nowMs) = (try await partition.state(), queue.client.router.nowMs)
+            var cache = QueueRecords()
+            while wanted == .delayed, case let missing = cache.shelves.missing(in: state), !missing.isEmpty {
+                let loaded = try await partition.load(missing)
+                do { try cache.insert(loaded) } catch { throw QueueDirectory.unreadable(queue.name, error) }
+            }
+            let messages =
+                wanted == .delayed
+                ? state.delayedMessages(cache.shelves, nowMs: nowMs)
+                : state.messagesInFlight(queue.definition.policy, nowMs: nowMs)
+            for message in messages where index > start.partition || message.offset >= start.offset {
+                let position = RecordPosition(partition: index, offset: message.offset)
+                guard !isFull else {
+                    next = position
+                    return
+                }
+                let record = try await partition.record(
+                    at: message.offset, copyExpiryMs: message.copyExpiryMs, cache: &cache)
+                let ageMs = message.deliveredMs.map { nowMs - min(nowMs, $0) }
+                add(
+                    Item(
+                        position: position, record: record, attempt: message.attempt, dueMs: message.dueMs, ageMs: ageMs
+                    ))
+            }
+        }
+    }
+}
