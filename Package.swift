@@ -140,13 +140,13 @@ let package = Package(
             "WireTransport", "Wire/WireTransport",
             ["Wire", "Certificates", "COpenSSL", nioCore, nioPosix, nioSSL, logging, deque]),
         library("WireProbe", "Wire/WireProbe", ["Wire", "WireTransport", "JSON", nioCore, nioPosix]),
-        library("QueueCore", "Wire/QueueCore", ["Wire"], settings: deterministic),
+        library("QueueCore", "Wire/QueueCore", ["Wire", "TimeZones"], settings: deterministic),
         library(
             "ClusterAccess", "Wire/ClusterAccess", ["Settings", "Wire", "Certificates", "WireTransport", logging]),
         library(
             "StormoClient", "Wire/StormoClient",
             [
-                "Wire", "WireTransport", "ClusterAccess", "Settings", "QueueCore", nioCore, nioPosix,
+                "Wire", "WireTransport", "ClusterAccess", "Settings", "QueueCore", "TimeZones", nioCore, nioPosix,
                 logging, deque,
             ]),
 
@@ -171,7 +171,7 @@ let package = Package(
         library("CSV", "Agents/CSV"),
 
         // TimeZones: what the clocks of a place show, from the bytes of its zone file.
-        library("TimeZones", "Agents/TimeZones", ["Wire"]),
+        library("TimeZones", "Shared/TimeZones", ["Wire"]),
 
         // Tables: CSV, workbooks, JSON and XML of any size, and what their columns hold.
         .systemLibrary(
@@ -185,7 +185,8 @@ let package = Package(
         library("Telemetry", "Shared/Telemetry", ["Wire"]),
 
         // Diagnosis: what is wrong with a cluster, for commands and pages.
-        library("Diagnosis", "Shared/Diagnosis", ["Wire", "StormoClient", "Settings"], settings: unoptimised),
+        library(
+            "Diagnosis", "Shared/Diagnosis", ["Wire", "QueueCore", "StormoClient", "Settings"], settings: unoptimised),
 
         // Gateway: the cluster as HTTP. It knows no application.
         library(
@@ -218,7 +219,8 @@ let package = Package(
         library(
             "Commands", "Stormo/Commands", ofCommands + ["Diagnosis", "Gateway", "NodeCore", "Telemetry", "WireProbe"]),
         library(
-            "Backup", "Stormo/Backup", ofCommands + ["Diagnosis", "Telemetry", "Gateway", "NodeCore", "NodeStorage"]),
+            "Backup", "Stormo/Backup",
+            ofCommands + ["Diagnosis", "Telemetry", "Gateway", "NodeCore", "NodeStorage", "QueueCore"]),
         library("Bench", "Stormo/Bench", ofCommands + [histogram]),
 
         // Stormo: configuration and composition of all processes. The program is its main function.
@@ -262,7 +264,7 @@ let package = Package(
         .target(name: "TestKit", path: "Tests/Support/TestKit", swiftSettings: settings),
 
         tests("Wire/WireTests", ["Wire"]),
-        tests("Wire/QueueCoreTests", ["QueueCore", "Wire"]),
+        tests("Wire/QueueCoreTests", ["QueueCore", "TimeZones", "Wire"]),
         tests("Agents/CSVTests", ["CSV"]),
         tests("Agents/TablesTests", ["Tables", "CSV", "CMinizip"]),
         tests("Wire/WireTransportTests", ["WireTransport", "Certificates", "Wire", "TestKit", nioCore, nioPosix]),

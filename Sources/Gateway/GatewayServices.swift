@@ -96,6 +96,7 @@ final class GatewayServices: Sendable {
             + LockRoutes(services: self).routes + RingRoutes(services: self).routes
             + TopicRoutes(services: self).routes + RecordRoutes(services: self).routes
             + GroupRoutes(services: self).routes + WatchRoutes(services: self).routes
+            + ScheduleRoutes(services: self).routes
             + QueueRoutes(services: self).routes + QueueMessageRoutes(services: self).routes
             + ClusterRoutes(services: self).routes + PageRoutes(services: self).routes + extensions.flatMap(\.routes)
     }

@@ -10,20 +10,14 @@ package enum ZoneFile {
 
         /// What was expected and what to do.
         package var description: String {
-            "there is no time zone \(name) in \(directory): expected a name as in Europe/Rome, and the package tzdata"
+            "there is no time zone \(name) in \(CivilZone.directory): expected a name as in Europe/Rome, and the package tzdata"
         }
     }
-
-    private static let directory = "/usr/share/zoneinfo"
 
     /// The zone of a name, as in `Europe/Rome`.
     package static func zone(named name: String) throws(Missing) -> CivilZone {
         if name == CivilZone.utc.name { return .utc }
-        let isPlain = name.utf8.allSatisfy { byte in
-            (65...90).contains(byte) || (97...122).contains(byte) || (48...57).contains(byte)
-                || "/_+-".utf8.contains(byte)
-        }
-        guard isPlain, !name.hasPrefix("/"), let file = try? Data(contentsOf: URL(filePath: "\(directory)/\(name)")),
+        guard let path = CivilZone.path(of: name), let file = try? Data(contentsOf: URL(filePath: path)),
             let zone = CivilZone(name: name, file: Array(file))
         else { throw Missing(name: name) }
         return zone

@@ -29,9 +29,10 @@ package struct ResourceKind: Sendable {
     package static let lock = ResourceKind("lock", expected: "a lock's name") { _ in true }
     package static let topic = ResourceKind("topic", expected: plainName, isName: TopicInfo.isName)
     package static let queue = ResourceKind("queue", expected: plainName, isName: TopicInfo.isName)
+    package static let schedule = ResourceKind("schedule", expected: plainName, isName: TopicInfo.isName)
 
     /// The kinds of every gateway, whatever its applications.
-    package static let builtIn = [key, topic, queue, lock]
+    package static let builtIn = [key, topic, queue, lock, schedule]
 
     private static let plainName = "letters, digits, '_', '-' or '.'"
 }

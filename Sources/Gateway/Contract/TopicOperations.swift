@@ -39,8 +39,12 @@ extension Schema {
     private static let headers = map(.either([.text, .list(.text)]))
 
     /// The members of a record that was read, which a queue's message has too.
-    static let recordMembers: [Member] = [
-        .required("partition", .count), .required("offset", .count), .required("timestamp", .moment),
+    static let recordMembers: [Member] =
+        [
+            .required("partition", .count), .required("offset", .count), .required("timestamp", .moment),
+        ] + recordContent
+
+    static let recordContent: [Member] = [
         .required("key", .text.orNull), .optional("key_base64", .base64), .required("value", .any),
         .optional("value_base64", .base64), .required("headers", headers),
         .optional("headers_base64", headers),
@@ -65,7 +69,7 @@ extension Schema {
         newRecord(binaryKey, binaryValue).named("NewBinaryRecordOfBinaryKey"),
     ])
 
-    private static func newRecord(_ key: Member, _ value: Member, _ others: [Member] = []) -> Schema {
+    private static func newRecord(_ key: Member, _ value: Member, _ others: [Member] = delayMembers) -> Schema {
         closed(
             others + [
                 key, value, .optional("headers", .map(.text)),
@@ -79,11 +83,11 @@ extension Schema {
 
 // Calls of TopicRoutes and RecordRoutes.
 extension Operation {
-    private static let topic = Parameter.path(
+    static let topicName = Parameter.path(
         "topic", .text(1...WireLimits.nameBytesMax, pattern: "^[.]*[A-Za-z0-9_-][A-Za-z0-9._-]*$"),
         "Letters, digits, `.`, `_` and `-`; not dots alone.")
-    private static let unknownTopic = Answer.problem(.notFound, "topic_not_found", "the topic does not exist")
-    private static let invalidTopic = Answer.problem(
+    static let unknownTopic = Answer.problem(.notFound, "topic_not_found", "the topic does not exist")
+    static let invalidTopic = Answer.problem(
         .unprocessableContent, "invalid_topic", "the topic name is invalid")
     private static let partition = Schema.whole(0...WireLimits.partitionsMax - 1)
 
@@ -95,39 +99,42 @@ extension Operation {
 
     static let readTopic = Operation(
         "readTopic", .topics, "Returns a topic's settings, and the replicas and offsets of its partitions.",
-        parameters: [topic], answers: [.json(.topic), unknownTopic, invalidTopic])
+        parameters: [topicName], answers: [.json(.topic), unknownTopic, invalidTopic])
 
     static let putTopic = Operation(
         "putTopic", .topics, "Creates or updates a topic. Omitted settings keep their values.",
-        parameters: [topic], body: .topicSettings.example(#"{"partitions":3,"replication_factor":3}"#),
+        parameters: [topicName], body: .topicSettings.example(#"{"partitions":3,"replication_factor":3}"#),
         answers: [
             .json(.topic, "the topic was updated or already had these settings"),
             .json(.topic, "the topic was created", status: .created, headers: ["Location"]), invalidTopic,
         ])
 
     static let deleteTopic = Operation(
-        "deleteTopic", .topics, "Deletes a topic and its records.", parameters: [topic],
+        "deleteTopic", .topics,
+        "Deletes a topic and its records. Its delayed records and schedules wait for a new topic of this name.",
+        parameters: [topicName],
         answers: [.empty("it was deleted or did not exist"), invalidTopic])
 
     static let publishRecords = Operation(
         "publishRecords", .topics, "Publishes records. They are on disk when the response is sent.",
         details:
-            "After a partial failure, the error `outcome_unknown` has one entry per record in `offsets`: its position, null if it was not stored, or `unknown`. The body of a read is accepted as it is.",
-        parameters: [topic],
+            "After a partial failure, the error `outcome_unknown` has one entry per record in `offsets`: its position, null if it was not stored, or `unknown`. The body of a read is accepted as it is. Up to \(RecordDocument.delayedMax) of the records can be delayed.",
+        parameters: [topicName],
         body: .closed([
             .required("records", .list(.newRecord, 1...100_000)),
             .optional("next_offset", .count, "Ignored; allowed so that the body of a read can be published."),
         ]).example(
             #"{"records":[{"key":"sensor-7","value":{"celsius":21.5}}]}"#), idempotencyKey: .isRepeatable,
         answers: [
-            .json(.object([.required("offsets", .list(.position))])), unknownTopic, invalidTopic,
+            .json(.object([.required("offsets", .list(.either([.position, .scheduledID])))])), unknownTopic,
+            invalidTopic,
         ])
 
     static func readRecords(_ limits: GatewayLimits) -> Operation {
         Operation(
             "readRecords", .topics, "Reads records from a partition.",
             parameters: [
-                topic, .query("partition", partition, isRequired: true),
+                topicName, .query("partition", partition, isRequired: true),
                 .query("offset", .count, "The first offset to read. Default: the oldest record."),
                 .query(
                     "time", .time, "Starts at the first record appended at or after this time, instead of at `offset`."),
@@ -146,7 +153,7 @@ extension Operation {
         details:
             "`reset` means that the stream cannot resume from the given position, for example because the topic was recreated; all records follow. A malformed position also causes `reset`, and the stream then starts at `from`.",
         parameters: [
-            topic, .query("from", .words(["latest", "earliest"]), "Where to start. Default: `latest`."),
+            topicName, .query("from", .words(["latest", "earliest"]), "Where to start. Default: `latest`."),
         ] + Parameter.lastEventID,
         answers: [.events([("record", .record), ("reset", .map(.any))]), unknownTopic, invalidTopic])
 }

@@ -26,10 +26,12 @@ extension Schema {
         ]
     ).named("TransactionWrite")
 
-    private static let publish = newRecord(with: [
-        .required("topic", .text(1...WireLimits.nameBytesMax)),
-        .optional("version_of", .keyName, "A written key, whose new version becomes the header `version`."),
-    ]).named("TransactionRecord")
+    private static let publish = newRecord(
+        with: [
+            .required("topic", .text(1...WireLimits.nameBytesMax)),
+            .optional("version_of", .keyName, "A written key, whose new version becomes the header `version`."),
+        ] + delayMembers
+    ).named("TransactionRecord")
 
     private static let ack = closed([
         .required("queue", .text(1...QueueLimits.nameBytesMax)), .required("receipt", .text),
@@ -57,6 +59,7 @@ extension Schema {
         .required(
             "writes", .list(.object(stored + [.optional("value", .whole(.min ... .max), "The sum of an increment.")])),
             "A deletion's entry is empty."),
+        .optional("scheduled", .list(.scheduledID), "One entry for each delayed record."),
         .optional("pending", .flag, "Set with status 202."),
     ]).named("TransactionResult")
 }

@@ -7,16 +7,23 @@ import Wire
 enum RecordDocument {
     /// The last millisecond that RFC 3339 can express; a producer's clock may say more.
     private static let timestampMsMax: UInt64 = 253_402_300_799_999
+    /// The delayed records of one request. They are stored by one transaction after another, within the request's timeout.
+    static let delayedMax = 10_000
+    static let delayMembers = ["delay_sec", "deliver_at", "id"]
 
     // MARK: Reading
 
     /// The records of a body `{"records":[{"key"?,"value","headers"?,"timestamp"?}]}`, made at `nowMs` when they do not say
     /// when. Takes what a read gives as it is. 422 names all that is wrong; 413 for a record over the limit.
-    static func records(of call: Call, limits: GatewayLimits, nowMs: UInt64) throws(Problem) -> [Record] {
+    /// `delayed` has those of the records that name a time, by their index.
+    static func records(of call: Call, limits: GatewayLimits, nowMs: UInt64) throws(Problem) -> (
+        all: [Record], delayed: [Int: DelayedRecord]
+    ) {
         var fields = try FieldReader(call)
         let elements = fields.elements("records")
         if let elements, elements.isEmpty { fields.add("records", "expected at least 1") }
         var records: [Record] = []
+        var delayed: [Int: DelayedRecord] = [:]
         for (index, element) in (elements ?? []).enumerated() {
             let path = "records[\(index)]"
             guard case .object(let object) = element else {
@@ -24,8 +31,13 @@ enum RecordDocument {
                 continue
             }
             var own = FieldReader(object, path: "\(path).")
-            records.append(record(&own, of: call.body, nowMs))
+            let record = record(&own, of: call.body, nowMs, besides: delayMembers)
+            records.append(record)
+            if let later = delay(of: record, &own, nowMs) { delayed[index] = later }
             fields.addErrors(of: own)
+        }
+        if delayed.count > delayedMax {
+            fields.add("records", "expected at most \(delayedMax) delayed records, found \(delayed.count)")
         }
         try fields.check()
         // The room above the usual body is for the encoding of values, not for more records.
@@ -42,7 +54,26 @@ enum RecordDocument {
                 .contentTooLarge, "record_too_large", "A record is too large", "records[\(index)]: \(detail)",
                 errors: [FieldError(field: "records[\(index)]", detail: detail)])
         }
-        return records
+        return (records, delayed)
+    }
+
+    /// Reads the `delayMembers` of a record; nil if it is to be appended at once, and after an error.
+    static func delay(of record: Record, _ fields: inout FieldReader, _ nowMs: UInt64) -> DelayedRecord? {
+        let due: DueTime?
+        switch (fields.has("delay_sec"), fields.has("deliver_at")) {
+        case (true, false): due = fields.seconds("delay_sec", msRange: 0...ScheduleLimits.delayMsMax).map(DueTime.after)
+        case (false, true): due = fields.time("deliver_at").map(DueTime.at)
+        case (true, true):
+            fields.add("deliver_at", "stands in place of \"delay_sec\", not beside it")
+            return nil
+        case (false, false):
+            if fields.has("id") { fields.add("id", "only a record with delay_sec or deliver_at has an id") }
+            return nil
+        }
+        guard let due else { return nil }
+        let delayed = DelayedRecord(record, due: due, id: fields.has("id") ? fields.string("id") : nil)
+        if let (field, detail) = delayed.fault(nowMs: nowMs) { fields.add(field, detail) }
+        return delayed
     }
 
     /// Reads one record from an object that may also have the members `others`.
@@ -133,7 +164,17 @@ enum RecordDocument {
     ) {
         writer.member("partition", position.partition)
         writer.member("offset", position.offset)
+        writeMembers(of: record, &times, to: &writer)
+    }
+
+    /// The same for a record that has no place yet.
+    static func writeMembers(of record: Record, _ times: inout Timestamps, to writer: inout JSONWriter) {
         writer.member("timestamp", times.text(of: min(record.timestampMs, timestampMsMax)))
+        writeContent(of: record, to: &writer)
+    }
+
+    /// Writes the key, the value and the headers.
+    static func writeContent(of record: Record, to writer: inout JSONWriter) {
         let key = record.key.flatMap(text)
         writer.member("key", key)
         if key == nil, let bytes = record.key { writer.member("key_base64", Base64.encode(bytes)) }
@@ -207,14 +248,20 @@ extension JSONWriter {
     /// nobody knows.
     mutating func fates(_ name: String, _ fates: [PublishOutcome.Fate]) {
         self.name(name)
-        array {
-            for fate in fates {
-                switch fate {
-                case .stored(let position): $0.position(position)
-                case .absent: $0.null()
-                case .unknown: $0.string("unknown")
-                }
-            }
+        array { for fate in fates { $0.fate(fate) } }
+    }
+
+    mutating func fate(_ fate: PublishOutcome.Fate) {
+        switch fate {
+        case .stored(let place): position(place)
+        case .absent: null()
+        case .unknown: string("unknown")
         }
+    }
+
+    /// The members that a delayed record has in place of a position.
+    mutating func idAndTime(of scheduled: ScheduledRecord) {
+        member("id", scheduled.id)
+        member("deliver_at", Timestamp.rfc3339(milliseconds: scheduled.dueMs))
     }
 }

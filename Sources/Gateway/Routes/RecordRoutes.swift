@@ -27,24 +27,60 @@ struct RecordRoutes {
     private func publish(_ call: Call) async throws -> Response {
         let topic = try TopicRoutes.name(call)
         try services.context.refuseWrite(toTopic: topic)
-        let records = try RecordDocument.records(of: call, limits: limits, nowMs: SystemClock.wallMs)
+        let (records, delayed) = try RecordDocument.records(of: call, limits: limits, nowMs: SystemClock.wallMs)
         // A replay publishes a dead letter to the topic that its header names, with an administrator's rights.
         for origin in records.lazy.compactMap(DeadLetter.init).map(\.topic) {
             try call.identity.require(.write, .topic, origin)
             try services.context.refuseWrite(toTopic: origin)
         }
-        let client = services.client
-        let outcome: PublishOutcome
-        if let number = call.idempotencyNumber {
-            outcome = await client.publishOnce(topic, records, producerID: number)
-        } else {
-            outcome = await client.publishEach(toExisting: topic, records)
-        }
+        guard delayed.isEmpty else { return try await publish(records, delaying: delayed, to: topic, call) }
+        let outcome = await append(records, to: topic, call)
         if let error = outcome.error { throw Self.problem(error, outcome) }
         let positions = try outcome.positions()
         return Response.object(capacity: 32 + positions.count * 40) {
             $0.positions("offsets", positions)
         }
+    }
+
+    private func append(_ records: [Record], to topic: String, _ call: Call) async -> PublishOutcome {
+        guard let number = call.idempotencyNumber else {
+            return await services.client.publishEach(toExisting: topic, records)
+        }
+        return await services.client.publishOnce(topic, records, producerID: number)
+    }
+
+    /// Stores the delayed records first, so that their refusal leaves nothing behind.
+    private func publish(_ records: [Record], delaying delayed: [Int: DelayedRecord], to topic: String, _ call: Call)
+        async throws -> Response
+    {
+        let later = await services.client.publishEach(
+            topic, delayed: records.indices.compactMap { delayed[$0] },
+            idempotencyKey: call.idempotencyNumber.map(Hex.fixed))
+        let rest = records.indices.filter { delayed[$0] == nil }.map { records[$0] }
+        let now = rest.isEmpty || later.error != nil ? PublishOutcome(places: []) : await append(rest, to: topic, call)
+        let offsets: @Sendable (inout JSONWriter) -> Void = { writer in
+            var (stored, fates) = (later.stored[...], now.fates[...])
+            var doubts = repeatElement(PublishOutcome.Fate.unknown, count: later.unknownCount).makeIterator()
+            writer.name("offsets")
+            writer.array {
+                for index in records.indices {
+                    if delayed[index] == nil {
+                        $0.fate(fates.popFirst() ?? .absent)
+                    } else if let scheduled = stored.popFirst() {
+                        $0.object { $0.idAndTime(of: scheduled) }
+                    } else {
+                        $0.fate(doubts.next() ?? .absent)
+                    }
+                }
+            }
+        }
+        let error =
+            later.error
+            ?? now.error.map { .outcomeUnknown("the delayed records are stored, but not all others (\($0))") }
+        guard let error else { return Response.object(capacity: 32 + records.count * 80) { offsets(&$0) } }
+        var problem = Self.problem(error, now)
+        if error.isOutcomeUnknown { problem.members = offsets }
+        throw problem
     }
 
     /// Why not all records are in the topic; with the outcome of each, unless all can be published again.

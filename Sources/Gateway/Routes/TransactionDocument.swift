@@ -90,6 +90,7 @@ package enum TransactionDocument {
             writer.version(write.1.version, expiryMs: write.1.expiryMs)
             if let number = write.1.number { writer.storedValue(Array(String(number).utf8)) }
         }
+        if !result.scheduled.isEmpty { writer.objects("scheduled", result.scheduled) { $1.idAndTime(of: $0) } }
         if result.isPending { writer.member("pending", true) }
     }
 
@@ -132,7 +133,7 @@ extension Transaction.Check {
 }
 
 extension JSONWriter {
-    fileprivate mutating func objects<Item>(
+    mutating func objects<Item>(
         _ member: String, _ items: some Sequence<Item>, _ write: (Item, inout JSONWriter) -> Void
     ) {
         name(member)
@@ -199,9 +200,13 @@ extension FieldReader {
     }
 
     fileprivate mutating func publish(of body: [UInt8], nowMs: UInt64) -> Transaction.Publish? {
-        let record = RecordDocument.record(&self, of: body, nowMs, besides: ["topic", "version_of"])
+        let record = RecordDocument.record(
+            &self, of: body, nowMs, besides: ["topic", "version_of"] + RecordDocument.delayMembers)
+        let delayed = RecordDocument.delay(of: record, &self, nowMs)
         let versionOf = has("version_of") ? key("version_of") : nil
-        return plainName("topic", bytesMax: WireLimits.nameBytesMax).map { .init($0, record, versionOf: versionOf) }
+        return plainName("topic", bytesMax: WireLimits.nameBytesMax).map {
+            .init($0, record, versionOf: versionOf, due: delayed?.due, id: delayed?.id)
+        }
     }
 
     fileprivate mutating func ack() -> Transaction.Ack? {
@@ -213,7 +218,7 @@ extension FieldReader {
 
     private mutating func key(_ name: String) -> Key? { string(name).flatMap { batchKey(.string($0), field: name) } }
 
-    private mutating func plainName(_ name: String, bytesMax: Int) -> String? {
+    mutating func plainName(_ name: String, bytesMax: Int) -> String? {
         guard let text = string(name) else { return nil }
         if TopicInfo.isName(text), text.utf8.count <= bytesMax { return text }
         add(name, QueueRoutes.expectedName(bytesMax: bytesMax, found: text))

@@ -72,6 +72,8 @@ package struct CoreLimits: Sendable {
     package var scrub = Scrub()
     /// Bounds of transactions.
     package var transactions = Transactions()
+    /// Bounds of delayed records and schedules.
+    package var timers = Timers()
     /// Bounds of the state that is kept for backups.
     package var pins = Pins()
     /// Bounds of watches of prefixes.

@@ -15,6 +15,8 @@ enum InternalMessage {
     case wake(OperationID)
     /// The replica has stored a transaction's slot.
     indirect case slotStored(Key, plannedBy: Ballot?)
+    /// The replica has stored a delayed record or a schedule.
+    case timerStored(Key)
     /// The own replica's answer.
     case answer(RequestID, Message)
     /// More operations on a key may run.

@@ -18,6 +18,7 @@ package struct Node {
     private var repair: AntiEntropy
     private var scrubber: Scrubber
     private var transactions: TransactionCoordinator
+    private var timers: TimerMover
     private var watches: WatchHub
     private var rollback: RollbackDetector
     private var disk: DiskMonitor
@@ -41,6 +42,7 @@ package struct Node {
         coordinator = RegisterCoordinator(limits: limits)
         topics = TopicAdmin(limits: limits.topics)
         transactions = TransactionCoordinator(limits: limits.transactions)
+        timers = TimerMover(limits: limits.timers)
         watches = WatchHub(limits: limits.watches)
         disk = DiskMonitor(limits: limits.disk)
         rings = RingManager(&context)
@@ -125,7 +127,7 @@ package struct Node {
                 && !isReadOnly && disk.isIdle && replica.isIdle && repair.isIdle && rollback.isIdle(context)
                 && !scrubber.isRunning && transactions.isIdle && !pins.isPausing
             let dueMs = min(context.nowMs + context.limits.idleTickMs, partitions.nextTickMs, watches.nextTickMs)
-            nextTickMs = isIdle ? dueMs : 0
+            nextTickMs = isIdle ? min(dueMs, timers.nextTickMs) : 0
         // Idle nodes greet each other.
         case .request(_, _, _, .ringRequest): break
         default: nextTickMs = 0
@@ -141,6 +143,7 @@ package struct Node {
         coordinator.resumeHeld(&context)
         coordinator.tickOperations(&context)
         transactions.tick(&context)
+        timers.advance(&context)
         settle()
         partitions.tick(&context)
         tickScrubber()
@@ -226,6 +229,7 @@ package struct Node {
                 replica.ringChanged(&context)
                 repair.ringChanged(&context)
                 watches.restartWatches(&context)
+                timers.restartSearch(context.limits.timers)
             } else if let release = context.gate.next() {
                 switch release {
                 case .output(let output): context.outputs.append(output)
@@ -258,6 +262,7 @@ package struct Node {
             serve(message, header, from: context.identity.id, on: .own)
         case .wake(let id): coordinator.wake(id, &context)
         case .slotStored(let key, let attempt): transactions.record(slot: key, plannedBy: attempt, context)
+        case .timerStored(let key): timers.record(stored: key, context)
         case .serve(let key): coordinator.serve(key, &context)
         case .pauseEnded(let sequence): advance(toDurable: sequence)
         case .resumeScans: coordinator.resumeScans(&context)
@@ -290,6 +295,7 @@ package struct Node {
             }
         case .transaction(let step): transactions.handle(step, result, stampMs: stampMs, &context)
         case .intent(let step): coordinator.handle(step, result, &context)
+        case .timer(let lane, let step): timers.handle(step, of: lane, result, &context)
         case .scan(let id, let round, let item):
             coordinator.scanItemSettled(id, round, item, result, stampMs: stampMs, &context)
         case .partition(let id, let step): partitions.partitionStepDone(id, step, result, &context)
@@ -340,6 +346,7 @@ package struct Node {
             partitions.wake(.one(tagged.partition))
             partitions.publish(tagged, for: channel, request, &context)
         case .job(.slotSearch): transactions.resumeSearch(&context)
+        case .job(.timerSearch), .job(.timers): timers.advance(&context)
         case .job(.hints): repair.tickHints(&context)
         case .job(.requestedTrees): repair.resumeRequestedTrees(&context)
         case .job(.ownTree): repair.resumeOwnTree(&context)
@@ -569,7 +576,7 @@ extension Node {
     package var gauges: [NodeStatistics.Item] {
         coordinator.gauges + partitions.gauges + ringGauges + replica.gauges(context) + watches.gauges
             + disk.gauges(context) + transactions.gauges(context) + pins.gauges
-            + repair.gauges(context) + scrubber.statistics
+            + repair.gauges(context) + scrubber.statistics + timers.statistics(context)
     }
 
     private var ringGauges: [NodeStatistics.Item] {

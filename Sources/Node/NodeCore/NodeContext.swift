@@ -1,5 +1,6 @@
 import DequeModule
 import Membership
+import QueueCore
 import Wire
 
 /// What the parts of a node share: who it is, the time, its peers, the ring in force, its ballots, its store, and what is to
@@ -173,6 +174,17 @@ struct NodeContext {
     }
 
     mutating func post(_ message: InternalMessage) { inbox.append(message) }
+
+    /// Tells the parts that follow slots and timers of a register that the replica has stored.
+    @inline(__always)
+    mutating func reportStored(_ key: Key, _ state: RegisterState) {
+        guard key.isSystem else { return }
+        if TransactionSlot.isOne(key) {
+            post(.slotStored(key, plannedBy: TransactionSlot.planner(in: state)))
+        } else if key.bytes.starts(with: TimerKey.prefix), case .value? = state.accepted?.cell.content {
+            post(.timerStored(key))
+        }
+    }
 
     mutating func nextMessage() -> InternalMessage? { inbox.popFirst() }
 

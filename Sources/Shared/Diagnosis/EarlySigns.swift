@@ -25,11 +25,12 @@ struct EarlySigns {
     var problems: [Problem] {
         answers.statistics.flatMap { report in
             (try? report.statistics.get()).map { host(of: labels[report.member.id], $0) } ?? []
-        } + versions + settings + zones + stuckTransactions
+        } + versions + settings + zones + stuckWork
     }
 
-    private var stuckTransactions: [Problem] {
-        Problem.stuckTransactions(in: answers.statistics.compactMap { try? $0.statistics.get() })
+    private var stuckWork: [Problem] {
+        let statistics = answers.statistics.compactMap { try? $0.statistics.get() }
+        return Problem.stuckTransactions(in: statistics) + Problem.overdueTimers(in: statistics)
     }
 
     private func host(of node: String, _ statistics: NodeStatistics) -> [Problem] {

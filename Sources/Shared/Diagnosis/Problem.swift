@@ -39,6 +39,7 @@ package struct Problem: Encodable, Sendable, Hashable {
         case queueWithoutTopic = "queue_without_topic"
         case queueLosesRecords = "queue_loses_records"
         case transactionStuck = "transaction_stuck"
+        case scheduledOverdue = "scheduled_overdue"
         case mergesBehind = "merges_behind"
         case deadSpace = "dead_space"
         case conversionNeedsSpace = "conversion_needs_space"

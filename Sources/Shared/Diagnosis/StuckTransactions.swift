@@ -3,7 +3,7 @@ import Wire
 
 extension Problem {
     /// Longer than a node's death and the election after it, in milliseconds.
-    private static let stuckMsMin: UInt64 = 10_000
+    static let stuckMsMin: UInt64 = 10_000
 
     /// Each replica of a transaction reports it, so the largest count is a lower bound.
     static func stuckTransactions(in statistics: [NodeStatistics]) -> [Problem] {

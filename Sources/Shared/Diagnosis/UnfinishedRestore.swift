@@ -1,10 +1,11 @@
+import QueueCore
 package import StormoClient
 package import Wire
 
 /// A cluster into which a backup is being restored, or was in part: until the end a key of the system names the backup.
 package enum UnfinishedRestore {
     /// Where the name is.
-    package static let key = Key.system("restore")
+    package static let key = TimerKey.restore
 
     /// The backup that is not there as a whole; nil when there is none.
     package static func backup(in client: StormoClient) async throws(ClientError) -> String? {

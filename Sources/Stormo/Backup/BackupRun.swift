@@ -55,11 +55,12 @@ struct BackupRun: Sendable {
 
     private func keys() async throws -> [BackupManifest.Part] {
         var parts = KeyParts(writer: writer, progress: progress)
-        // Of the system's own keys only users, outcomes of transactions and queues: the others belong to this cluster alone.
+        // Of the system's own keys only users, outcomes of transactions, timers and queues: the others belong to this cluster alone.
         if let accounts = try await source.value(of: Accounts.key) { try parts.add(Accounts.key, accounts) }
-        try await source.forEachValue(prefix: Transact.outcomePrefix) { try parts.add($0, $1) }
         for (key, value) in try await source.queueRegisters() { try parts.add(key, value) }
-        try await source.forEachValue(prefix: []) { try parts.add($0, $1) }
+        for prefix in KeyParts.systemPrefixes + [[]] {
+            try await source.forEachValue(prefix: prefix) { try parts.add($0, $1) }
+        }
         return try parts.finish()
     }
 

@@ -1,9 +1,15 @@
 import CommandKit
+import QueueCore
 import StormoClient
 import Wire
 
 /// Writes keys into as many files of a backup as they need.
 struct KeyParts {
+    /// The system's keys that are saved unchanged, like those of users.
+    static let systemPrefixes = [
+        Transact.outcomePrefix, Key.system("queue-data/").bytes, TimerID.prefix, TimerKey.prefix,
+    ]
+
     private let writer: PartWriter
     private let progress: BackupProgress
     private var written: [BackupManifest.Part] = []

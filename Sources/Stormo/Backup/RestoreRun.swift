@@ -1,5 +1,6 @@
 import Diagnosis
 import Gateway
+import QueueCore
 import StormoClient
 import Wire
 import WireTransport
@@ -62,12 +63,16 @@ struct RestoreRun: Sendable {
         if let queue = try await client.queues().first {
             throw BackupError.notEmpty("the cluster has queues, such as '\(queue.name)'")
         }
+        if try await !client.scan(prefix: TimerKey.prefix, limit: 1, keysOnly: true).items.isEmpty {
+            throw BackupError.notEmpty("the cluster has delayed records or schedules")
+        }
         try await client.put(UnfinishedRestore.key, Array(entry.name.utf8))
         return false
     }
 
     private func restore(keys part: BackupManifest.Part) async throws {
         let items = try entry.keys(part)
+        if items.contains(where: { $0.key.starts(with: TimerKey.prefix) }) { try await client.require(.timers) }
         try await withThrowingTaskGroup(of: Void.self) { group in
             for (index, item) in items.enumerated() {
                 if index >= Self.keysMax { try await group.next() }

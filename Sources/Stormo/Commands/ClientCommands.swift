@@ -4,7 +4,8 @@ package import ArgumentParser
 package enum ClientCommands {
     /// Those that use and manage a cluster.
     package static let everyday: [any ParsableCommand.Type] = [
-        StatusCommand.self, KeyCommand.self, TopicCommand.self, GroupCommand.self, QueueCommand.self, RingCommand.self,
+        StatusCommand.self, KeyCommand.self, TopicCommand.self, GroupCommand.self, QueueCommand.self,
+        ScheduleCommand.self, RingCommand.self,
         MemberCommand.self, RepairCommand.self, LockCommand.self, TransactionCommand.self,
     ]
     /// Those that look for the cause of a problem.

@@ -37,7 +37,7 @@ import Testing
 
     @Test(arguments: [
         ([], "say what it may do"), (["--role", "client", "--read-only"], "take the place of a role"),
-        (["--allow", "write:floors:3"], "one of key, topic, queue, lock, drone, floor"),
+        (["--allow", "write:floors:3"], "one of key, topic, queue, lock, schedule, drone, floor"),
         (["--allow", "write:floor:03"], "a floor's number"), (["--allow", "write:floor:3*"], "by prefix"),
         (["--allow", "write:drone:a/b"], "letters, digits"),
     ])

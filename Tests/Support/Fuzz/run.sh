@@ -37,7 +37,7 @@ compile Membership Wire Sources/Node/Membership
 compile JSON "" Sources/Shared/JSON
 compile CSV "" Sources/Agents/CSV
 compile WireProbe "Wire JSON" Sources/Wire/WireProbe/{Capture,Fields}
-compile TimeZones Wire Sources/Agents/TimeZones
+compile TimeZones Wire Sources/Shared/TimeZones
 compile Tables "Wire JSON CSV" Sources/Agents/Tables
 compile Settings Wire Sources/Shared/Settings
 energy=Sources/Agents/EnergyGuard

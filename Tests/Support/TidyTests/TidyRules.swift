@@ -10,8 +10,11 @@ enum TidyRules {
     /// files, clocks, loggers or locks; `Glibc` and `Musl` are there for mathematics.
     static let allowedImports: [(folder: String, modules: Set<String>, instead: String)] = [
         ("Sources/Wire/Wire", ["CLZ4"], "bytes in, values out: I/O belongs to Sources/Wire/WireTransport"),
-        ("Sources/Wire/QueueCore", ["Wire"], "return results and let Sources/Wire/StormoClient/Queues act on them"),
-        ("Sources/Agents/TimeZones", ["Wire"], "bytes in, values out: ZoneFile reads the system's files"),
+        (
+            "Sources/Wire/QueueCore", ["Wire", "TimeZones"],
+            "return results and let Sources/Wire/StormoClient/Queues act on them"
+        ),
+        ("Sources/Shared/TimeZones", ["Wire"], "bytes in, values out: ZoneFile reads the system's files"),
         ("Sources/Node/Membership", ["Wire"], "give outputs and let Sources/Node/NodeShell act on them"),
         (
             "Sources/Node/NodeCore", ["Wire", "Membership", "QueueCore", "JSON", "DequeModule"],

@@ -28,6 +28,8 @@ enum ParkedStep {
         case expirySweep
         case hints
         case slotSearch
+        case timerSearch
+        case timers
         case requestedTrees
         case ownTree
     }

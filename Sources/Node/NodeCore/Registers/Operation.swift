@@ -47,6 +47,8 @@ enum Requester {
     case peer(ChannelID, RequestID)
     indirect case transaction(TransactionStep)
     indirect case intent(IntentStep)
+    /// The round of a lane of timers.
+    indirect case timer(Key, TimerRound.Step)
     /// Nobody.
     case nobody
 }

@@ -196,7 +196,7 @@ struct RegisterReplica {
         context.raiseCeiling(for: state.promised.time)
         let sequence = context.store.apply(.register(key, state))
         context.gate.wrote(key, sequence)
-        context.reportIfSlot(key, state)
+        context.reportStored(key, state)
         if !subscriptions.isEmpty, !key.isLocal, case .accepted = decision.reply {
             subscriptions.changed(key, keysMax: context.limits.watchStatesMax)
         }

@@ -145,7 +145,7 @@ extension RegisterReplica {
         let state = promiseFloor.applied(to: RegisterState(promised: ballot, accepted: newest))
         context.raiseCeiling(for: state.promised.time)
         context.gate.wrote(key, context.store.apply(.register(key, state)))
-        context.reportIfSlot(key, state)
+        context.reportStored(key, state)
         damaged.remove(key)
         counters.registersRecovered += 1
     }

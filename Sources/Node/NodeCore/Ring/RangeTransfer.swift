@@ -368,7 +368,7 @@ extension RegisterReplica {
             context.raiseCeiling(for: state.promised.time)
             let sequence = context.store.apply(.register(key, state))
             context.gate.wrote(key, sequence)
-            context.reportIfSlot(key, state)
+            context.reportStored(key, state)
             self[purpose].lastChange = sequence
         } catch {
             self[purpose].hasFailed = true

@@ -81,11 +81,3 @@ struct SlotSweep {
         ]
     }
 }
-
-extension NodeContext {
-    /// Tells the sweep of a register that the replica has stored, if it is a slot.
-    @inline(__always)
-    mutating func reportIfSlot(_ key: Key, _ state: RegisterState) {
-        if TransactionSlot.isOne(key) { post(.slotStored(key, plannedBy: TransactionSlot.planner(in: state))) }
-    }
-}

@@ -60,7 +60,8 @@ struct TransactionEvaluation {
         var (content, expiryMs) = (Cell.Content.value(write.value), write.ttlMs.map { held.stampMs + $0 })
         var number: UInt64?
         switch write.kind {
-        case .put: break
+        // A retry computes another time from its delay, and learns the first one from the stored outcome.
+        case .put: if write.key.isSystem { number = TimerKey.dueMs(of: write.key) }
         case .delete: (content, expiryMs) = (.tombstone, nil)
         case .increment:
             guard let start = held.value.map(Int64.init(counter:)) ?? 0 else { return refuse(.notAnInteger, at: index) }

@@ -18,7 +18,7 @@ struct TransactionKeys {
     /// Throws for a request that no state of the cluster could make valid.
     init(_ request: Transact) throws(TransactionError) {
         for (index, write) in request.writes.enumerated() {
-            try Self.require(!write.key.isSystem, "writes[\(index)] names a system key")
+            try Self.require(Self.isOpen(write.key), "writes[\(index)] names a system key")
             try Self.require(uses[write.key] == nil, "writes[\(index)] writes a key for the second time")
             try Self.require(
                 write.ttlMs ?? 0 <= WireLimits.ttlMsRange.upperBound,
@@ -33,7 +33,7 @@ struct TransactionKeys {
         for (index, check) in request.checks.enumerated() {
             let isLock = check.kind == .lock
             try Self.require(
-                isLock ? check.key.bytes.starts(with: Self.lockPrefix) : !check.key.isSystem,
+                isLock ? check.key.bytes.starts(with: Self.lockPrefix) : Self.isOpen(check.key),
                 "checks[\(index)] names \(isLock ? "no lock" : "a system key")")
             add(check.key, isLock ? .lock : .read)
         }
@@ -50,6 +50,8 @@ struct TransactionKeys {
     }
 
     subscript(key: Key) -> Use? { uses[key] }
+
+    private static func isOpen(_ key: Key) -> Bool { !key.isSystem || TimerKey.isTransactional(key) }
 
     private mutating func add(_ key: Key, _ use: Use) {
         guard uses[key] == nil else { return }

@@ -22,17 +22,30 @@ struct PartialRestore: Sendable {
                 progress.add(bytes: try entry.read(part.part).count)
             }
         }
+        // A topic that has been in use since may have got its saved timers' records already.
+        var timers: [String: TimerRestore] = [:]
+        for topic in plan.topics where !topic.isInUse {
+            timers[topic.restore.name] = try await TimerRestore(topic.restore)
+        }
 
         var report = PartialRestoreReport(name: entry.name, dryRun: selection.dryRun, warnings: plan.warnings)
         for topic in plan.topics {
             let saved = topic.restore.saved
             let records = saved.partitions.flatMap(\.parts).reduce(0) { $0 + $1.part.items }
+            let waiting = timers[topic.restore.name]
             report.topics.append(
-                .init(name: saved.name, target: topic.restore.name, action: topic.action, records: records))
+                .init(
+                    name: saved.name, target: topic.restore.name, action: topic.action, records: records,
+                    delayed: waiting?.recordCount, schedules: waiting?.schedules))
             let queues = plan.queues.filter { $0.saved.topic == topic.restore.name }
             report.queues += queues.map { .init(name: $0.name, target: $0.saved.target, action: $0.action) }
             guard !selection.dryRun else { continue }
-            let id = try await restoreRecords(topic)
+            let id =
+                if let waiting {
+                    try await waiting.run(isLogKept: topic.action == .unchanged) { try await restoreRecords(topic) }
+                } else {
+                    try await restoreRecords(topic)
+                }
             if !topic.isInUse { report.warnings += try await restorePositions(topic, id) }
             for queue in queues where queue.action != .unchanged {
                 try await BackupRetry.run {

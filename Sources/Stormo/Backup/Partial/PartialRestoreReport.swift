@@ -61,10 +61,16 @@ struct PartialRestoreReport: Encodable, Sendable {
         let action: Action
         /// The records that the backup has of a topic.
         var records: UInt64?
+        /// The same for its delayed records and its schedules.
+        var delayed: Int?
+        var schedules: [String]?
 
         fileprivate func line(_ kind: String) -> String {
-            "\(kind) \(name)\(target == name ? "" : " as \(target)"): \(action.rawValue)"
-                + (records.map { ", \(Text.grouped(Double($0))) records" } ?? "")
+            var parts = [action.rawValue]
+            if let records { parts.append("\(Text.grouped(Double(records))) records") }
+            if let delayed, delayed > 0 { parts.append("\(Text.grouped(Double(delayed))) delayed") }
+            parts += (schedules ?? []).map { "schedule \($0)" }
+            return "\(kind) \(name)\(target == name ? "" : " as \(target)"): \(parts.joined(separator: ", "))"
         }
     }
 

@@ -9,7 +9,9 @@ struct RestoreSelection: ParsableArguments, Sendable {
     var prefixes: [String] = []
     @Option(
         name: .customLong("topic"),
-        help: ArgumentHelp("Restore this topic and its consumer group positions. Can be repeated.", valueName: "topic"))
+        help: ArgumentHelp(
+            "Restore this topic with its consumer group positions, delayed records and schedules. Can be repeated.",
+            valueName: "topic"))
     var topics: [String] = []
     @Option(
         name: .customLong("queue"),

@@ -138,7 +138,7 @@ struct SalvageRun {
     private mutating func writeKeys(liveAtMs nowMs: UInt64, topics: Set<TopicID>) throws -> [BackupManifest.Part] {
         var parts = KeyParts(writer: writer, progress: progress)
         var count = 0
-        for prefix in [Key.accounts.bytes, Transact.outcomePrefix, []] {
+        for prefix in [Key.accounts.bytes] + KeyParts.systemPrefixes + [[]] {
             try keys.forEach(prefix: prefix) { [onProgress] key, cell in
                 guard prefix != Key.accounts.bytes || key == .accounts, cell.value(atMs: nowMs) != nil,
                     let value = VersionedValue(cell)

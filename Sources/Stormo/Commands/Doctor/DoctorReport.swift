@@ -85,7 +85,7 @@ struct DoctorReport: Encodable, Sendable {
             ?? (isHeard ? .well("none, nodes go without TLS") : .unknown(""))
         checks = [
             check(
-                "keys", [.noRing, .noQuorum, .cutOff, .unfinishedRestore, .transactionStuck],
+                "keys", [.noRing, .noQuorum, .cutOff, .unfinishedRestore, .transactionStuck, .scheduledOverdue],
                 .well("every key can be read and written")),
             check(
                 "nodes", [.nodeDown, .nodeReinstalled, .noAnswer, .recovering, .logConflict],
@@ -115,7 +115,7 @@ struct DoctorReport: Encodable, Sendable {
             check(
                 "versions", [.differentVersions],
                 versions.isEmpty ? .unknown("") : together(versions.joined(separator: ", ") + " on all nodes")),
-            check("settings", [.differentSettings], together("those that must agree do")),
+            check("settings", [.differentSettings, .ignoredZone], together("those that must agree do")),
         ]
         severity = .worst(problems)
     }

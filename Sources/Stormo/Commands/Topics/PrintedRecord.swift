@@ -73,12 +73,17 @@ struct PrintedRecord: Codable, Sendable, Hashable {
 
     /// Puts a record into print.
     init(_ found: PositionedRecord) {
+        self.init(found.record)
         partition = found.position.partition
         offset = found.position.offset
-        timestamp = Timestamp.rfc3339(milliseconds: min(found.record.timestampMs, 253_402_300_799_999))
-        (key, keyBase64) = found.record.key.map(PrintedBytes.split) ?? (nil, nil)
-        (value, valueBase64) = PrintedBytes.split(found.record.value)
-        for header in found.record.headers {
+    }
+
+    /// Puts a record into print that has no place yet.
+    init(_ record: Record) {
+        timestamp = Timestamp.rfc3339(milliseconds: min(record.timestampMs, 253_402_300_799_999))
+        (key, keyBase64) = record.key.map(PrintedBytes.split) ?? (nil, nil)
+        (value, valueBase64) = PrintedBytes.split(record.value)
+        for header in record.headers {
             switch PrintedBytes.split(header.value) {
             case (let text?, _): Self.add(text, to: &headers, header.name)
             case (_, let base64): Self.add(base64 ?? "", to: &headersBase64, header.name)

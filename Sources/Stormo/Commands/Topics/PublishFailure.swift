@@ -29,9 +29,9 @@ struct PublishFailure: ExitingError, Hashable, CustomStringConvertible {
 
     /// The failure of an input that cannot be read on, or holds what is no record, after `earlier` records that are in the
     /// topic.
-    init(_ problem: any Error, after earlier: Int) {
+    init(_ problem: any Error, after earlier: Int, isDelayed: Bool = false) {
         let what = earlier == 1 ? "the record before it is" : "the \(earlier) records before it are"
-        description = "\(problem); \(what) in the topic, nothing after was sent"
+        description = "\(problem); \(what) \(isDelayed ? "scheduled" : "in the topic"), nothing after was sent"
     }
 
     /// Numbers in ascending order as text: 3, 5-9.

@@ -10,7 +10,7 @@ struct TopicCommand: AsyncParsableCommand {
         commandName: "topic", abstract: "Create, change, write and read topics.",
         subcommands: [
             List.self, Describe.self, Create.self, Alter.self, Delete.self, Publish.self, Consume.self,
-            Replay.self, Elect.self,
+            Scheduled.self, Cancel.self, Replay.self, Elect.self,
         ], defaultSubcommand: List.self)
 
     /// Something that cannot be done as things are.
@@ -204,7 +204,10 @@ struct TopicCommand: AsyncParsableCommand {
             let name = try TopicCommand.name(topic)
             try TopicCommand.confirm(yes, "deletes all records of topic '\(name)'")
             let session = try ClientSession(flags, name: "topic")
-            try await session.run { try await $0.deleteTopic(name) }
+            try await session.run { client in
+                try await client.deleteTopic(name)
+                await TopicCommand.warnOfTimers(for: name, by: client)
+            }
             format.print(["deleted": name], lines: ["\(name) is deleted"])
         }
     }

@@ -20,6 +20,7 @@ extension TopicCommand {
                 end are dropped. Without them each line is published byte for byte.
 
                   stormo topic publish orders '{"id":1}' --key customer-7
+                  stormo topic publish emails '{"cart":7}' --delay 2h --id cart-7
                   printf 'customer-7:{"id":1}\\n' | stormo topic publish orders --key-separator :
                   stormo topic consume orders -o jsonl | stormo topic publish copy --jsonl
                 """)
@@ -32,6 +33,7 @@ extension TopicCommand {
         @Option(help: "A header of all of them, as name=value; may be given again.") var header: [String] = []
         @Flag(help: "Take each as a document of 'consume -o jsonl': keys, values, headers and times stay.")
         var jsonl = false
+        @OptionGroup var timing: DelayOptions
         @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
@@ -55,6 +57,7 @@ extension TopicCommand {
         func run() async throws {
             let name = try TopicCommand.name(topic)
             let reading = try reading
+            let due = try timing.dueTime(valueCount: values.count)
             let values = values.map { Array($0.utf8) }
             let unit = values.isEmpty ? "lines" : "records"
             let output = format.output
@@ -79,7 +82,11 @@ extension TopicCommand {
                         }
                     } catch { problem = error }
                     for note in input.drainNotes() { Console.error("note: \(note)") }
-                    if !records.isEmpty {
+                    if let due {
+                        let delayed = records.map { DelayedRecord($0, due: due, id: timing.id) }
+                        try DelayOptions.report(
+                            await client.publishEach(name, delayed: delayed), after: done, as: output)
+                    } else if !records.isEmpty {
                         let outcome = await client.publishEach(toExisting: name, records)
                         for fate in outcome.fates { Console.bytes(Self.line(fate, output)) }
                         if let error = outcome.error {
@@ -94,7 +101,7 @@ extension TopicCommand {
                 do {
                     while let texts = try await lines.next() { try await publish(texts, areLines: true) }
                 } catch  where !(error is PublishFailure || error is ClientError || error is CancellationError) {
-                    if done > 0 { throw PublishFailure(error, after: done) }
+                    if done > 0 { throw PublishFailure(error, after: done, isDelayed: due != nil) }
                     // What is wrong is the input, not the arguments.
                     throw Refused(description: "\(error); nothing was published")
                 }

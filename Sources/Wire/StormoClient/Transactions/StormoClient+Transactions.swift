@@ -39,6 +39,8 @@ extension StormoClient {
             let register = Key(Transact.outcomePrefix + Array("\(scope)/".utf8) + key)
             request.idempotency = .init(key: register, digest: transaction.digest)
         }
+        let delayed = DelayedWrites(of: transaction, idempotency: request.idempotency)
+        if !delayed.isEmpty { request.writes += try await resolve(delayed) }
         let outcome: Transacted
         do throws(TransactionError) { outcome = try await resolveAndSend(request, of: transaction) } catch {
             if case .cluster = error { throw error }
@@ -47,11 +49,24 @@ extension StormoClient {
         }
         // Callers use a failure's index, and a stored outcome may be that of another transaction with the same digest.
         let counts = EntryCounts(
-            checks: request.checks.count, writes: request.writes.count, acks: transaction.acks.count)
+            checks: request.checks.count, writes: transaction.writes.count, acks: transaction.acks.count)
         guard outcome.failures.allSatisfy(counts.includes) else {
             throw .cluster(.refused(.idempotencyKeyReused, "the stored outcome belongs to a different transaction"))
         }
-        return TransactionResult(outcome)
+        var result = TransactionResult(outcome)
+        if !delayed.isEmpty {
+            result.scheduled = delayed.scheduled(outcome.writes.dropFirst(counts.writes))
+            result.writes = Array(result.writes.prefix(counts.writes))
+        }
+        return result
+    }
+
+    private func resolve(_ delayed: DelayedWrites) async throws(TransactionError) -> [Transact.Write] {
+        do throws(ClientError) {
+            let pointers = try await values(ofPointers: delayed.pointers)
+            return try Self.coding { () throws(WireError) in try delayed.writes(nowMs: router.nowMs, pointers: pointers)
+            }
+        } catch { throw .cluster(error) }
     }
 
     /// Finds the first outcome for a retry that cannot be sent, as when its topic or queue has been deleted since.
@@ -85,7 +100,7 @@ extension StormoClient {
     }
 
     /// Sends a request, and again while its outcome is unknown and a repetition is safe.
-    private func send(_ request: Transact, inTurnOf ack: Transaction.Ack?) async throws(ClientError) -> Transacted {
+    func send(_ request: Transact, inTurnOf ack: Transaction.Ack?) async throws(ClientError) -> Transacted {
         var pause = RetryPause(deadline: .now() + .milliseconds(Int64(configuration.publishTimeoutMs)))
         var doubt: ClientError?
         while true {

@@ -63,6 +63,14 @@ extension Transaction {
         }
         // A receipt's checksum covers its queue.
         writer.list(acks) { $0.text($1.receipt.description) }
+        for (index, publish) in records.enumerated() {
+            switch publish.due {
+            case nil: continue
+            case .after(let ms): writer.text("\(index) after \(ms)")
+            case .at(let ms): writer.text("\(index) at \(ms)")
+            }
+            writer.text(publish.id ?? "")
+        }
         return XXH64.hash(writer.bytes)
     }
 
@@ -80,6 +88,7 @@ extension Transaction {
             guard number < topic.partitions else {
                 throw .invalid(entry: entry, "expected a partition from 0 to \(topic.partitions - 1), found \(number)")
             }
+            guard publish.due == nil else { continue }
             // The trace's header must leave room for the version's.
             let isTraced = trace?.isSampled == true && publish.record.headers.count + 1 < WireLimits.recordHeadersMax
             batches.add(

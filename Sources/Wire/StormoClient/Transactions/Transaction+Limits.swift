@@ -1,4 +1,6 @@
+import QueueCore
 import Wire
+import WireTransport
 
 extension Transaction {
     /// Throws for the first entry that no cluster would accept. A node checks again, but cannot name the entry.
@@ -28,6 +30,7 @@ extension Transaction {
         private var keys: Set<Key> = []
         private var written: [Key: Int] = [:]
         private var acknowledged: [Ack: Int] = [:]
+        private var timerKeys = 0
         private var comparedBytes = 0
         private var effectBytes = 0
 
@@ -62,6 +65,7 @@ extension Transaction {
             guard (1...WireLimits.nameBytesMax).contains(publish.topic.utf8.count) else {
                 throw invalid(place, "a topic has a name of 1 to \(WireLimits.nameBytesMax) bytes")
             }
+            try addDelay(of: publish, at: place)
             var record = publish.record
             try addEffect(bytes: record.encodedCount, at: place)
             if let key = publish.versionOf {
@@ -89,7 +93,28 @@ extension Transaction {
 
         private mutating func count(_ key: Key, at place: Place) throws(TransactionError) {
             keys.insert(key)
-            try limit(keys.count, WireLimits.transactionKeysMax, "keys, locks and queue partitions", at: place)
+            try limit(
+                keys.count + timerKeys, WireLimits.transactionKeysMax, "keys, locks and queue partitions", at: place)
+        }
+
+        private mutating func addDelay(of publish: Publish, at place: Place) throws(TransactionError) {
+            guard let due = publish.due else {
+                if publish.id != nil { throw invalid(place, "only a delayed record has an id") }
+                return
+            }
+            if let fault = DelayedRecord(publish.record, due: due, id: publish.id).fault(nowMs: SystemClock.wallMs) {
+                throw invalid(place, fault.detail)
+            }
+            guard publish.versionOf == nil else {
+                throw invalid(place, "a delayed record cannot carry a key's version")
+            }
+            if let id = publish.timerID, let first = written.updateValue(place.index, forKey: id.pointer) {
+                throw invalid(place, "records[\(first)] has the same id")
+            }
+            timerKeys += publish.timerKeyCount
+            try limit(
+                keys.count + timerKeys, WireLimits.transactionKeysMax,
+                "keys (a delayed record counts as one, or as three with an id)", at: place)
         }
 
         private mutating func addEffect(bytes: Int, at place: Place) throws(TransactionError) {

@@ -30,12 +30,21 @@ public struct Transaction: Hashable, Sendable {
         public var partition: UInt32?
         /// A written key whose new version becomes the record's header `version`.
         public var versionOf: Key?
+        /// Delays the record. It then counts as one of the transaction's keys, or as three with an `id`.
+        public var due: DueTime?
+        /// See ``DelayedRecord/id``.
+        public var id: String?
 
-        public init(_ topic: String, _ record: Record, partition: UInt32? = nil, versionOf: Key? = nil) {
+        public init(
+            _ topic: String, _ record: Record, partition: UInt32? = nil, versionOf: Key? = nil, due: DueTime? = nil,
+            id: String? = nil
+        ) {
             self.topic = topic
             self.record = record
             self.partition = partition
             self.versionOf = versionOf
+            self.due = due
+            self.id = id
         }
     }
 
@@ -84,6 +93,8 @@ public struct TransactionResult: Hashable, Sendable {
     public var reads: [VersionedValue?]
     /// Empty after a refusal.
     public var writes: [Write]
+    /// The delayed ones among the records, in their order; empty after a refusal.
+    public var scheduled: [ScheduledRecord] = []
     /// Whether an unavailable partition still lacks its records. They follow without another request.
     public var isPending: Bool
     /// Whether this is the stored outcome of an earlier request with the same idempotency key.

@@ -65,6 +65,7 @@ package struct Scenario: Sendable {
         case .logs, .transactions, .backups: drawLogCluster()
         }
         limits.transactions.searchesUnasked = false
+        limits.timers.searchesStore = false
         // Reads fail for moments only.
         limits.repair.hintUnreadablePauseMs = limits.repair.hintRetryPauseMs
         // The values of scenarios have a few bytes.

@@ -1,0 +1,189 @@
+import QueueCore
+import Wire
+
+/// This replica's copy of a due timer. It may be outdated, so the transaction that fires it checks its version.
+struct DueTimer {
+    enum Content {
+        case record(TimerID, dueMs: UInt64, WaitingRecord)
+        case schedule(StoredSchedule)
+    }
+
+    let key: Key
+    let version: Ballot
+    let content: Content
+
+    /// Nil if the register has an unknown form.
+    init?(_ key: Key, _ cell: Cell) {
+        (self.key, version) = (key, cell.version)
+        guard case .value(let bytes) = cell.content, let name = TimerKey(key) else { return nil }
+        if case .record(let topic, let dueMs, let id) = name {
+            guard let waiting = try? WaitingRecord(bytes) else { return nil }
+            content = .record(TimerID(topic: topic, id), dueMs: dueMs, waiting)
+        } else {
+            guard let schedule = try? StoredSchedule(bytes) else { return nil }
+            content = .schedule(schedule)
+        }
+    }
+
+    var topic: String {
+        switch content {
+        case .record(let id, _, _): id.topic
+        case .schedule(let schedule): schedule.topic
+        }
+    }
+}
+
+/// A node's position in its own copy of one lane. It decides which timers the node fires, and when it reads again.
+///
+/// The replicas of a timer have an order, and the first one fires it. Another one takes over when its oldest timer does not change, since
+/// the first may have missed the write. Lateness alone is no reason, or all replicas would compete for a backlog.
+struct TimerLane {
+    private struct Entry {
+        let key: Key
+        let accepted: AcceptedCell
+        let dueMs: UInt64
+        /// How long this node leaves the timer to others.
+        let patienceMs: UInt64
+    }
+
+    /// Measures how long the first of some entries has stayed the same.
+    private struct Stall {
+        private var first: (key: Key, ballot: Ballot, sinceMs: UInt64)?
+
+        mutating func exceedsPatience(_ entry: Entry?, plusMs: UInt64, nowMs: UInt64) -> Bool {
+            if first?.key != entry?.key || first?.ballot != entry?.accepted.ballot {
+                first = entry.map { ($0.key, $0.accepted.ballot, nowMs) }
+            }
+            guard let first, let entry else { return false }
+            return nowMs - first.sinceMs >= entry.patienceMs + plusMs
+        }
+    }
+
+    private let prefix: Key
+    /// No key up to this one needs firing, so each tombstone is read once.
+    private var position: [UInt8]
+    /// No timer is due before this time of the cluster's clock; nil if the lane has none.
+    private var dueMs: UInt64?
+    /// By the monotonic clock.
+    private var pausedUntilMs: UInt64 = 0
+    private var pageKeys = 0
+    private var (free, held) = (Stall(), Stall())
+    private var isTakingOver = false
+    private var hasBacklog = false
+    private var failures: UInt64 = 0
+    /// The time of the oldest due timer at the last read.
+    private(set) var oldestDueMs: UInt64?
+    /// Why the last round failed.
+    private(set) var failure: ErrorMessage?
+
+    init(_ prefix: Key) { (self.prefix, position) = (prefix, prefix.bytes + [.max]) }
+
+    var isEmpty: Bool { dueMs == nil }
+
+    /// This replica has no delayed record of the lane with an earlier time.
+    var earliestRecordMs: UInt64? { prefix.bytes.starts(with: TimerKey.recordPrefix) ? dueMs : nil }
+
+    /// Makes the next read include a key, or the whole lane if the key is its prefix.
+    mutating func rewind(to key: Key) {
+        let keyDueMs = TimerKey.dueMs(of: key)
+        dueMs = min(dueMs ?? .max, keyDueMs ?? 0)
+        guard !position.lexicographicallyPrecedes(key.bytes) else { return }
+        position = keyDueMs == nil ? [] : key.bytes.dropLast()
+    }
+
+    /// Milliseconds until the next read. The cluster's clock may jump, so this is at most an idle tick.
+    func waitMs(_ context: NodeContext) -> UInt64 {
+        let untilDue = max(dueMs ?? 0, Self.horizonMs(context)) - Self.horizonMs(context)
+        return min(max(untilDue, max(pausedUntilMs, context.nowMs) - context.nowMs), context.limits.idleTickMs)
+    }
+
+    func query(_ limits: CoreLimits.Timers) -> RegisterQuery {
+        RegisterQuery(
+            .keys(prefix: prefix.bytes, after: position, isDescending: false),
+            limit: min(max(pageKeys, limits.pageKeys.lowerBound), limits.pageKeys.upperBound),
+            bytesMax: limits.pageBytes)
+    }
+
+    /// Takes the page of `query`. Returns the timers to fire, and the keys that are passed over because they cannot be decoded.
+    mutating func select(from page: RegisterPage, _ context: NodeContext) -> (due: [DueTimer], unreadable: [Key]) {
+        let limits = context.limits.timers
+        var (entries, unreadable) = ([Entry](), [Key]())
+        var laterMs: UInt64?
+        pageKeys = 0
+        for item in page.items {
+            guard let accepted = item.state.accepted else { continue }
+            let timeMs = Self.dueMs(of: item.key, accepted.cell)
+            guard timeMs <= Self.horizonMs(context) else {
+                laterMs = timeMs
+                break
+            }
+            pageKeys += 2
+            if accepted.cell.content != .tombstone, let rank = rank(for: item.key, context) {
+                if entries.isEmpty, DueTimer(item.key, accepted.cell) == nil {
+                    unreadable.append(item.key)
+                } else {
+                    entries.append(
+                        Entry(key: item.key, accepted: accepted, dueMs: timeMs, patienceMs: rank * limits.patienceMs))
+                }
+            }
+            if entries.isEmpty { position = item.key.bytes }
+        }
+        let isCut = laterMs == nil && page.hasMore
+        oldestDueMs = entries.first?.dueMs
+        dueMs = oldestDueMs ?? (isCut ? TimerKey.dueMs(of: Key(position)) ?? 0 : laterMs)
+        if entries.isEmpty { (failure, failures) = (nil, 0) }
+        let chosen = choose(among: entries, context)
+        hasBacklog = isCut || chosen.count > limits.roundTimersMax
+        pausedUntilMs = isCut && entries.isEmpty ? 0 : context.nowMs + limits.pauseMs
+        return (chosen.prefix(limits.roundTimersMax).compactMap { DueTimer($0.key, $0.accepted.cell) }, unreadable)
+    }
+
+    mutating func endRound(failure: ErrorMessage?, hadConflict: Bool, _ context: NodeContext) {
+        self.failure = failure
+        if hadConflict || failure != nil { (isTakingOver, free, held) = (false, Stall(), Stall()) }
+        guard failure != nil else {
+            failures = 0
+            if hasBacklog { pausedUntilMs = 0 }
+            return
+        }
+        let pauses = context.limits.timers.retryPauseMs
+        pausedUntilMs = context.nowMs + min(pauses.lowerBound << min(failures, 16), pauses.upperBound)
+        (pageKeys, failures) = (0, failures + 1)
+    }
+
+    private mutating func choose(among entries: [Entry], _ context: NodeContext) -> [Entry] {
+        // A transaction is at work on a held key. If its node has died, the next hold removes the intent.
+        let busy = entries.filter { $0.accepted.cell.intent != nil }
+        if held.exceedsPatience(busy.first, plusMs: context.limits.transactions.overdueMs, nowMs: context.nowMs) {
+            return busy
+        }
+        let idle = entries.filter { $0.accepted.cell.intent == nil }
+        let oldest = idle.first { $0.patienceMs > 0 }
+        func isLate(_ entry: Entry) -> Bool { entry.dueMs + entry.patienceMs <= context.wallMs }
+        let isStalled = free.exceedsPatience(oldest, plusMs: 0, nowMs: context.nowMs)
+        isTakingOver = (isStalled || isTakingOver) && oldest.map(isLate) == true && !TimerMutation.noTimerTakeover.isOn
+        return idle.filter { $0.patienceMs == 0 || isTakingOver && isLate($0) }
+    }
+
+    /// The available replicas that precede this node; nil if it is no replica. The order depends only on the lane, which keeps
+    /// batches large.
+    private func rank(for key: Key, _ context: NodeContext) -> UInt64? {
+        func weight(_ node: NodeID) -> UInt64 {
+            var random = SplitMix64(seed: prefix.token ^ node.rawValue)
+            return random.next()
+        }
+        let (nodes, own) = (context.replicaSet(of: key).nodes, context.identity.id)
+        guard nodes.contains(own) else { return nil }
+        return UInt64(nodes.count { weight($0) < weight(own) && context.peers.isAvailable($0) })
+    }
+
+    private static func horizonMs(_ context: NodeContext) -> UInt64 {
+        context.wallMs + (TimerMutation.timerFiresEarly.isOn ? 100 : 0)
+    }
+
+    private static func dueMs(of key: Key, _ cell: Cell) -> UInt64 {
+        if let dueMs = TimerKey.dueMs(of: key) { return dueMs }
+        guard case .schedule(let schedule)? = DueTimer(key, cell)?.content else { return 0 }
+        return schedule.nextMs ?? .max
+    }
+}

@@ -1,0 +1,146 @@
+import DequeModule
+import QueueCore
+import Wire
+
+/// Appends delayed records and fires schedules (docs/adr/0048-timers-are-keys.md).
+///
+/// The replica reports each timer that it stores, and the store is searched for lanes at the start and after a change of the ring. Memory
+/// grows with the lanes, not with their records, and no message is sent until a timer is due.
+struct TimerMover {
+    /// A failure is logged once its lane is this late, in milliseconds: failovers take less.
+    private static let warningMs: UInt64 = 10_000
+
+    private var lanes: [Key: TimerLane] = [:]
+    private var rounds: [Key: TimerRound] = [:]
+    /// Lanes that wait for their read. Each gets one page before any gets another.
+    private var ready: Deque<Key> = []
+    private var warned: Set<Key> = []
+    /// The search goes on after this key; nil once it has ended.
+    private var searchedTo: [UInt8]?
+    /// When `ready` is filled again, by the monotonic clock.
+    private var reviewMs = UInt64.max
+    private var searchRetryMs: UInt64 = 0
+    private var counters = TimerCounters()
+
+    init(limits: CoreLimits.Timers) { restartSearch(limits) }
+
+    var nextTickMs: UInt64 { ready.isEmpty && searchedTo == nil ? reviewMs : 0 }
+
+    mutating func restartSearch(_ limits: CoreLimits.Timers) {
+        if limits.searchesStore, !TimerMutation.noTimerSearch.isOn { searchedTo = [] }
+    }
+
+    mutating func record(stored key: Key, _ context: NodeContext) {
+        let name = Key(TimerKey.lane(of: key))
+        if TimerMutation.laneNeverRewinds.isOn, lanes[name] != nil { return }
+        lanes[name, default: TimerLane(name)].rewind(to: key)
+        planReview(of: name, context)
+    }
+
+    /// Reads pages and starts rounds until it has to wait.
+    mutating func advance(_ context: inout NodeContext) {
+        guard context.nowMs >= nextTickMs, context.ring != nil else { return }
+        let limits = context.limits.timers
+        for _ in 0..<limits.pagesPerStep {
+            guard search(&context) else { break }
+        }
+        for _ in 0..<limits.pagesPerStep {
+            if ready.isEmpty, context.nowMs >= reviewMs { review(context) }
+            guard rounds.count < limits.inFlightMax.rounds,
+                rounds.values.reduce(0, { $0 + $1.timers.count }) < limits.inFlightMax.timers,
+                let name = ready.first, read(name, &context)
+            else { return }
+            ready.removeFirst()
+            planReview(of: name, context)
+        }
+    }
+
+    mutating func handle(_ step: TimerRound.Step, of name: Key, _ result: OperationResult, _ context: inout NodeContext)
+    {
+        rounds[name]?.handle(step, result, &counters, &context)
+        guard rounds[name]?.isOver == true, let round = rounds.removeValue(forKey: name) else { return }
+        lanes[name]?.endRound(failure: round.failure, hadConflict: round.hadConflict, context)
+        if round.hadConflict { counters.conflicts += 1 }
+        if let failure = round.failure {
+            counters.failures += 1
+            if let dueMs = lanes[name]?.oldestDueMs, dueMs + Self.warningMs < context.wallMs,
+                warned.insert(name).inserted
+            {
+                context.note(.warning, "scheduled records for topic '\(round.topicName)' wait: \(failure.detail)")
+            }
+        }
+        planReview(of: name, context)
+        advance(&context)
+    }
+
+    func statistics(_ context: NodeContext) -> [NodeStatistics.Item] {
+        let oldestMs = lanes.values.compactMap(\.oldestDueMs).reduce(context.wallMs, min)
+        let orphans = lanes.values.count { $0.failure?.code == .unknownTopic }
+        let earliestMs = lanes.values.compactMap(\.earliestRecordMs).reduce(context.wallMs, min)
+        return counters.items + [
+            .init(name: "timer_position_ms", value: searchedTo == nil ? earliestMs : 0),
+            .init(name: "timer_overdue_ms", value: context.wallMs - oldestMs),
+            .init(name: "timer_lanes_without_topic", value: UInt64(orphans)),
+        ]
+    }
+
+    private mutating func planReview(of name: Key, _ context: NodeContext) {
+        guard rounds[name] == nil, let waitMs = lanes[name]?.waitMs(context) else { return }
+        reviewMs = min(reviewMs, context.nowMs + waitMs)
+    }
+
+    private mutating func review(_ context: NodeContext) {
+        reviewMs = .max
+        let isBlocked = TimerMutation.failedLaneBlocksOthers.isOn && lanes.values.contains { $0.failure != nil }
+        for (name, lane) in lanes where rounds[name] == nil {
+            if isBlocked, lane.failure == nil { continue }
+            let waitMs = lane.waitMs(context)
+            if waitMs == 0 { ready.append(name) } else { reviewMs = min(reviewMs, context.nowMs + waitMs) }
+        }
+        ready.sort()
+    }
+
+    /// Finds one more lane, and returns whether the search can go on at once.
+    private mutating func search(_ context: inout NodeContext) -> Bool {
+        guard let after = searchedTo, context.nowMs >= searchRetryMs else { return false }
+        let query = RegisterQuery(.keys(prefix: TimerKey.prefix, after: after, isDescending: false), limit: 1)
+        guard context.isLoaded(.registers(query), orPark: .job(.timerSearch)) else { return false }
+        guard let page = Self.page(query, &context) else {
+            searchRetryMs = context.nowMs + context.limits.timers.retryPauseMs.upperBound
+            return false
+        }
+        let lane = page.items.first.map { TimerKey.lane(of: $0.key) }
+        if let lane { record(stored: Key(lane), context) }
+        searchedTo = lane.map { $0 + [.max] }
+        return true
+    }
+
+    /// Returns false while the lane's page is being loaded.
+    private mutating func read(_ name: Key, _ context: inout NodeContext) -> Bool {
+        guard var lane = lanes[name] else { return true }
+        let query = lane.query(context.limits.timers)
+        guard context.isLoaded(.registers(query), orPark: .job(.timers)) else { return false }
+        defer { lanes[name] = lane.isEmpty ? nil : lane }
+        guard let page = Self.page(query, &context) else {
+            let failure = ErrorMessage(code: .internalError, detail: "the store cannot be read")
+            lane.endRound(failure: failure, hadConflict: false, context)
+            return true
+        }
+        let (due, unreadable) = lane.select(from: page, context)
+        counters.unreadable += UInt64(unreadable.count)
+        if let key = unreadable.first {
+            context.note(.error, "timer \(key.description.debugDescription) has an unknown format and does not fire")
+        }
+        if lane.failure == nil { warned.remove(name) }
+        if !context.isWithdrawn { rounds[name] = TimerRound(due, of: name, &context) }
+        return true
+    }
+
+    private static func page(_ query: RegisterQuery, _ context: inout NodeContext) -> RegisterPage? {
+        do throws(StoreError) { return try context.store.registers(query) } catch {
+            context.counters.storeErrors += 1
+            _ = context.noticeDamage(error)
+            return nil
+        }
+    }
+}

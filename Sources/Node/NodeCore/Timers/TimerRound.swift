@@ -1,0 +1,72 @@
+import QueueCore
+import Wire
+
+/// Fires some timers of one lane: it reads their topic, and then runs their transactions side by side.
+struct TimerRound {
+    enum Step {
+        case topic
+        case pause
+        case move(Int)
+        case dropReplaced
+    }
+
+    let topicName: String
+    let timers: [DueTimer]
+    private(set) var failure: ErrorMessage?
+    private(set) var hadConflict = false
+    private let lane: Key
+    private var topic: TopicRegister?
+    private var moves: [TimerMove] = []
+    private var outstanding = 0
+
+    /// Nil without timers.
+    init?(_ timers: [DueTimer], of lane: Key, _ context: inout NodeContext) {
+        guard let name = timers.first?.topic else { return nil }
+        (self.timers, self.lane, topicName) = (timers, lane, name)
+        context.start(.read(.quorum), key: TopicRegister.key(name), for: expect(.topic))
+        for key in [TimerKey.restore, TimerKey.pause(of: name)] {
+            context.start(.read(.quorum), key: key, for: expect(.pause))
+        }
+    }
+
+    var isOver: Bool { outstanding == 0 }
+
+    mutating func handle(
+        _ step: Step, _ result: OperationResult, _ counters: inout TimerCounters, _ context: inout NodeContext
+    ) {
+        outstanding -= 1
+        failure = failure ?? result.error
+        switch (step, result) {
+        case (.topic, .read(let found)):
+            topic = found?.cell.value(atMs: 0).flatMap { TopicRegister($0) }
+            if topic == nil { failure = ErrorMessage(code: .unknownTopic, detail: "the topic does not exist") }
+        case (.pause, .read(let found?)):
+            guard found.cell.content != .tombstone else { break }
+            failure = ErrorMessage(code: .notReady, detail: "a restore from a backup is not finished")
+        case (.move(let index), _):
+            guard case .transacted(let outcome)? = result.response else { break }
+            if outcome.failures.isEmpty { counters.add(committed: moves[index].counts) } else { hadConflict = true }
+            for check in moves[index].replaced(given: outcome.failures) {
+                let deletion = RegisterChange.delete(condition: .version(check.version))
+                context.start(.write(deletion, .quorum), key: check.key, for: expect(.dropReplaced))
+            }
+        default: break
+        }
+        if isOver, failure == nil, let topic = topic.take() { move(to: topic, &context) }
+    }
+
+    private mutating func move(to topic: TopicRegister, _ context: inout NodeContext) {
+        do throws(WireError) {
+            moves = try TimerMove.moves(of: timers, to: topic, &context)
+            for (index, move) in moves.enumerated() {
+                let request = try move.request(to: topic.id)
+                context.call(context.identity.id, .transact(request), about: lane, for: expect(.move(index)))
+            }
+        } catch { failure = ErrorMessage(code: .internalError, detail: "\(error)") }
+    }
+
+    private mutating func expect(_ step: Step) -> Requester {
+        outstanding += 1
+        return .timer(lane, step)
+    }
+}

@@ -1,0 +1,77 @@
+import QueueCore
+import StormoClient
+import Wire
+import WireTransport
+
+extension StoredFormat {
+    /// An older node would store these keys and never fire them.
+    static let timers = StoredFormat("delayed records and schedules", feature: .transactions, roles: [.node])
+}
+
+/// Restores the delayed records and schedules of one topic. It keeps those that the cluster has.
+///
+/// The topic's timers are paused meanwhile. Otherwise one could fire into the unfinished log, or fire and then be restored again.
+struct TimerRestore: Sendable {
+    /// Keys that are written at the same time.
+    private static let keysMax = 64
+    /// A record that is due within this time may be on its way into a live topic, in milliseconds.
+    private static let marginMs: UInt64 = 10_000
+
+    private let topic: TopicRestore
+    private var parts: [BackupManifest.Part] = []
+    private(set) var recordCount = 0
+    /// The saved schedules that publish to the topic. A copy under another name gets none, because their names are taken.
+    private(set) var schedules: [String] = []
+
+    /// Reads all saved keys, and changes nothing.
+    init(_ topic: TopicRestore) async throws {
+        self.topic = topic
+        for part in topic.entry.manifest.keys {
+            let items = try items(in: part)
+            if !items.isEmpty { parts.append(part) }
+            for key in items.compactMap({ TimerKey($0.key) }) {
+                if case .schedule(let name) = key { schedules.append(name) } else { recordCount += 1 }
+            }
+        }
+        if !parts.isEmpty { try await topic.client.require(.timers) }
+    }
+
+    /// Runs `restoreLog`, and then stores the timers. After a failure they stay paused until the restore is repeated.
+    ///
+    /// - Parameter isLogKept: whether the cluster's topic has all saved records already.
+    func run(isLogKept: Bool, after restoreLog: () async throws -> TopicID) async throws -> TopicID {
+        let (client, pause) = (topic.client, TimerKey.pause(of: topic.name))
+        let isLive = try await BackupRetry.run { try await client.get(pause) } == nil && isLogKept
+        if isLive, parts.isEmpty { return try await restoreLog() }
+        try await BackupRetry.run { try await client.put(pause, [1]) }
+        let fromMs = isLive ? SystemClock.wallMs + Self.marginMs : 0
+        let id = try await restoreLog()
+        for part in parts {
+            _ = try await pipelined(try items(in: part).filter { $0.dueMs >= fromMs }, inFlightMax: Self.keysMax) {
+                item in
+                _ = try await BackupRetry.run { try await client.compareAndSet(item.key, item.value, if: .absent) }
+                topic.progress.add(keys: 1, bytes: item.value.count)
+            }
+        }
+        try await BackupRetry.run { try await client.delete(pause) }
+        return id
+    }
+
+    /// The topic's keys in a file, under their names in the cluster.
+    private func items(in part: BackupManifest.Part) throws -> [(key: Key, value: [UInt8], dueMs: UInt64)] {
+        let pointers = TimerID(topic: topic.saved.name, "").pointer.bytes
+        return try topic.entry.keys(part).compactMap { item in
+            if item.key.starts(with: pointers) {
+                let id = TimerID(topic: topic.name, String(decoding: item.key.dropFirst(pointers.count), as: UTF8.self))
+                return (id.pointer, item.value, TimerKey.dueMs(of: try id.key(pointedTo: item.value)) ?? 0)
+            }
+            switch TimerKey(Key(item.key)) {
+            case .record(topic.saved.name, let dueMs, let id)?:
+                return (TimerID(topic: topic.name, id).key(dueMs: dueMs), item.value, dueMs)
+            case .schedule? where topic.name == topic.saved.name:
+                return try StoredSchedule(item.value).topic == topic.name ? (Key(item.key), item.value, .max) : nil
+            default: return nil
+            }
+        }
+    }
+}

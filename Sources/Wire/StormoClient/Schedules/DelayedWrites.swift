@@ -1,0 +1,52 @@
+import QueueCore
+import Wire
+
+/// The delayed records of a transaction as writes of keys. One put for each record comes first, so that a stored outcome has their times
+/// in the same places whatever a retry has read.
+struct DelayedWrites {
+    private let entries: [(publish: Transaction.Publish, due: DueTime)]
+    private let nonce: UInt64
+
+    /// Retries with one idempotency key generate the same ids.
+    init(of transaction: Transaction, idempotency: Transact.Idempotency?) {
+        entries = transaction.records.compactMap { publish in publish.due.map { (publish, $0) } }
+        nonce = entries.isEmpty ? 0 : idempotency?.key.token ?? .random(in: 0 ... .max)
+    }
+
+    var isEmpty: Bool { entries.isEmpty }
+
+    /// The keys whose values `writes` needs.
+    var pointers: [Key] { entries.compactMap { $0.publish.timerID?.pointer } }
+
+    func writes(nowMs: UInt64, pointers: [Key: [UInt8]]) throws(WireError) -> [Transact.Write] {
+        var (puts, others) = ([Transact.Write](), [Transact.Write]())
+        for (index, (publish, due)) in entries.enumerated() {
+            let dueMs = nowMs + due.delayMs(from: nowMs)
+            let id = id(at: index, dueMs: dueMs)
+            let waiting = WaitingRecord(publish.record, partition: publish.partition, hasPointer: publish.id != nil)
+            puts.append(.init(key: id.key(dueMs: dueMs), kind: .put, value: try waiting.encoded()))
+            guard waiting.hasPointer else { continue }
+            others += id.repointing(to: dueMs, from: try pointers[id.pointer].map(id.key(pointedTo:)))
+        }
+        return puts + others
+    }
+
+    /// Takes the results of `writes`.
+    func scheduled(_ results: ArraySlice<Transacted.Write>) -> [ScheduledRecord] {
+        zip(entries.indices, results.compactMap(\.number)).map { index, dueMs in
+            ScheduledRecord(id: id(at: index, dueMs: dueMs).text, dueMs: dueMs, record: entries[index].publish.record)
+        }
+    }
+
+    private func id(at index: Int, dueMs: UInt64) -> TimerID {
+        let publish = entries[index].publish
+        return publish.timerID ?? TimerID(topic: publish.topic, dueMs: dueMs, nonce: nonce &+ UInt64(index))
+    }
+}
+
+extension Transaction.Publish {
+    var timerID: TimerID? { id.map { TimerID(topic: topic, $0) } }
+
+    /// The keys that it may write: its own, its pointer, and that of the record which it replaces.
+    var timerKeyCount: Int { due == nil ? 0 : id == nil ? 1 : 3 }
+}
