@@ -181,6 +181,7 @@ sim: stormo-sim-with-mutants
 	$(SIMULATOR) run --logs --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --transactions --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --backups --seeds $(SEEDS) $(ARGS)
+	$(SIMULATOR) run --timers --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --groups --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --queues --seeds $(SEEDS) $(ARGS)
 

@@ -31,7 +31,7 @@ extension Schema {
 
 // The operations of ScheduleRoutes.
 extension Operation {
-    private static let scheduleName = Parameter.path("name", topicName.schema, topicName.note)
+    private static let scheduleName = Parameter.path("name", topicName.schema)
 
     static func listScheduled(_ limits: GatewayLimits) -> Operation {
         let deleted = Schema.Member.optional(
@@ -70,12 +70,15 @@ extension Operation {
             .required("topic", topicName.schema),
             .required("cron", .text(1...WireLimits.nameBytesMax), "Minute, hour, day of month, month and day of week."),
             .optional("time_zone", .text(1...WireLimits.nameBytesMax), "A name such as `Europe/Rome`. Default: `UTC`."),
-            .required("record", .newRecord(with: []).named("ScheduleRecord")),
+            .required(
+                "record", .closed(Schema.recordContent.map { .optional($0.name, $0.schema) }),
+                "Needs `value` or `value_base64`."),
             .optional(
                 "missed", .words(CronSchedule.Missed.self),
                 "Which times fire after an outage. Default: `one`, the latest."),
-        ]).alsoAccepting([.optional("name", .any), .optional("next", .any)])
-            .example(#"{"topic":"orders","cron":"30 2 * * *","record":{"value":"report"}}"#),
+            .optional("name", .text, "Ignored, like `next`, so that the body of a read can be sent back."),
+            .optional("next", .list(.text)),
+        ]).example(#"{"topic":"orders","cron":"30 2 * * *","record":{"value":"report"}}"#),
         answers: [
             .json(.schedule, "the schedule was replaced"),
             .json(.schedule, "the schedule was created", status: .created, headers: ["Location"]), unknownTopic,

@@ -19,7 +19,7 @@ struct ScheduleRoutes {
             Route(
                 .get, "/schedules/{name}", .client, .readSchedule, touches: .path(.read, .schedule, "name"), describe),
             Route(
-                .put, "/schedules/{name}", .operator, Operation.putSchedule.checkedByHandler,
+                .put, "/schedules/{name}", .operator, .putSchedule,
                 touches: .path(.write, .schedule, "name"), put),
             Route(
                 .delete, "/schedules/{name}", .operator, .deleteSchedule, touches: .path(.write, .schedule, "name"),
@@ -114,15 +114,11 @@ struct ScheduleRoutes {
     }
 
     private static func schedule(_ call: Call) throws(Problem) -> CronSchedule {
+        let body = try call.fields()
+        var schedule = CronSchedule(topic: body["topic"].text, cron: body["cron"].text, record: Record(value: ""))
+        if let zone = body.given("time_zone") { schedule.timeZone = zone.text }
+        if let missed = body.given("missed") { schedule.missed = missed.word(CronSchedule.Missed.self) }
         var fields = try FieldReader(call)
-        var schedule = CronSchedule(
-            topic: fields.plainName("topic", bytesMax: WireLimits.nameBytesMax) ?? "",
-            cron: fields.string("cron") ?? "",
-            record: Record(key: nil, value: [], timestampMs: 0))
-        if fields.has("time_zone"), let zone = fields.string("time_zone") { schedule.timeZone = zone }
-        if fields.has("missed"), let missed = fields.word("missed", CronSchedule.Missed.self) {
-            schedule.missed = missed
-        }
         if var own = fields.fields("record") {
             schedule.record = RecordDocument.record(&own, of: call.body, 0)
             fields.addErrors(of: own)

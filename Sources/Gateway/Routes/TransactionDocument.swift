@@ -218,7 +218,7 @@ extension FieldReader {
 
     private mutating func key(_ name: String) -> Key? { string(name).flatMap { batchKey(.string($0), field: name) } }
 
-    mutating func plainName(_ name: String, bytesMax: Int) -> String? {
+    private mutating func plainName(_ name: String, bytesMax: Int) -> String? {
         guard let text = string(name) else { return nil }
         if TopicInfo.isName(text), text.utf8.count <= bytesMax { return text }
         add(name, QueueRoutes.expectedName(bytesMax: bytesMax, found: text))

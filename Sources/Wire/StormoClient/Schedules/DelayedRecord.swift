@@ -84,4 +84,6 @@ public enum ScheduleLimits {
     public static let scheduleRecordBytesMax = 64 << 10
     /// Each node keeps the next time of every schedule in memory.
     public static let schedulesMax = 10_000
+    /// A record may need three keys. Retries depend on this number, so it must not change.
+    static let recordsPerTransaction = 42
 }

@@ -18,6 +18,9 @@ struct DelayedWrites {
     /// The keys whose values `writes` needs.
     var pointers: [Key] { entries.compactMap { $0.publish.timerID?.pointer } }
 
+    /// The registers of the records' topics. No primary sees these records, so none would report that a cached topic is gone.
+    var topicKeys: [Key] { Set(entries.map(\.publish.topic)).map { .system("topic/\($0)") } }
+
     func writes(nowMs: UInt64, pointers: [Key: [UInt8]]) throws(WireError) -> [Transact.Write] {
         var (puts, others) = ([Transact.Write](), [Transact.Write]())
         for (index, (publish, due)) in entries.enumerated() {

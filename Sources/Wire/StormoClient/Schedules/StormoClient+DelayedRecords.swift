@@ -53,7 +53,7 @@ extension StormoClient {
             let pointer = waiting.hasPointer ? TimerID(topic: topic, id).pointer : nil
             found.append((ScheduledRecord(id: id, dueMs: dueMs, record: waiting.record), pointer))
         }
-        let pointers = try await values(ofPointers: found.compactMap(\.pointer))
+        let pointers = try await values(ofSystemKeys: found.compactMap(\.pointer))
         let current = found.filter { scheduled, pointer in
             pointer.map { pointers[$0] == TimerID.pointerValue(dueMs: scheduled.dueMs) } ?? true
         }
@@ -108,7 +108,7 @@ extension StormoClient {
         throw .refused(.contended, "other clients keep changing the same record or schedule")
     }
 
-    func values(ofPointers keys: [Key]) async throws(ClientError) -> [Key: [UInt8]] {
+    func values(ofSystemKeys keys: [Key]) async throws(ClientError) -> [Key: [UInt8]] {
         let values = try await pipelined(keys, inFlightMax: WireLimits.transactionKeysMax) { key throws(ClientError) in
             try await self.get(key)?.value
         }
@@ -137,7 +137,7 @@ extension StormoClient {
     /// Validates all records before any is stored.
     private func transactions(storing records: [DelayedRecord], in topic: String) throws(ClientError) -> [Transaction] {
         var parts: [Transaction] = []
-        var (keys, bytes, ids) = (0, 0, Set<[UInt8]>())
+        var (bytes, ids) = (0, Set<[UInt8]>())
         let nowMs = router.nowMs
         for delayed in records {
             if let fault = delayed.fault(nowMs: nowMs) { throw .refused(.invalid, fault.detail) }
@@ -146,11 +146,12 @@ extension StormoClient {
             }
             try Publisher.check(delayed.record)
             let publish = Transaction.Publish(topic, delayed.record, due: delayed.due, id: delayed.id)
-            keys += publish.timerKeyCount
             bytes += delayed.record.encodedCount
-            if parts.isEmpty || keys > WireLimits.transactionKeysMax || bytes > WireLimits.valueBytesMax / 2 {
+            if parts.last?.records.count ?? .max >= ScheduleLimits.recordsPerTransaction
+                || bytes > WireLimits.valueBytesMax / 2
+            {
                 parts.append(Transaction())
-                (keys, bytes) = (publish.timerKeyCount, delayed.record.encodedCount)
+                bytes = delayed.record.encodedCount
             }
             parts[parts.count - 1].records.append(publish)
         }

@@ -40,9 +40,8 @@ extension StormoClient {
             request.idempotency = .init(key: register, digest: transaction.digest)
         }
         let delayed = DelayedWrites(of: transaction, idempotency: request.idempotency)
-        if !delayed.isEmpty { request.writes += try await resolve(delayed) }
         let outcome: Transacted
-        do throws(TransactionError) { outcome = try await resolveAndSend(request, of: transaction) } catch {
+        do throws(TransactionError) { outcome = try await resolveAndSend(request, of: transaction, delayed) } catch {
             if case .cluster = error { throw error }
             guard let stored = try await storedOutcome(request.idempotency) else { throw error }
             outcome = stored
@@ -61,14 +60,6 @@ extension StormoClient {
         return result
     }
 
-    private func resolve(_ delayed: DelayedWrites) async throws(TransactionError) -> [Transact.Write] {
-        do throws(ClientError) {
-            let pointers = try await values(ofPointers: delayed.pointers)
-            return try Self.coding { () throws(WireError) in try delayed.writes(nowMs: router.nowMs, pointers: pointers)
-            }
-        } catch { throw .cluster(error) }
-    }
-
     /// Finds the first outcome for a retry that cannot be sent, as when its topic or queue has been deleted since.
     private func storedOutcome(_ idempotency: Transact.Idempotency?) async throws(TransactionError) -> Transacted? {
         guard let idempotency else { return nil }
@@ -81,12 +72,22 @@ extension StormoClient {
     }
 
     /// Completes the request with the registers of its queues and the partitions of its records.
-    private func resolveAndSend(_ request: Transact, of transaction: Transaction) async throws(TransactionError)
+    private func resolveAndSend(_ request: Transact, of transaction: Transaction, _ delayed: DelayedWrites)
+        async throws(TransactionError)
         -> Transacted
     {
         var request = request
         if !transaction.acks.isEmpty { request.acks = try await resolve(transaction.acks) }
         var mayUseCache = true
+        if !delayed.isEmpty {
+            do throws(ClientError) {
+                let found = try await values(ofSystemKeys: delayed.pointers + delayed.topicKeys)
+                mayUseCache = delayed.topicKeys.allSatisfy(found.keys.contains)
+                request.writes += try Self.coding { () throws(WireError) in
+                    try delayed.writes(nowMs: router.nowMs, pointers: found)
+                }
+            } catch { throw .cluster(error) }
+        }
         while true {
             if !transaction.records.isEmpty {
                 request.batches = try await batches(of: transaction, mayUseCache: mayUseCache)

@@ -82,7 +82,8 @@ package final class Simulator: ClusterObserver {
 
     /// Runs it and says what came of it.
     package static func run(_ scenario: Scenario, isTracing: Bool = false, checksInvariants: Bool = true) -> RunResult {
-        Simulator(scenario, isTracing: isTracing, checksInvariants: checksInvariants).run()
+        if scenario.workload == .timers { return TimerRun(seed: scenario.seed, isTracing: isTracing).run() }
+        return Simulator(scenario, isTracing: isTracing, checksInvariants: checksInvariants).run()
     }
 
     /// Runs it to its end.

@@ -6,15 +6,18 @@ package enum Mutant: CaseIterable, Sendable {
     case node(Mutation)
     case queue(QueueMutation)
     case transaction(TransactionMutation)
+    case timer(TimerMutation)
 
     package static let allCases =
         Mutation.allCases.map(node) + QueueMutation.allCases.map(queue) + TransactionMutation.allCases.map(transaction)
+        + TimerMutation.allCases.map(timer)
 
     package var name: String {
         switch self {
         case .node(let mutation): mutation.rawValue
         case .queue(let mutation): mutation.rawValue
         case .transaction(let mutation): mutation.rawValue
+        case .timer(let mutation): mutation.rawValue
         }
     }
 
@@ -26,6 +29,7 @@ package enum Mutant: CaseIterable, Sendable {
             case .queue(let mutation): QueueMutation.$broken.withValue(isBroken ? mutation : nil, operation: body)
             case .transaction(let mutation):
                 TransactionMutation.$broken.withValue(isBroken ? mutation : nil, operation: body)
+            case .timer(let mutation): TimerMutation.$broken.withValue(isBroken ? mutation : nil, operation: body)
             }
         }
 
@@ -35,6 +39,7 @@ package enum Mutant: CaseIterable, Sendable {
             case .node(let mutation): await Mutation.$broken.withValue(mutation, operation: body)
             case .queue(let mutation): await QueueMutation.$broken.withValue(mutation, operation: body)
             case .transaction(let mutation): await TransactionMutation.$broken.withValue(mutation, operation: body)
+            case .timer(let mutation): await TimerMutation.$broken.withValue(mutation, operation: body)
             }
         }
     #endif

@@ -61,7 +61,7 @@ package struct Scenario: Sendable {
         self.seed = seed
         self.workload = workload
         switch workload {
-        case .registers, .groups, .queues: drawCluster()
+        case .registers, .groups, .queues, .timers: drawCluster()
         case .logs, .transactions, .backups: drawLogCluster()
         }
         limits.transactions.searchesUnasked = false
@@ -78,6 +78,7 @@ package struct Scenario: Sendable {
         skewMs = drawnSkews()
         switch workload {
         case .registers: drawClients()
+        case .timers: break
         case .logs, .backups:
             drawLogClients()
             drawLostTail()

@@ -14,6 +14,8 @@ package enum Workload: CaseIterable, Sendable {
     case queues
     /// Transactions over keys, a lock, a queue and topics.
     case transactions
+    /// Delayed records and a schedule. `TimerRun` takes only the seed from the scenario.
+    case timers
 
     var hasLogs: Bool { self == .logs || self == .transactions || self == .backups }
 
@@ -22,6 +24,7 @@ package enum Workload: CaseIterable, Sendable {
         switch mutant {
         case .queue: self = .queues
         case .transaction: self = .transactions
+        case .timer: self = .timers
         case .node(let mutation) where Mutation.ofBackups.contains(mutation): self = .backups
         case .node(let mutation):
             self =

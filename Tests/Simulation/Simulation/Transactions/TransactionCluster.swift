@@ -48,10 +48,14 @@ package final class TransactionCluster {
 
     /// The partition's primary and its committed records; nil if no node serves it.
     package func log() -> (primary: Int, records: [Record])? {
+        batches(of: partition).map { ($0.primary, $0.batches.flatMap { (try? $0.records()) ?? [] }) }
+    }
+
+    func batches(of partition: PartitionID) -> (primary: Int, batches: [RecordBatch])? {
         let fetch = Message.fetch(Fetch(partition: partition, offset: 0, bytesMax: 1 << 20, waitMs: 0))
         for node in cluster.virtualNodes.indices where cluster.virtualNodes[node].isUp {
             guard case .fetched(let found)? = ask(fetch, at: node) else { continue }
-            return (node, found.batches.flatMap { (try? $0.records()) ?? [] })
+            return (node, found.batches)
         }
         return nil
     }
