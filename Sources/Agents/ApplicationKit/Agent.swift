@@ -13,9 +13,17 @@ package protocol Agent: Sendable {
     static var summary: String { get }
     /// The settings that it takes beside those of every agent (``AgentSettings``).
     static var settings: [SettingDefinition] { get }
+    /// Whether `stormo up` starts it, given which settings the user has set. By default it does.
+    static func isStartedByUp(isGiven: (SettingDefinition) -> Bool) -> Bool
+
     /// The agent as the settings say; nothing happens before it runs.
     /// - Throws: ``ConfigurationError`` for settings that it cannot work with.
     static func service(_ context: AgentContext) throws(ConfigurationError) -> any Service
+}
+
+extension Agent {
+    /// Most agents always run.
+    package static func isStartedByUp(isGiven: (SettingDefinition) -> Bool) -> Bool { true }
 }
 
 /// What an agent is made of.

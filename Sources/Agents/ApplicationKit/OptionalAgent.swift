@@ -5,3 +5,8 @@ package protocol OptionalAgent: Agent {
     /// The setting without which the agent has nothing to do.
     static var enablingSetting: SettingDefinition { get }
 }
+
+extension OptionalAgent {
+    /// It runs only with its setting.
+    package static func isStartedByUp(isGiven: (SettingDefinition) -> Bool) -> Bool { isGiven(enablingSetting) }
+}

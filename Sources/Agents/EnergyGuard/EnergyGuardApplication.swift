@@ -35,6 +35,8 @@ package enum EnergyGuardApplication: Application {
         addition.routes += ReadingRoutes(gateway: gateway, energy: energy).routes
         addition.routes += DeviceRoutes(devices: devices, rules: energy.settings.rules).routes
         addition.routes += FloorRoutes(gateway: gateway, energy: energy).routes
+        addition.routes += CorrectionRoutes(energy: energy).routes
+        addition.routes += PriceRoutes(energy: energy).routes
         addition.routes += ConsumptionRoutes(energy: energy).routes
         addition.routes += ImportRoutes(gateway: gateway, energy: energy).routes
         addition.routes += ThresholdRoutes(gateway: gateway, energy: energy).routes

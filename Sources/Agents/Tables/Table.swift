@@ -62,19 +62,23 @@ package struct Table: Sendable {
         }
     }
 
-    /// Passes the rows below the header to `body`. A header that is repeated, as in joined files, is left out.
-    package func scan(progress: ByteSource.Progress, _ body: (TableRow) throws -> Void) throws {
+    /// Passes the rows below the header to `body`. A header that is repeated, as in joined files, is left out by default.
+    package func scan(
+        keepsRepeatedHeaders: Bool = false, progress: ByteSource.Progress, _ body: (TableRow) throws -> Void
+    ) throws {
         var remaining = header?.rowCount ?? 0
-        let names = header?.names?.record.fields
         try source.scan(progress: progress) { row in
             if remaining > 0 {
                 remaining -= 1
-            } else if row.record.fields != names {
+            } else if keepsRepeatedHeaders || !isHeader(row) {
                 try body(row)
             }
             return true
         }
     }
+
+    /// Whether a row repeats the header.
+    package func isHeader(_ row: TableRow) -> Bool { row.record.fields == header?.names?.record.fields }
 
     /// Why the cells of a row cannot be trusted; nil for a good row. A row may have `extraCells` more than the table has columns.
     package func problem(in row: TableRow, extraCells: Int = 0) -> String? {

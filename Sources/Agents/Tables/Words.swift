@@ -67,8 +67,8 @@ package struct Words: Equatable, Sendable {
 
     private static let plainLetters: [Character: String] = Dictionary(
         uniqueKeysWithValues: [
-            "a": "àáâãäåą", "ae": "æ", "c": "çčć", "e": "èéêëěę", "i": "ìíîï", "l": "ł", "n": "ñń", "o": "òóôõöø",
+            "a": "àáâãäåąă", "ae": "æ", "c": "çčć", "e": "èéêëěę", "i": "ìíîï", "l": "łľ", "n": "ñń", "o": "òóôõöøő",
             "r": "ř",
-            "s": "šś", "ss": "ß", "u": "ùúûüů", "y": "ý", "z": "žżź", "2": "²", "3": "³",
+            "s": "šś", "t": "țţ", "ss": "ß", "u": "ùúûüů", "y": "ý", "z": "žżź", "2": "²", "3": "³",
         ].flatMap { plain, letters in letters.map { ($0, plain) } })
 }

@@ -1,3 +1,4 @@
+import ApplicationKit
 import EnergyGuardRules
 import Foundation
 import JSON
@@ -35,8 +36,52 @@ import Wire
             try read(TariffDocument.self, String(decoding: tariff.encoded(forStorage: true), as: UTF8.self)) == tariff)
         #expect(try read(TariffDocument.self, #"{"version":1}"#).tariff == nil)
         #expect(
-            refusal(TariffDocument.self, #"{"version":2}"#)
-                == "version: expected 1, found a later one: upgrade this process")
+            refusal(TariffDocument.self, #"{"version":3}"#)
+                == "version: expected 2, found a later one: upgrade this process")
+    }
+
+    @Test func `stored corrections, prices and dated tariffs open whole`() throws {
+        let file = URL(filePath: #filePath).appending(path: "../../../Process/Released/energy-corrections-1.json")
+            .standardized
+        let keys = try JSONDecoder().decode([String: String].self, from: Data(contentsOf: file))
+        let startMs: Int64 = 1_772_323_200_000
+        let log = try CorrectionLog(storedBytes: Array(keys["energy:p1:corrections", default: ""].utf8))
+        #expect(log.inForce.factor(atMs: startMs) == 40 && log.inForce.netsPhases(atMs: startMs))
+        #expect(log.entries[3].correction == .swap(atMs: startMs, oldKwh: 9, newKwh: 1))
+        func bytes(_ key: String) -> [UInt8] { Array(keys[key, default: ""].utf8) }
+        #expect(try FactorIndex(storedBytes: bytes("energy:factors")).byFloor == [1: log.inForce.factors])
+        #expect(try ImportDocument(storedBytes: bytes("energy:import:0my4rmq9srpg")).current?.overrides == true)
+        struct Devices: Decodable { let content: DeviceAssignments }
+        let devices = try JSONDocument.decode(Devices.self, from: bytes("energy:devices")).content
+        #expect(devices.mappings == ["tasmota:head": FieldMapping(paths: ["kwh": "Z.a:Wh"])])
+        let month = try PriceMonth(storedBytes: Array(keys["energy:prices:2026-03", default: ""].utf8))
+        #expect(month.quarters.map(\.startMs) == [startMs + 900_000])
+        let tariffs = try read(TariffDocument.self, keys["energy:tariff", default: ""])
+        #expect(tariffs.periods.map(\.price) == [0.25, 0.1])
+        #expect(
+            try read(TariffDocument.self, String(decoding: tariffs.encoded(forStorage: true), as: UTF8.self)) == tariffs
+        )
+    }
+
+    @Test func `a dated tariff joins the stored ones unless it overlaps them`() throws {
+        var stored = try read(TariffDocument.self, #"{"currency":"EUR","price":1}"#)
+        func add(_ members: String) throws {
+            let request = try read(TariffDocument.self, #"{"currency":"EUR",\#(members)}"#)
+            stored = try request.amendment?(stored) ?? request
+        }
+        try add(#""price":3,"valid_from":"2026-06-01""#)
+        try add(#""price":9,"valid_from":"2026-01-01""#)
+        try add(#""price":2,"valid_from":"2026-01-01""#)
+        let error = #expect(throws: EnergyInputError.self) {
+            try add(#""price":4,"valid_from":"2026-05-01","valid_to":"2026-07-01""#)
+        }
+        #expect(error?.description.contains("from 2026-06-01 overlaps") == true)
+        #expect(stored.periods.map(\.price) == [1, 2, 3])
+        let edited = #""price":5,"valid_from":"2026-09-01","earlier":[{"currency":"EUR","price":1}]"#
+        try add(edited)
+        #expect(stored.periods.map(\.price) == [1, 2, 3, 5])
+        try add(edited + #","replace":true"#)
+        #expect(stored.periods.map(\.price) == [1, 5])
     }
 
     @Test(arguments: [

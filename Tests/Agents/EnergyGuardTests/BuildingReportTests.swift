@@ -10,6 +10,8 @@ private struct Site {
     var zone = CivilZone.utc
     var tree = MeterTree()
     var tariff: Tariff?
+    var later: [Tariff] = []
+    var marketPrices: [Int64: Double] = [:]
     var meters: [Int: MeterQuarters] = [:]
 
     /// Milliseconds since 1970 of a local time such as `2024-03-31` or `2024-03-31T14:15`.
@@ -40,8 +42,11 @@ private struct Site {
 
     func rows(_ from: String, _ to: String, now: String = "2030-01-01") throws -> [BuildingReport.Row] {
         let range = try range(from, to, now: now)
+        var tariffs = TariffSchedule([tariff].compactMap(\.self) + later, zone: zone)
+        tariffs?.marketPrices = marketPrices
         var report = BuildingReport(
-            range: range, tariff: tariff, supply: tree.root, periods: range.periods(.day), periodsDepth: .max)
+            range: range, tariffs: tariffs, supply: tree.root,
+            periods: range.periods(.day), periodsDepth: .max)
         return tree.walk(from: tree.root, floors: Array(meters.keys)).reversed().map {
             report.add($0, quarters: $0.node.floor.flatMap { meters[$0] } ?? MeterQuarters())
         }
@@ -50,6 +55,42 @@ private struct Site {
 }
 
 @Suite struct BuildingReportTests {
+    @Test func `each day has its own tariff, with taxes and market prices`() throws {
+        var site = Site(tariff: Tariff(currency: "EUR", price: 0.25))
+        try site.meter(1, "2026-04-01", "2026-04-04") { _, _ in 2 }
+        var new = Tariff(currency: "EUR", price: 0.1)
+        (new.fromDay, new.isDynamic, new.demandPrice) = (EnergyTime.day("2026-04-02"), true, 15)
+        new.taxes = [.init(name: "VAT", rate: 10, isPercent: true), .init(name: "Levy", rate: 0.05, isPercent: false)]
+        site.later = [new]
+        let startMs = try site.ms("2026-04-02")
+        for quarter: Int64 in 0..<96 { site.marketPrices[startMs + quarter * 900_000] = quarter < 48 ? -0.1 : 0.3 }
+        #expect(try site.rows("2026-04-01", "2026-04-02")[0].current.bill?.total == 12)
+        let bill = try #require(site.rows("2026-04-01", "2026-04-03")[0].current.bill)
+        #expect(bill.lines.map(\.amount) == [12, 4.8, 4.8, 1, 2.4, 1.3])
+        #expect(bill.isComplete)
+        let open = try #require(site.rows("2026-04-01", "2026-04-04")[0].current.bill)
+        #expect(!open.isComplete && open.lines.last?.kind == .unpriced)
+    }
+
+    @Test func `solar energy is used or exported, and only the building earns a credit`() throws {
+        var site = Site(tree: MeterTree(main: 1), tariff: Tariff(currency: "EUR", price: 0.25))
+        site.tariff?.exportPrice = 0.1
+        try site.meter(1, "2026-04-01", "2026-04-02") { hour, _ in hour >= 10 && hour < 14 ? -2 : 6 }
+        try site.meter(2, "2026-04-01", "2026-04-02") { hour, _ in hour >= 10 && hour < 14 ? -8 : 0 }
+        let rows = try site.rows("2026-04-01", "2026-04-02")
+        let solar = try #require(rows[0].current.solar)
+        #expect([solar.generatedKwh, solar.selfConsumedKwh, solar.consumptionKwh, solar.saving] == [32, 24, 144, 6])
+        #expect(rows.map(\.current.bill?.total) == [29.2, 0])
+    }
+
+    @Test func `a February is compared with the whole February of a leap year`() throws {
+        let site = Site()
+        let range = try ReportRange(
+            fromMs: site.ms("2025-02-01"), toMs: site.ms("2025-03-01"), nowMs: site.ms("2026-01-01"), zone: .utc,
+            comparison: .lastYear)
+        #expect(try range.previous == site.range("2024-02-01", "2024-03-01").current)
+    }
+
     @Test func `without a tree the building is the sum of its floors, and its peak is that of the sum`() throws {
         var site = Site()
         try site.meter(1, "2024-05-06", "2024-05-07") { hour, _ in hour == 9 ? 10 : 2 }

@@ -206,7 +206,7 @@ private func message(named name: String?, _ alert: AlertDocument = alert()) -> A
         let busy = try await send(script: "echo 'relay is down' >&2; exit 75").failure
         #expect(busy == DeliveryFailure("sendmail ended with exit code 75: relay is down"))
         let refused = try #require(try await send(script: "yes | head -c 200000; exit 65").failure)
-        #expect(refused.retry == .never && refused.description.count < 400)
+        #expect(refused.retry == .after(ms: 0) && refused.description.count < 400)
     }
 
     @Test func aProgramThatHangsOrIsMissingIsAFailure() async throws {

@@ -30,12 +30,25 @@ import Testing
             tele/solar/SENSOR {"Time":"2026-11-16T07:00:00","INA219":{"Voltage":12.1,"Current":1,"Power":12}}
             tele/plug/STATE {"Time":"2026-11-16T07:00:00","POWER":"ON"}
             tele/plug/LWT Online
+            tele/tank/SENSOR {"Time":"2026-11-16T07:00:00","Tank":{"Level":12}}
             """
         #expect(
             try read(capture, zone: CivilZone(name: "CET", utcOffsetMinutes: 60)) == [
                 "tasmota:plug 0 1.5 - 0.0 0.0 - 0", "tasmota:sdm 5 10.0 6.0 0.4 3.0 204.0 3",
                 "tasmota:main now 21.5 3.0 -0.136 - - 0",
             ])
+    }
+
+    @Test func aDamagedTelegramInARecordingMakesNoReading() throws {
+        var reader = MeterCapture(zone: .utc, nowMs: Self.six)
+        var found: [DeviceReading] = []
+        let start = ["/X5", "", "1-0:1.8.1(000123.456*kWh)"]
+        for line in start + ["1-0:1.7.0(01.193*kW)", "!A8E2"] + start + ["1-0:1.7.0(91.193*kW)"] {
+            found += try reader.readings(line: Array(line.utf8))
+        }
+        #expect(throws: PayloadError.self) { try reader.readings(line: Array("!A8E2".utf8)) }
+        found += reader.finish()
+        #expect(found.map(\.reading.kw) == [1.193])
     }
 
     @Test func shellyOfTheFirstGeneration() throws {
@@ -152,11 +165,11 @@ import Testing
             "/ISK5\\2M550T-1012", "", "0-0:1.0.0(261116070003W)", "1-0:1.8.1(000100.500*kWh)",
             "1-0:1.8.2(000200.250*kWh)",
             "1-0:1.7.0(01.193*kW)", "1-0:32.7.0(230.0*V)", "1-0:52.7.0(220.0*V)", "1-0:51.7.0(004*A)",
-            "0-1:24.2.1(261116070000W)(00012.345*m3)", "!1A2B",
+            "0-1:24.2.1(261116070000W)(00012.345*m3)", "!3AA0",
         ]
         let expected = " 3 300.75 - 1.193 4.0 225.0 2"
         #expect(try read(telegram.joined(separator: "\n")) == ["dsmr" + expected])
-        let payload = telegram.joined(separator: "\\r\\n").replacing("\\2", with: "")
+        let payload = telegram.joined(separator: "\\r\\n").replacing("\\2", with: "\\\\2")
         #expect(try read(#"{"topic":"home/p1/raw","payload":"\#(payload)"}"#) == ["dsmr:home/p1" + expected])
     }
 

@@ -36,6 +36,43 @@ import Wire
         _ = try await store.cluster.put(Key(key), Array(text.utf8), ttlMs: nil, consistency: .quorum)
     }
 
+    @Test func `a cached register and a current in milliamperes are left out`() throws {
+        var agent = try Agent(assigning: "zigbee2mqtt:plug")
+        for (index, kwh) in [5, 5, 5, 7].enumerated() {
+            try agent.receive(
+                "zigbee2mqtt/plug", #"{"energy":\#(kwh),"power":2000,"voltage":230,"current":8700}"#,
+                ms: Int64(index) * 1_200_000)
+        }
+        let readings = agent.changes(ms: 4_000_000).readings
+        #expect(readings.map(\.kwh) == [5, nil, nil, 7])
+        #expect(readings.compactMap(\.amp).isEmpty)
+    }
+
+    @Test func `a register is current when a load starts after a pause`() {
+        var cache = CachedRegister()
+        let found = [0, 600, 610].map { (minute: Int64) in cache.fresh(5, isFlowing: minute > 0, atMs: minute * 60_000)
+        }
+        #expect(found == [5, 5, nil])
+    }
+
+    @Test func `a telegram with a damaged digit is a problem and no reading`() throws {
+        let telegram = "/X5\r\n\r\n1-0:1.8.1(000123.456*kWh)\r\n1-0:1.7.0(01.193*kW)\r\n!A8E2"
+        let good = try MeterMessage.decode(topic: "p1/raw", payload: Array(telegram.utf8))[0]
+        let bad = try MeterMessage.decode(
+            topic: "p1/raw", payload: Array(telegram.replacing("01.193", with: "91.193").utf8))[0]
+        #expect(good.values.count == 2 && bad.values.isEmpty && bad.problem != nil)
+    }
+
+    @Test func `a script with its own names is a problem until it is mapped`() throws {
+        let payload = Array(#"{"Time":"2026-11-16T06:00:00","Z":{"a":1500,"b":250}}"#.utf8)
+        let unknown = try MeterMessage.decode(topic: "tele/head/SENSOR", payload: payload)[0]
+        #expect(unknown.problem != nil && unknown.scriptFields?["Z.a"] == 1_500)
+        let mapped = try MeterMessage.decode(topic: "tele/head/SENSOR", payload: payload) { _ in
+            FieldMapping(paths: ["kwh": "Z.a:Wh", "kw": "Z.b"])
+        }
+        #expect(mapped[0].values.map(\.number) == [1.5, 0.25])
+    }
+
     @Test func anOpenReadingSurvivesARestart() async throws {
         var agent = try Agent(assigning: "shelly:p:0")
         try agent.receive("shellies/p/relay/0/power", "50", ms: 0)

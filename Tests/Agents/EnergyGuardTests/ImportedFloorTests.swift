@@ -1,5 +1,6 @@
 import EnergyGuardRules
 import JSON
+import Settings
 import Testing
 
 @testable import EnergyGuard
@@ -24,7 +25,43 @@ import Testing
         try world.settleAndStoreAll()
     }
 
-    @Test func `a file raises its alerts and teaches the baseline, and only a live meter falls silent`() throws {
+    @Test func `the past raises no alert, and its intervals do not delay that of a dead meter`() throws {
+        var world = DetectorWorld()
+        world.watchedSinceMs = Self.startMs
+        let hourly = readings(minutes: 0..<600, kw: 14).filter { $0.timestampMs % 3_600_000 == 0 }
+        world.publish(hourly, receivedMs: Self.startMs + 36_000_000, importRevision: "a")
+        world.publish(readings(minutes: 601..<606))
+        try world.settleAndStoreAll()
+        #expect(world.reported.isEmpty)
+        world.tick(afterMs: 300_000)
+        try world.settleAndStoreAll()
+        #expect(alerts(world) == ["no_data"])
+    }
+
+    @Test func `a real reading discards simulated ones, and later ones are ignored`() {
+        var memory = DetectorMemory(partition: 0, settings: EnergyAgentSettings())
+        memory.load(StoredFloor(floor: 1, document: nil, version: nil))
+        var baselines: [Int: LearnedBaseline?] = [:]
+        for (index, reading) in readings(minutes: 0..<5).enumerated() {
+            let received = ReceivedReading(
+                reading: reading, receivedMs: reading.timestampMs, isHistory: false, offset: UInt64(index),
+                isSimulated: index != 2)
+            memory.evaluate(received, rules: BuildingRules(), baselines: &baselines, nowMs: reading.timestampMs)
+        }
+        let document = memory.beginStore(1).document
+        #expect(document.meterSamples.drawn.samples.map(\.kwh) == [0.1])
+        #expect(document.state.hasRealReadings && document.state.removedMs != nil)
+    }
+
+    @Test func `the simulator starts beside a broker only if it is asked to`() {
+        #expect(SensorSimulatorAgent.isStartedByUp { _ in false })
+        #expect(!SensorSimulatorAgent.isStartedByUp { $0.key == "energy.mqtt-broker" })
+        #expect(SensorSimulatorAgent.isStartedByUp { ["energy.mqtt-broker", "energy.floors"].contains($0.key) })
+    }
+
+    @Test func `the last minutes of a file raise alerts and teach the baseline, and only a live meter falls silent`()
+        throws
+    {
         var world = DetectorWorld()
         world.watchedSinceMs = Self.startMs
         world.publish(readings(minutes: 0..<10, kw: 14), receivedMs: Self.startMs + 600_000, importRevision: "a")
@@ -50,7 +87,7 @@ import Testing
         world.publish(readings(minutes: 10..<20), receivedMs: nowMs, importRevision: "a")
         world.publish(readings(minutes: 0..<5, kw: 14), receivedMs: nowMs, importRevision: "b")
         try world.settleAndStoreAll()
-        #expect(alerts(world) == ["kw_over"])
+        #expect(try world.stored(1).document?.state.importRevision == "b")
         #expect(try world.stored(1).document?.state.clock.lastMs == Self.startMs + 4 * 60_000)
     }
 
@@ -67,7 +104,7 @@ import Testing
         let sources = MeterSources(
             live: try JSONDocument.decode(SampleDay.self, from: JSONDocument.encode(day)).samples)
         let kwh = [EnergyFlow.drawn, .exported].map { flow in
-            sources.quarters(of: flow, in: 0..<Int64.max).map { ($0.kwh * 1e4).rounded() / 1e4 }
+            sources.quarters(in: 0..<Int64.max)[flow].map { ($0.kwh * 1e4).rounded() / 1e4 }
         }
         #expect(kwh == [[0.75, 0.75, 0.75, 0.75], [0.5, 0.5, 0.5, 0.5]])
     }

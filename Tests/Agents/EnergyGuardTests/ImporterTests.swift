@@ -69,7 +69,7 @@ import Wire
         let range = Self.time(hour: hours.lowerBound)..<Self.time(hour: hours.upperBound)
         let sources = MeterSources(live: MeterSamples(), files: try await catalog.files(floor: floor, around: range))
         return Consumption.list(
-            sources.quarters(of: .drawn, in: range), by: .hour, fromMs: range.lowerBound, toMs: range.upperBound,
+            sources.quarters(in: range).drawn, by: .hour, fromMs: range.lowerBound, toMs: range.upperBound,
             zone: .utc
         ).map { $0.kwh.map { ($0 * 1e4).rounded() / 1e4 } }
     }

@@ -101,10 +101,7 @@ struct MeterFileInferenceTests {
         let register = hourly("time,Total", (0..<20).map { 900 + Double($0) })
         for (text, flags, reason) in [
             (usage, ["energy": "E (Wh)"], "goes up and down"), (register, ["usage": "Total"], "only rises"),
-            (usage, ["usage": "E (Wh):kWh"], "is in Wh, but --usage says kWh"),
-            (usage, ["unit": "kWh"], "--unit says kWh"),
             (usage, ["power": "E (Wh)"], "is in Wh, but --power names power"),
-            (usage, ["stamps": "start"], "leave out --stamps"),
             (usage, ["every": "15m"], "last 1h"), (usage, ["usage": "F"], "has no column \"F\""),
             (register, ["energy": "Total:bushel"], "after a colon"), (register, ["energy": "Total:W"], "after a colon"),
             ("time,kWh\n13/01/2026 00:00,1\n", ["month-first": "true"], "has the day first"),
@@ -112,6 +109,13 @@ struct MeterFileInferenceTests {
         ] as [(String, [String: String], String)] {
             #expect(MeterFiles.refusal(text, flags).contains(reason), "\(flags)")
         }
+    }
+
+    @Test(arguments: [["usage": "E (Wh):kWh"], ["unit": "kWh"], ["unit": "kWh", "stamps": "start"]])
+    func aFlagOverrulesAHeaderWithAWarning(_ flags: [String: String]) throws {
+        let summary = try MeterFiles.read(hourly("End,E (Wh)", [5, 9, 4, 8, 3, 7]), flags).summary
+        #expect(summary.floors[0].kwh == 36)
+        #expect(summary.warnings.filter { $0.contains("although") }.count == flags.count)
     }
 
     @Test func otherMediaAreNotTakenForElectricity() {

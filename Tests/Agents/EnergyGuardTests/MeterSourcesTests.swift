@@ -21,17 +21,71 @@ import Wire
         samples(minutes: minutes) { $1.kwh = origin + $0 * kw / 60 }
     }
 
-    private func hours(_ count: Int64, live: MeterSamples = MeterSamples(), _ files: [MeterSources.File] = [])
+    private func hours(
+        _ count: Int64, live: MeterSamples = MeterSamples(), _ files: [MeterSources.File] = [],
+        corrections: [MeterCorrection] = []
+    )
         -> [Consumption]
     {
         let range = Self.startMs..<Self.startMs + count * 3_600_000
-        let sources = MeterSources(live: live, files: files)
-        let meter = MeterQuarters(
-            drawn: sources.quarters(of: .drawn, in: range), exported: sources.quarters(of: .exported, in: range))
+        let meter = MeterSources(live: live, files: files, corrections: MeterCorrections(corrections)).quarters(
+            in: range)
         return Consumption.list(of: meter, by: .hour, fromMs: range.lowerBound, toMs: range.upperBound, zone: .utc)
     }
 
     private func rounded(_ values: [Double?]) -> [Double?] { values.map { $0.map { ($0 * 1e4).rounded() / 1e4 } } }
+
+    @Test func `a factor and netting apply from their dates, and not to a utility's intervals`() {
+        let live = samples(minutes: 0...180) { ($1.kwh, $1.exportedKwh) = ($0 / 10, $0 / 30) }
+        let file = MeterSources.File(register(180...240, origin: 0), isSummed: true)
+        let found = hours(
+            4, live: live, [file],
+            corrections: [
+                .factor(factor: 10, fromMs: Self.startMs + 3_600_000),
+                .netPhases(isOn: true, fromMs: Self.startMs + 7_200_000),
+            ])
+        #expect(rounded(found.map(\.kwh)) == [6, 60, 40, 6])
+        #expect(rounded(found.map(\.exportedKwh)) == [2, 20, 0, nil])
+    }
+
+    @Test func `an overriding file replaces live values except in its gaps, and stated energy replaces both`() {
+        let sums: [Double] = [0, 1, 1, 2, 3]
+        let file = samples(minutes: [0, 60, 120, 180, 240]) { ($1.kwh, $1.kw) = (sums[Int($0) / 60], 1) }
+        let stated = MeterCorrection.energy(
+            fromMs: Self.startMs, toMs: Self.startMs + 3_600_000, kwh: 9, exportedKwh: nil)
+        let found = hours(
+            4, live: register(0...240, origin: 5), [.init(file, isSummed: true, overrides: true)], corrections: [stated]
+        )
+        #expect(rounded(found.map(\.kwh)) == [9, 6, 1, 1])
+    }
+
+    @Test func `a load that often runs between the samples of power is no change of meter`() {
+        let live = samples(minutes: stride(from: 0, through: 1_380, by: 60)) { minute, reading in
+            let runs = (minute / 360).rounded(.down)
+            (reading.kwh, reading.kw) = (10 + minute / 600 + 5 * runs, 0.1)
+        }
+        #expect(rounded([hours(23, live: live).compactMap(\.kwh).reduce(0, +)]) == [17.3])
+    }
+
+    @Test func `limits apply to power and current times the factor, from its date on`() {
+        var probe = EngineProbe()
+        probe.rules.factors[1] = MeterCorrections([.factor(factor: 40, fromMs: EngineProbe.start + 10_000)]).factors
+        #expect(probe.read(0, kw: 1, amp: 4).isEmpty)
+        #expect(probe.read(10, kw: 1, amp: 4).map(\.finding.value) == [40, 160])
+    }
+
+    @Test func `a change of meter is found by its power, or recorded`() {
+        func meter(kw: Double?) -> MeterSamples {
+            samples(minutes: stride(from: 0, through: 120, by: 5)) { minute, reading in
+                let origin: Double = minute < 40 ? 10 : 30
+                (reading.kwh, reading.kw) = (origin + minute / 100, kw)
+            }
+        }
+        #expect(rounded(hours(2, live: meter(kw: 0.6)).map(\.kwh)) == [0.6, 0.6])
+        #expect(rounded(hours(2, live: meter(kw: nil)).map(\.kwh)) == [20.6, 0.6])
+        let swap = MeterCorrection.swap(atMs: Self.startMs + 1_800_000, oldKwh: 10.37, newKwh: 30.37)
+        #expect(rounded(hours(2, live: meter(kw: nil), corrections: [swap]).map(\.kwh)) == [0.6, 0.6])
+    }
 
     @Test func `exported energy has its own register, and is unknown without one`() {
         let both = hours(2, live: samples(minutes: 0...120) { ($1.kwh, $1.exportedKwh) = (50 + $0 / 60, 9 + $0 / 20) })

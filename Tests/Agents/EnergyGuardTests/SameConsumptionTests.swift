@@ -55,7 +55,7 @@ struct SameConsumptionTests {
     /// The energy drawn in each quarter of an hour that has any, by the name of the way.
     private func consumption(_ samples: [Sample]) throws -> KeyValuePairs<String, [Int64: Double]> {
         func quarters(_ sources: MeterSources) -> [Int64: Double] {
-            let all = sources.quarters(of: .drawn, in: startMs..<nowMs)
+            let all = sources.quarters(in: startMs..<nowMs).drawn
             return Dictionary(uniqueKeysWithValues: all.map { ($0.startMs, $0.kwh) })
         }
         return try [

@@ -23,8 +23,7 @@ import Wire
         let document: DetectorDocument = try stored("detector")
         #expect(document.migrated == document)
         let live = MeterSamples(merging: days.map(\.samples) + [document.meterSamples])
-        let quarters = MeterSources(live: live, files: SampleDay.files(in: days)).quarters(
-            of: .drawn, in: 0..<Int64.max)
+        let quarters = MeterSources(live: live, files: SampleDay.files(in: days)).quarters(in: 0..<Int64.max).drawn
         #expect(quarters.map(\.kwh) == Array(repeating: 1, count: 8) + Array(repeating: 1.5, count: 98))
         #expect(quarters.first?.startMs == Self.startMs)
     }

@@ -17,6 +17,30 @@ import Testing
         return failure.retry
     }
 
+    @Test func `a failing receiver gets few attempts, however many partitions retry`() {
+        var pace = DeliveryPace()
+        var seconds: [UInt64] = []
+        for second: UInt64 in 0..<3_600 {
+            for partition: UInt32 in 0..<8 where pace.takeTurn(nowMs: second * 1_000) {
+                seconds.append(second)
+                _ = pace.recordFailure(partition: partition, offset: 0, retry: .after(ms: 0), nowMs: second * 1_000)
+            }
+        }
+        #expect((20..<45).contains(seconds.count))
+        #expect(seconds[seconds.count - 1] - seconds[seconds.count - 2] == 300)
+        let attempts = pace.recordFailure(partition: 0, offset: 0, retry: .after(ms: 0), nowMs: 86_400_000)
+        #expect(attempts == seconds.count + 1)
+    }
+
+    @Test func `credentials go only to their origin, and excepted hosts bypass the proxy`() throws {
+        var access = WebhookAccess()
+        try access.setCredentials("https://a.example=Basic YTpi==")
+        try access.setProxy("http://proxy.example:3128", except: "a.example")
+        let urls = ["https://A.example/x", "http://in.a.example", "https://ba.example"].compactMap { WebhookURL($0) }
+        #expect(urls.map { access.authorization(for: $0) } == ["Basic YTpi==", nil, nil])
+        #expect(urls.map { access.proxy(for: $0)?.port } == [nil, nil, 3_128])
+    }
+
     @Test func addressesOfWebhooksAreReadOrRefused() throws {
         let plain = try #require(WebhookURL("http://10.0.0.5:8080/a?b=c"))
         #expect(plain.host == "10.0.0.5" && plain.port == 8_080 && plain.path == "/a?b=c" && !plain.isSecure)

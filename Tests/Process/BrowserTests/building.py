@@ -104,6 +104,32 @@ def check_zoom_and_report():
     expect("the width beyond the window", lambda: on("html", "scrollWidth") - on("html", "clientWidth"), 0)
 
 
+def office():
+    return json.loads(request(f"/building/report?from=2024-03-01&floor={OFFICE}")[1])["nodes"][0]
+
+
+def check_corrections():
+    browser.open(PAGE + "?view=setup")
+    expect("whether the form is locked", lambda: on("[data-panel=corrections] fieldset", "disabled"), False)
+    for name, text in [("floor", OFFICE), ("kind", "factor"), ("factor", "2"), ("valid_from", "2999-01-01T00:00")]:
+        enter(f"[data-panel=corrections] [name={name}]", text)
+    save("corrections", "From (empty: always): is in the future; only the past can be corrected.")
+    enter("[data-panel=corrections] [name=valid_from]", "2024-03-31T00:00")
+    save("corrections", "Corrected.")
+    expect("the corrected energy", lambda: office()["kwh"], 6 * 24 + 12 * 23)
+    on("[data-panel=corrections] .history button", "click()")
+    expect("the energy after the undo", lambda: office()["kwh"], 6 * 47)
+
+
+def check_new_prices():
+    expect("the periods", lambda: texts(".period summary"), ["All dates"])
+    on("[data-panel=tariff] .content .link", "click()")
+    enter(".period [name=valid_from]", "2024-03-31")
+    enter(".period [name=price]", "1")
+    save("tariff", "Saved.")
+    expect("the prices of both days", lambda: [line["price"] for line in office()["cost"]["lines"]], [0.5, 0.1, 0.5, 1])
+
+
 with Browser(390, 900, flags=["--lang=en-US"]) as browser:
     expect, on, texts, enter = browser.expect, browser.on, browser.texts, browser.enter
     check_old_data()
@@ -111,4 +137,6 @@ with Browser(390, 900, flags=["--lang=en-US"]) as browser:
     check_tariff()
     check_figures()
     check_zoom_and_report()
+    check_corrections()
+    check_new_prices()
     sys.exit("\n".join(filter(is_fault, browser.messages)) or None)

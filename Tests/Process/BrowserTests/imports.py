@@ -3,7 +3,7 @@
 
     imports.py http://127.0.0.1:8080 .build/release/stormo DATA-DIRECTORY [SCREENSHOT-DIRECTORY]
 
-Uses the floors from 901 on. Exits 1 with the first thing that does not hold.
+Uses floor 1 and the floors from 901 on. Exits 1 with the first thing that does not hold.
 """
 
 import json
@@ -89,13 +89,13 @@ def check_command(file):
     check("the same file again", run(table(kw=2)), first | {"repeated": True})
     run(table(kw=14), "--replace", first["import"])
     check("the days and the history of the correction", (days(901), powers(901)), ([336, 336], {14}))
-    alerts = "/notifications?piano=901&state=firing"
-    expect("the correction's overload", lambda: "kw_over" in str(call("GET", alerts)), True)
+    expect("whether the correction is learned", lambda: "'mean': 14" in str(call("GET", "/floors/901/baseline")), True)
+    check("the alerts of the past", call("GET", "/notifications?piano=901")[1]["items"], [])
+    check("the proposed limit", call("GET", "/floors/901/proposed-limits")[1]["limits"]["kw"], 21)
     [item] = stormo("energy", "imports", "--floor", "901")
     check("the list", (item["id"], item["name"], item["floors"][0]["kwh"]), (first["import"], file.name, 672))
     stormo("energy", "imports", "undo", first["import"])
     check("what an undo leaves", (days(901), powers(901), listed(901), imports(901)), (404, set(), [], []))
-    check("whether the overload still fires", "kw_over" in str(call("GET", alerts)), False)
 
 
 def check_killed_command(file):
@@ -132,6 +132,26 @@ def check_routes():
     check("an undo", [call("DELETE", path, token=own)[0] for _ in range(2)], [204, 404])
     check("the live readings after it", (days(903), powers(903)), ([120, None], {5}))
     check("the newest of them", listed(903)[0]["latest"]["sensore2_kw"], 5)
+
+
+def check_override():
+    """Floor 1 is simulated until it has real readings."""
+    expect("whether floor 1 is simulated", lambda: bool(powers(1)), True)
+    expect("whether the detector knows it", lambda: "isSimulated" in str(call("GET", "/kv/energy:p1:detector")), True)
+    stormo("energy", "backfill", "--floors", "1", "--days", "1")
+    for _ in range(2):
+        newest = listed(1)[0]["latest"]
+        expect("whether the simulation outlasts a backfill", lambda known=newest: listed(1)[0]["latest"] != known, True)
+    live = [{"floor": 1, "kwh": 5 * hour, "timestamp": (START + timedelta(hours=hour)).isoformat()} for hour in range(49)]
+    call("POST", "/readings", json.dumps(live), "application/json")
+    expect("the real days, with nothing made up after them", lambda: days(1, count=3), [120, 120, None])
+    item = call("POST", "/imports?floor=1", table(kw=2))[1]
+    check("a file beside live values", (days(1), "override" in item["warnings"][0]), ([120, 120], True))
+    call("DELETE", f"/imports/{item['id']}")
+    item = call("POST", "/imports?floor=1&override=true", table(kw=2))[1]
+    check("an overriding file", (days(1), item["warnings"]), ([48, 48], []))
+    call("DELETE", f"/imports/{item['id']}")
+    check("the live values after its undo", days(1), [120, 120])
 
 
 def check_page(width, floor):
@@ -179,5 +199,6 @@ with tempfile.TemporaryDirectory() as scratch:
     check_command(Path(scratch, "meter.csv"))
     check_killed_command(Path(scratch, "minutes.csv"))
 check_routes()
+check_override()
 check_page(width=1_280, floor=905)
 check_page(width=390, floor=906)

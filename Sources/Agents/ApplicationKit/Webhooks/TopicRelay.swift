@@ -1,5 +1,6 @@
 package import Logging
 package import StormoClient
+import Synchronization
 package import Wire
 import WireTransport
 
@@ -8,8 +9,9 @@ import WireTransport
 /// Each receiver has its own consumer group, so one that hangs delays no other, and nothing is lost while it or this process is
 /// down. A new receiver begins with the records to come.
 package struct TopicRelay: Sendable {
-    /// With the consumer's pauses of up to five seconds, these attempts take a day.
+    /// A day of attempts that fail before they reach the receiver, at the consumer's pauses of up to five seconds.
     private static let attemptsMax = 17_000
+    private static let turnCheckMs = 100
 
     private let client: StormoClient
     private let topic: String
@@ -38,24 +40,33 @@ package struct TopicRelay: Sendable {
             deadLetters: DeadLetterPolicy(topic: deadLetterTopic, attemptsMax: Self.attemptsMax),
             // Each record is committed by itself, so that a successor repeats at most one.
             partMax: 1, isStaticMember: true, logger: logger)
+        let pace = Mutex(DeliveryPace())
         try await consumer.run { records in
             for found in records {
-                do { try await deliver(found.record) } catch let failure as DeliveryFailure {
+                while !pace.withLock({ $0.takeTurn(nowMs: SystemClock.monotonicMs) }) {
+                    try await Task.sleep(for: .milliseconds(Self.turnCheckMs))
+                }
+                do {
+                    try await deliver(found.record)
+                    pace.withLock { $0.recordSuccess() }
+                } catch let failure as DeliveryFailure {
                     let reason = "the delivery to \(receiver) failed: \(failure)"
-                    switch failure.retry {
-                    case .never:
-                        try await publishDeadLetter(found, group: group, reason: reason)
-                    case .after(let pauseMs):
-                        try await Task.sleep(for: .milliseconds(pauseMs))
-                        throw DeliveryFailure(reason)
+                    let attempts = pace.withLock {
+                        $0.recordFailure(
+                            partition: found.position.partition, offset: found.position.offset, retry: failure.retry,
+                            nowMs: SystemClock.monotonicMs)
                     }
+                    guard let attempts else { throw DeliveryFailure(reason) }
+                    try await publishDeadLetter(found, group: group, attempts: attempts, reason: reason)
                 }
             }
         }
     }
 
-    private func publishDeadLetter(_ found: PositionedRecord, group: String, reason: String) async throws {
-        let letter = DeadLetter(topic: topic, position: found.position, group: group, attempts: 1, reason: reason)
+    private func publishDeadLetter(_ found: PositionedRecord, group: String, attempts: Int, reason: String) async throws
+    {
+        let letter = DeadLetter(
+            topic: topic, position: found.position, group: group, attempts: attempts, reason: reason)
         try await client.publish(deadLetterTopic, [letter.record(of: found.record)])
         logger.error("\(reason); the record went to \(deadLetterTopic)")
     }

@@ -2,6 +2,7 @@ import NIOCore
 import NIOHTTP1
 import NIOPosix
 import NIOSSL
+import Synchronization
 import Wire
 import WireTransport
 
@@ -12,15 +13,17 @@ package struct WebhookClient: Sendable {
     private let secret: String?
     private let policy: WebhookPolicy
     private let trust: WebhookTrust
+    private let access: WebhookAccess
 
     /// A client that signs with `secret`, if there is one, and also trusts the authorities in the PEM file `authoritiesPath`.
     /// Errors name `authoritiesFlag` as the way to give that file. Throws if it cannot be read.
     package init(
         secret: String?, authoritiesPath: String? = nil, authoritiesFlag: String = "--webhook-ca",
-        policy: WebhookPolicy = WebhookPolicy()
+        policy: WebhookPolicy = WebhookPolicy(), access: WebhookAccess = WebhookAccess()
     ) throws {
         self.secret = secret
         self.policy = policy
+        self.access = access
         trust = WebhookTrust(
             privateAuthorities: try authoritiesPath.map(NIOSSLCertificate.fromPEMFile) ?? [], flag: authoritiesFlag)
     }
@@ -43,9 +46,15 @@ package struct WebhookClient: Sendable {
 
     private func post(_ request: WebhookRequest, to url: WebhookURL, redirects: Int) async throws {
         let head: HTTPResponseHead
-        do { head = try await exchange(request, with: url) } catch {
+        // TLS reports a refused tunnel only as a closed connection.
+        let refusal = Mutex<DeliveryFailure?>(nil)
+        do {
+            head = try await exchange(request, with: url) { failure in refusal.withLock { $0 = failure } }
+        } catch {
+            if let failure = refusal.withLock({ $0 }) { throw failure }
             if error is DeliveryFailure || error is CancellationError { throw error }
-            throw DeliveryFailure(trust.explain(error, host: url.host) ?? SocketFailure.text(of: error))
+            let way = access.proxy(for: url).map { " (through the proxy \($0))" } ?? ""
+            throw DeliveryFailure((trust.explain(error, host: url.host) ?? SocketFailure.text(of: error)) + way)
         }
         let response = WebhookPolicy.Response(
             status: Int(head.status.code), location: head.headers.first(name: "Location"),
@@ -67,20 +76,40 @@ package struct WebhookClient: Sendable {
             let seconds = Int64(SystemClock.wallMs / 1_000)
             headers.add(name: "Stormo-Signature", value: request.signature(secret: secret, atSeconds: seconds))
         }
-        return HTTPRequestHead(version: .http1_1, method: .POST, uri: url.path, headers: headers)
+        if let value = access.authorization(for: url) { headers.add(name: "Authorization", value: value) }
+        // A proxy forwards plain HTTP itself, and tunnels HTTPS.
+        let forwarder = url.isSecure ? nil : access.proxy(for: url)
+        if let value = forwarder.flatMap(access.authorization) {
+            headers.add(name: "Proxy-Authorization", value: value)
+        }
+        let target = forwarder == nil ? url.path : "http://\(url.authority)\(url.path)"
+        return HTTPRequestHead(version: .http1_1, method: .POST, uri: target, headers: headers)
     }
 
-    private func exchange(_ request: WebhookRequest, with url: WebhookURL) async throws -> HTTPResponseHead {
+    private func exchange(
+        _ request: WebhookRequest, with url: WebhookURL, onProxyRefusal: @escaping @Sendable (DeliveryFailure) -> Void
+    ) async throws -> HTTPResponseHead {
+        let proxy = access.proxy(for: url)
+        // Without a name, TLS would verify the certificate against the proxy's address.
+        guard proxy == nil || !url.isSecure || url.serverName != nil else {
+            throw DeliveryFailure("HTTPS through a proxy needs a host name, and \(url.host) is an address")
+        }
+        let peer = proxy ?? url
         let security = url.isSecure ? try trust.context() : nil
         let loop = MultiThreadedEventLoopGroup.singleton.next()
         // SwiftNIO's own resolver is serial: one name that hangs would hold up every other webhook.
         let addresses = try await HostResolver.system.addresses(
-            of: HostPort(host: url.host, port: url.port), timeoutMs: policy.timeoutMs, on: loop)
+            of: HostPort(host: peer.host, port: peer.port), timeoutMs: policy.timeoutMs, on: loop)
         let connection: Connection = try await ClientBootstrap(group: loop)
             .resolver(KnownAddresses(addresses, on: loop))
             .connectTimeout(.milliseconds(policy.timeoutMs))
-            .connect(host: url.host, port: url.port) { channel in
+            .connect(host: peer.host, port: peer.port) { channel in
                 channel.eventLoop.makeCompletedFuture {
+                    if let proxy, url.isSecure {
+                        try channel.pipeline.syncOperations.addHandler(
+                            ProxyTunnel(
+                                to: url, authorization: access.authorization(for: proxy), onRefusal: onProxyRefusal))
+                    }
                     if let security {
                         let handler = try NIOSSLClientHandler(context: security, serverHostname: url.serverName)
                         try channel.pipeline.syncOperations.addHandler(handler)

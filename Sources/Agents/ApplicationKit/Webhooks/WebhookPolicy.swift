@@ -6,7 +6,7 @@ package struct WebhookPolicy: Sendable {
     package var timeoutMs: Int64 = 10_000
     /// Redirects that one attempt follows.
     package var redirectsMax = 5
-    /// The longest `Retry-After` that is honoured. The later messages of the partition wait as long.
+    /// The longest `Retry-After` that is honoured. All messages for the receiver wait as long.
     package var retryAfterMsMax: UInt64 = 120_000
 
     package init() {}

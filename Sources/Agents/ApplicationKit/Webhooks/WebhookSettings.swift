@@ -5,8 +5,11 @@ package struct WebhookSettings: Sendable {
     /// The key of the signatures.
     package let secret: Setting<String>
     private let authorities: Setting<String>
+    private let authorization: Setting<String>
+    private let proxy: Setting<String>
+    private let noProxy: Setting<String>
 
-    /// Defines `NAME-secret` and `NAME-ca`. `stormo up` offers a flag only if no other application has one of its name.
+    /// Defines `NAME-secret`, `NAME-ca` and so on. `stormo up` offers a flag only if no other application has one of its name.
     package init(_ section: SettingSection, name: String) {
         secret = .text(
             section, "\(name)-secret", channels: .secret,
@@ -14,16 +17,40 @@ package struct WebhookSettings: Sendable {
         authorities = .path(
             section, "\(name)-ca",
             "File with certificate authorities (PEM) that webhooks are verified with, beside those of the system.")
+        authorization = .text(
+            section, "\(name)-authorization", channels: .secret, bytesMax: 16_384,
+            "Authorization headers of webhooks and of their proxy, separated by commas, as in https://HOST:PORT=Bearer TOKEN."
+        )
+        proxy = .text(
+            section, "\(name)-proxy", "HTTP proxy through which webhooks are reached, as in http://HOST:3128.")
+        noProxy = .text(
+            section, "\(name)-no-proxy",
+            "Hosts and domains of webhooks that are reached without the proxy, separated by commas.")
     }
 
     /// In the order of the reference.
-    package var definitions: [SettingDefinition] { [secret.definition, authorities.definition] }
+    package var definitions: [SettingDefinition] {
+        [secret, authorities, authorization, proxy, noProxy].map(\.definition)
+    }
 
-    /// Throws if the file of authorities cannot be read.
+    /// Throws if a setting is malformed, or the file of authorities cannot be read.
     package func client(_ settings: ResolvedSettings) throws(ConfigurationError) -> WebhookClient {
         let (key, path) = (try settings.optional(secret), try settings.optional(authorities))
+        var access = WebhookAccess()
+        let direct = try settings.optional(noProxy) ?? ""
+        if let text = try settings.optional(proxy) {
+            do { try access.setProxy(text, except: direct) } catch {
+                throw .refused("\(proxy.definition.key): expected \(error.expected)")
+            }
+        }
+        if let text = try settings.optional(authorization) {
+            do { try access.setCredentials(text) } catch {
+                throw .refused("\(authorization.definition.key): expected \(error.expected)")
+            }
+        }
         do {
-            return try WebhookClient(secret: key, authoritiesPath: path, authoritiesFlag: authorities.definition.flag)
+            return try WebhookClient(
+                secret: key, authoritiesPath: path, authoritiesFlag: authorities.definition.flag, access: access)
         } catch {
             throw .refused(
                 "\(authorities.definition.key): expected certificates in PEM format in \(path ?? ""): \(error)")

@@ -73,10 +73,17 @@ struct EnergyBackfillCommand: AsyncParsableCommand {
             }
             let newest = resume ? try await store.latest(floors: numbers) : []
             var filter = BackfillFilter(firstMs: firstMs, resumingAfter: newest.compactMap { $0?.reading })
+            // Readings without the simulator's mark would end a floor's simulation, or keep it from starting.
+            let simulated = Set(
+                try await store.storedFloors(numbers).filter {
+                    $0.document?.state.isSimulated ?? (series == nil && firstMs[$0.floor] == nil && $0.document == nil)
+                }.map(\.floor))
             while let batch = source.next() {
                 let missing = filter.missing(of: batch)
                 if missing.isEmpty { continue }
-                try await store.publishPatiently(missing)
+                for (isSimulated, readings) in Dictionary(grouping: missing, by: { simulated.contains($0.piano) }) {
+                    try await store.publishPatiently(readings, isSimulated: isSimulated)
+                }
                 try await store.letDetectorsCatchUp()
                 report.readings += missing.count
                 let doneMs = (batch.last?.timestampMs ?? nowMs) - (nowMs - spanMs)

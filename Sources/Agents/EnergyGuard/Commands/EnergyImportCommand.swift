@@ -10,7 +10,7 @@ extension MeterFileOptions.Stamps: ExpressibleByArgument {}
 /// `stormo energy import`.
 struct EnergyImportCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "import", abstract: "Import a meter's file (CSV, XLSX, JSON, NEM12, Green Button) or a feed.",
+        commandName: "import", abstract: "Import a meter's file (CSV, XLSX, JSON, NEM12, Green Button, ZIP) or a feed.",
         discussion: """
             The import works out the columns, units and intervals, and prints what it understood with the kWh of each day. If a \
             file can be read in two ways, nothing is imported and the error names the flag that decides.
@@ -51,6 +51,15 @@ struct EnergyImportCommand: AsyncParsableCommand {
     @Option(help: "Read only the meter or rows with this VALUE or COLUMN=VALUE. Join conditions with a semicolon.")
     var select: String?
     @Option(help: "The sheet of a workbook.") var sheet: String?
+
+    @Option(help: "The file to read in a ZIP archive that has several.")
+    var member: String?
+
+    @Flag(help: "Offset import against export of the same time, for a meter that counts each phase apart.")
+    var netPhases = false
+
+    @Flag(help: "Replace the consumption that the floor has for the file's time, also that of live readings.")
+    var override = false
     @OptionGroup var flags: ClientFlags
     @OptionGroup var format: OutputOptions
 
@@ -93,6 +102,8 @@ struct EnergyImportCommand: AsyncParsableCommand {
         case .decimal: decimal
         case .select: select
         case .sheet: sheet
+        case .member: member
+        case .netPhases: String(netPhases)
         }
     }
 
@@ -114,15 +125,19 @@ struct EnergyImportCommand: AsyncParsableCommand {
             while let batch = try readings.next(), FeedImport.print(batch) {}
             return report
         }
-        let imported = ImportFile(meterFile, name: name)
+        let imported = ImportFile(meterFile, name: name, overrides: self.override)
         let total = imported.parts.reduce(0) { $0 + $1.readings }
-        let result = try await EnergySession(flags).run { store in
+        let (result, warnings) = try await EnergySession(flags).run { store in
             let status = Mutex(LiveLine(isPatient: true))
             defer { status.withLock { $0.clear() } }
-            return try await store.importer.run(imported, replacing: replace) { count in
+            let result = try await store.importer.run(imported, replacing: replace) { count in
                 status.withLock { $0.show("\(count) of \(total) readings published", change: nil) }
             }
+            let warnings = await store.warnings(about: result)
+            return (result, warnings)
         }
+        for warning in warnings { Console.error("warning: \(warning)") }
+        report.summary?.warnings += warnings
         (report.published, report.import, report.repeated) = (result.document.published, result.id, result.isRepeated)
         return report
     }
@@ -134,6 +149,7 @@ struct EnergyImportCommand: AsyncParsableCommand {
         case .file(let source): return try await importFile(source, options)
         case .feed(let opened): feed = opened
         }
+        guard !self.override else { throw ValidationError("--override takes a file, and standard input is a feed") }
         guard replace == nil else { throw ValidationError("--replace takes a file, and standard input is a feed") }
         let (report, past) =
             dryRun ? try await feed.run(nil) : try await EnergySession(flags).run { try await feed.run($0) }

@@ -13,6 +13,11 @@ struct ReceivedReading: Sendable {
     var isArchived = false
     /// See ``EnergyTopics/importHeader``.
     var importRevision: String?
+    /// See ``EnergyTopics/simulatedHeader``.
+    var isSimulated = false
+
+    /// A file tells of the past, except in its last five minutes before the import.
+    var raisesAlerts: Bool { importRevision == nil || receivedMs - reading.timestampMs <= 300_000 }
 }
 
 /// A floor's document as it was read from the cluster.
@@ -137,13 +142,15 @@ struct DetectorMemory: Sendable {
         _ received: ReceivedReading, rules: BuildingRules, baselines: inout [Int: LearnedBaseline?], nowMs: Int64
     ) {
         let floor = received.reading.piano
+        guard admit(received) else { return }
         if let baseline = baselines[floor], let atMs = timeWithoutPatterns(of: received) {
             baselines.updateValue(installPatterns(floor: floor, from: baseline, atMs: atMs), forKey: floor)
         }
         noteSource(of: received)
         // After an outage thousands of meters return at once. Overloads must not wait until each return is stored.
         let evaluation = engine.handle(
-            received.reading, receivedMs: received.receivedMs, isHistory: received.isHistory, defersReturn: !isSmall,
+            received.reading, receivedMs: received.receivedMs, isHistory: received.isHistory,
+            raisesAlerts: received.raisesAlerts, defersReturn: !isSmall,
             rules: rules, nowMs: nowMs)
         guard let index = floors.index(forKey: floor) else { preconditionFailure("floor \(floor) was not loaded") }
         floors.values[index].backlog.add(evaluation)
@@ -152,6 +159,22 @@ struct DetectorMemory: Sendable {
         }
         floors.values[index].offset = received.offset + 1
         floors.values[index].receivedMs = max(floors.values[index].receivedMs ?? .min, received.receivedMs)
+    }
+
+    /// Keeps made-up and real readings apart. Returns false for a made-up one on a floor that has real ones.
+    private mutating func admit(_ received: ReceivedReading) -> Bool {
+        let floor = received.reading.piano
+        guard received.isSimulated != (engine.state(floor: floor)?.isSimulated == true) else { return true }
+        var state = engine.state(floor: floor) ?? FloorState()
+        guard !state.hasRealReadings, received.receivedMs >= state.removedMs ?? .min else { return false }
+        if received.isSimulated {
+            state.markSimulated()
+        } else {
+            state.endSimulation(receivedMs: received.receivedMs)
+            floors[floor]?.backlog.discardSamples()
+        }
+        engine.restore(state, floor: floor)
+        return true
     }
 
     /// Tells the floor's state when its newest reading is about to come from another file, or from the meter again.

@@ -30,6 +30,8 @@ struct FloorBacklog: Sendable {
 
     mutating func addSample(of reading: Reading, atMs: Int64) { samples.insert(reading, atMs: atMs) }
 
+    mutating func discardSamples() { samples = MeterSamples() }
+
     /// A full backlog takes no further readings until it has been delivered, which bounds the document.
     func isFull(_ settings: EnergyAgentSettings) -> Bool {
         alerts.count >= settings.alertsStoredTogetherMax

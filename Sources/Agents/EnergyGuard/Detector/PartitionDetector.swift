@@ -210,7 +210,7 @@ struct PartitionDetector: Sendable {
                     isHistory: found.record.headers.contains { $0.name == EnergyTopics.historyHeader },
                     offset: found.position.offset,
                     isArchived: found.record.headers.contains { $0.name == EnergyTopics.archivedHeader },
-                    importRevision: found.importRevision)
+                    importRevision: found.importRevision, isSimulated: found.record.isSimulated)
             }
         }
         counters.unreadable += records.count - readings.count

@@ -5,13 +5,14 @@ import StormoClient
 import Synchronization
 import Wire
 
-/// The limits, silences and holidays in force. A detector reads them for each batch of readings; they are parsed when they have changed.
+/// The limits, silences, holidays and factors in force. A detector reads them for each batch of readings; they are parsed when they have changed.
 final class RulesInForce: Sendable {
     private struct Found: Sendable {
         let rules: BuildingRules
         let thresholds: Ballot?
         let silences: Ballot?
         let calendar: Ballot?
+        let factors: Ballot?
     }
 
     private let store: EnergyStore
@@ -34,12 +35,12 @@ final class RulesInForce: Sendable {
     }
 
     private func find() async throws(ClientError) -> Found {
-        let keys = [EnergyKeys.thresholds, EnergyKeys.silences, EnergyKeys.calendar]
+        let keys = [EnergyKeys.thresholds, EnergyKeys.silences, EnergyKeys.calendar, FactorIndex.key]
         let stored = try await pipelined(keys, inFlightMax: keys.count) {
             key throws(ClientError) in try await self.store.documents.value(at: key)
         }
         let known = last.withLock { $0 }
-        if let known, [known.thresholds, known.silences, known.calendar] == stored.map({ $0?.version }) {
+        if let known, [known.thresholds, known.silences, known.calendar, known.factors] == stored.map({ $0?.version }) {
             return known
         }
         var rules = known?.rules ?? BuildingRules()
@@ -54,6 +55,9 @@ final class RulesInForce: Sendable {
         let silences = try store.documents.decode(SilencesDocument.self, stored[1]?.value, EnergyKeys.silences)
         rules.silences = (silences?.silences ?? []).map(\.silence)
         if known?.calendar != stored[2]?.version { rules.calendar = try store.calendar(from: stored[2]?.value) }
-        return Found(rules: rules, thresholds: thresholds, silences: stored[1]?.version, calendar: stored[2]?.version)
+        rules.factors = try store.documents.decode(FactorIndex.self, stored[3]?.value, FactorIndex.key)?.byFloor ?? [:]
+        return Found(
+            rules: rules, thresholds: thresholds, silences: stored[1]?.version, calendar: stored[2]?.version,
+            factors: stored[3]?.version)
     }
 }

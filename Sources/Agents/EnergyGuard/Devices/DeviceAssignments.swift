@@ -5,6 +5,7 @@ struct DeviceAssignments: Equatable, Sendable, Codable {
         /// Another device reports for the floor. Two registers in turn would look like one that jumps.
         case floorTaken(by: String)
         case full
+        case tooManyMappings
     }
 
     /// The most assigned devices. Their ids fit one value of 1 MiB.
@@ -12,6 +13,19 @@ struct DeviceAssignments: Equatable, Sendable, Codable {
 
     /// The floor of each device id. The name is stored.
     private(set) var floors: [String: Int] = [:]
+
+    /// The most devices with a mapping.
+    static let mappingsMax = 400
+    /// The mappings by device id. The name is stored.
+    private(set) var mappings: [String: FieldMapping]?
+
+    /// Replaces a device's mapping. An empty one removes it.
+    mutating func setMapping(_ mapping: FieldMapping, of device: String) throws(Refusal) {
+        var all = mappings ?? [:]
+        all[device] = mapping.paths.isEmpty ? nil : mapping
+        guard all.count <= Self.mappingsMax else { throw .tooManyMappings }
+        mappings = all.isEmpty ? nil : all
+    }
 
     /// Assigns a device, or with nil ends its assignment.
     mutating func assign(_ device: String, to floor: Int?) throws(Refusal) {

@@ -44,6 +44,10 @@ struct DeviceState: Equatable, Sendable, Codable {
     private var lastReading: Int64?
     private var lastRegister: Int64?
     private var backlogSince: Int64?
+    private var drawnCache: CachedRegister?
+    private var exportedCache: CachedRegister?
+    /// See ``MeterMessage/scriptFields``.
+    private(set) var fields: [String: Double]?
 
     init(_ format: DeviceFormat) { self.format = format }
 
@@ -61,6 +65,7 @@ struct DeviceState: Equatable, Sendable, Codable {
     mutating func add(_ message: MeterMessage, receivedMs: Int64, isRetained: Bool = false, zone: CivilZone) -> [Joined]
     {
         (problem, guessed) = (message.problem, message.isGuess)
+        fields = message.scriptFields ?? fields
         let shownMs = time(of: message, receivedMs: receivedMs, zone: zone)
         if isRetained, message.values.isEmpty || shownMs ?? .min <= clock?.shown ?? .min {
             if shownMs == nil { values.add(message, isOfUnknownAge: true) }
@@ -116,7 +121,16 @@ struct DeviceState: Equatable, Sendable, Codable {
         } else if reading.kwh != nil {
             (lastRegister, backlogSince) = (current.received, nil)
         }
+        if format == .zigbee2mqtt { dropCachedRegisters(of: &reading) }
         return reading.isEmpty ? [] : [(reading, current.timed)]
+    }
+
+    private mutating func dropCachedRegisters(of reading: inout Reading) {
+        var (drawn, exported) = (drawnCache ?? CachedRegister(), exportedCache ?? CachedRegister())
+        let (kw, atMs) = (reading.kw ?? 0, reading.timestampMs)
+        reading.kwh = drawn.fresh(reading.kwh, isFlowing: kw > 0, atMs: atMs)
+        reading.exportedKwh = exported.fresh(reading.exportedKwh, isFlowing: kw < 0, atMs: atMs)
+        (drawnCache, exportedCache) = (drawn, exported)
     }
 
     private func mayBeBacklog(_ reading: OpenReading) -> Bool {

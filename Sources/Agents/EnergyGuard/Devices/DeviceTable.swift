@@ -39,8 +39,8 @@ struct DeviceTable: Sendable {
     var hasChanges: Bool { !changed.isEmpty }
 
     /// Adds a message, and returns whether it is a meter's.
-    mutating func add(_ message: BrokerMessage) throws(PayloadError) -> Bool {
-        let decoded = try MeterMessage.decode(topic: message.topic, payload: message.payload)
+    mutating func add(_ message: BrokerMessage, mappings: [String: FieldMapping]? = nil) throws(PayloadError) -> Bool {
+        let decoded = try MeterMessage.decode(topic: message.topic, payload: message.payload) { mappings?[$0] }
         for part in decoded {
             let joined = states[part.device, default: DeviceState(part.format)]
                 .add(part, receivedMs: message.receivedMs, isRetained: message.isRetained, zone: zone)

@@ -60,7 +60,10 @@ package struct MeterCapture: Sendable {
 
     private let zone: CivilZone
     private let nowMs: Int64
+    /// The mapping of every Tasmota device in the capture.
+    var mapping: FieldMapping?
     private var states: [String: DeviceState] = [:]
+    private var checksum = TelegramChecksum()
     /// The time that the recorder gave the last line that had one, ms since 1970.
     private var recordedMs: Int64?
 
@@ -74,11 +77,25 @@ package struct MeterCapture: Sendable {
             ?? false
     }
 
-    /// Returns the readings that a line completes. A line that is refused changes no device.
+    /// The paths of the numbers in a line of a Tasmota script, if none of them is known as a register.
+    static func unknownScriptFields(in line: [UInt8]) -> [String] {
+        let line = Line(line)
+        guard let message = try? MeterMessage.decode(topic: line.topic, payload: line.payload).first,
+            !message.values.contains(where: \.quantity.isRegister)
+        else { return [] }
+        return message.scriptFields?.keys.sorted() ?? []
+    }
+
+    /// Returns the readings that a line completes. A line that is refused changes no device, unless it ends a damaged telegram.
     /// - Parameter receivedMs: when a line of a live feed arrived, ms since 1970.
     package mutating func readings(line bytes: [UInt8], receivedMs: Int64? = nil) throws(PayloadError)
         -> [DeviceReading]
     {
+        guard checksum.add(line: bytes) else {
+            // Lines without a topic belong to the device that is named after their format.
+            states[DeviceFormat.dsmr.rawValue] = nil
+            throw PayloadError(description: TelegramChecksum.problem)
+        }
         let line = Line(bytes)
         switch line.time {
         case .instant(let ms): recordedMs = ms
@@ -87,7 +104,9 @@ package struct MeterCapture: Sendable {
         }
         var changed: [String: DeviceState] = [:]
         var readings: [DeviceReading] = []
-        for message in try MeterMessage.decode(topic: line.topic, payload: line.payload) {
+        for message in try MeterMessage.decode(
+            topic: line.topic, payload: line.payload, mapping: { [mapping] _ in mapping }) where !message.isUnmapped
+        {
             var state = changed[message.device] ?? states[message.device] ?? DeviceState(message.format)
             let joined = state.add(message, receivedMs: recordedMs ?? receivedMs ?? nowMs, zone: zone)
             if let problem = state.problem { throw PayloadError(description: problem) }

@@ -81,7 +81,11 @@ struct MeterMessage: Equatable, Sendable {
     var time: Time?
     private(set) var values: [Value] = []
     /// What is wrong with a value that was left out.
-    private(set) var problem: String?
+    var problem: String?
+    /// The numbers of a Tasmota script by their paths, from which a ``FieldMapping`` chooses.
+    var scriptFields: [String: Double]?
+    /// Whether none of these fields is known or mapped. The sender may be a sensor that is no meter.
+    var isUnmapped = false
     /// Whether the device sends all values of a moment together, so that no further message completes this one.
     var isWhole = false
     /// The number of phases whose powers make the total.
@@ -100,13 +104,16 @@ struct MeterMessage: Equatable, Sendable {
 
     /// The messages in a payload: none if it is not a meter's, and several if the device has several channels.
     /// - Parameter topic: empty if it is not known.
-    static func decode(topic: String, payload bytes: [UInt8]) throws(PayloadError) -> [MeterMessage] {
+    static func decode(
+        topic: String, payload bytes: [UInt8], mapping: @escaping (_ device: String) -> FieldMapping? = { _ in nil }
+    ) throws(PayloadError) -> [MeterMessage] {
         guard bytes.count <= payloadBytesMax else {
             throw PayloadError(description: "expected at most \(payloadBytesMax) bytes, found \(bytes.count)")
         }
         let payload = try DevicePayload(topic: topic, bytes: bytes)
-        let decoders = [
-            ShellyPayload.messages, TasmotaPayload.messages, DSMRPayload.messages, Zigbee2MQTTPayload.messages,
+        let decoders: [(DevicePayload) -> [MeterMessage]] = [
+            ShellyPayload.messages, { TasmotaPayload.messages(in: $0, mapping: mapping) }, DSMRPayload.messages,
+            Zigbee2MQTTPayload.messages,
         ]
         for decode in decoders {
             let messages = decode(payload)
@@ -124,6 +131,18 @@ struct MeterMessage: Equatable, Sendable {
     static func isID(_ text: String) -> Bool {
         text.utf8.count <= idBytesMax && DeviceFormat.allCases.contains { text.prefix { $0 != ":" } == $0.rawValue }
             && !text.unicodeScalars.contains { $0.properties.generalCategory == .control }
+    }
+
+    /// Drops each current that would need a power factor below 0.05. Some devices send milliamperes under the name of amperes.
+    mutating func dropImplausibleCurrents() {
+        let all = values
+        values.removeAll { current in
+            func number(_ quantity: Quantity) -> Double? {
+                all.first { $0.quantity == quantity && $0.part == current.part }?.number
+            }
+            guard current.quantity == .current, let kw = number(.power) else { return false }
+            return abs(current.number) * (number(.voltage) ?? 230) / 1_000 > 20 * abs(kw) + 1
+        }
     }
 
     /// Whether the message has a value, or had one that is invalid.

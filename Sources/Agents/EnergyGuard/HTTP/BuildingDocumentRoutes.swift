@@ -35,9 +35,18 @@ struct BuildingDocumentRoutes<Document: BuildingDocument> {
     }
 
     private func replace(_ call: Call) async throws -> Response {
-        let document = try Document(call.fields())
+        var document = try Document(call.fields())
         let wanted = try WriteCondition(call)
-        let condition = wanted == .version(Self.unsetVersion) ? .absent : wanted
+        var condition = wanted == .version(Self.unsetVersion) ? .absent : wanted
+        if let amend = document.amendment {
+            let stored = try await energy.document(Document.self)
+            document = try amend(stored.value)
+            // A change that another request has made meanwhile must not be lost.
+            if let version = stored.version, condition == .none || condition == .present {
+                condition = .version(version.description)
+            }
+            if condition == .none { condition = .absent }
+        }
         let answer = try await condition.apply(to: Document.key, gateway) { condition throws(ClientError) in
             try await energy.store(document, if: condition)
         }

@@ -3,7 +3,7 @@ import Gateway
 import HTTPTypes
 
 extension Operation.Group {
-    fileprivate static let building = Operation.Group(
+    static let building = Operation.Group(
         name: "Building",
         note:
             "The meter tree, the tariff, and reports on the whole building. A meter is identified by its floor number.")
@@ -29,14 +29,25 @@ extension Schema {
         ]
         let periods = Member.optional("periods", list(object(total)), "One total for each of the report's periods.")
         let line = object([
-            .required("kind", words(Bill.Line.Kind.self)), .optional("band", text), .required("quantity", number),
+            .required("kind", words(Bill.Line.Kind.self)), .optional("band", text),
+            .optional("name", text, "Of a tax or levy."),
+            .optional("from", moment, "With `to`, the time of the line's tariff if the range has several."),
+            .optional("to", moment), .required("quantity", number),
             .required("price", number), .optional("at", moment, "The start of the month's highest quarter."),
             .optional("share", number, "The share of the month that the range covers."), .required("amount", number),
         ])
         let peak = object([.required("kw", number), .required("at", moment), .required("complete", flag)])
         let cost = object([.required("total", number), .required("complete", flag), .optional("lines", list(line))])
+        let solar = object([
+            .required("generated_kwh", number.orNull),
+            .required("self_consumed_kwh", number.orNull, "Generated and not exported."),
+            .required("consumption_kwh", number.orNull, "Imported and self-consumed."),
+            .required("saving", number.orNull, "What the self-consumed energy would have cost."),
+            .required("complete", flag),
+        ])
         let figures: [Member] =
             total + [
+                .required("solar", solar.orNull, "Null unless the node is a generator or has one under it."),
                 .required("base_load_kw", number.orNull, "The power that the load exceeds 95 % of the time."),
                 .required("peak", peak.orNull, "The highest quarter of an hour."),
                 .required("cost", cost.orNull, "Null without a tariff or without data."),
@@ -51,6 +62,7 @@ extension Schema {
             span + [
                 .required("time_zone", text), .required("ongoing", flag, "True until an hour after the range's end."),
                 .required("previous", object(span + [.required("compared_until", moment)])),
+                .required("preceding", object(span), "The period directly before the range."),
                 .required("currency", text.orNull), .required("by", words(ConsumptionPeriod.self)),
                 .required("periods", list(object(span))),
                 .required("nodes", list(object(node(rules) + figures + comparison)), "Each node before its children."),
@@ -103,7 +115,11 @@ extension Operation {
             "Returns energy, base load, peak and cost of every meter, for a range and for the period before it.",
             details:
                 "The first node has `periods`, and so do its children if there are at most \(BuildingRoutes.chartedChildrenMax).",
-            parameters: part(rules) + range(byDefault: "one that suits the range"),
+            parameters: part(rules) + range(byDefault: "one that suits the range") + [
+                .query(
+                    "compare", .words(ReportRange.Comparison.self),
+                    "The period of `previous`. Default: `previous`, the one directly before.")
+            ],
             answers: [.json(.report(rules))] + partProblems)
     }
 
@@ -126,12 +142,16 @@ extension Operation {
     }
 
     static var readTariff: Operation {
-        read("readTariff", "Returns the tariff, or an empty object if there is none.", TariffDocument.schema)
+        read(
+            "readTariff", "Returns the newest tariff with the `earlier` ones, or an empty object if there is none.",
+            TariffDocument.schema)
     }
 
     static var setTariff: Operation {
         replace(
-            "setTariff", "Replaces the tariff, also for the past. An empty object removes it.", TariffDocument.schema,
+            "setTariff",
+            "Adds the tariff of a period if it has `valid_from`, and otherwise replaces all. An empty object removes them.",
+            TariffDocument.schema,
             example:
                 #"{"currency":"EUR","price":0.22,"bands":[{"name":"Night","price":0.17,"from":"23:00","to":"07:00"}],"demand_price":6.5}"#
         )

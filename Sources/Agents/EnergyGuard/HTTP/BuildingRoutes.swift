@@ -71,15 +71,20 @@ struct BuildingRoutes {
             throw Problem.invalidParameter(
                 "by", "makes \(periods.count) periods; a report has at most \(Self.periodsMax)")
         }
-        let tariff = try await energy.document(TariffDocument.self).value.tariff
+        let contract = try await energy.document(TariffDocument.self).value
+        var tariffs = TariffSchedule(contract.periods, zone: zone)
+        for span in range.spans where tariffs?.isDynamic(in: span) == true {
+            let prices = try await energy.marketPrices(in: span)
+            tariffs?.marketPrices.merge(prices) { first, _ in first }
+        }
         let chartsChildren = part.visits.count { $0.depth == 1 } <= Self.chartedChildrenMax
         let rows = try await rows(
-            of: part, in: range.previous.lowerBound..<range.current.upperBound, days: range.days,
+            of: part, in: range.spans, days: range.days,
             by: BuildingReport(
-                range: range, tariff: tariff, supply: part.tree.root, periods: periods,
+                range: range, tariffs: tariffs, supply: part.tree.root, periods: periods,
                 periodsDepth: chartsChildren ? 1 : 0))
         let document = ReportDocument(
-            part: part, range: range, period: period, periods: periods, currency: tariff?.currency, rows: rows)
+            part: part, range: range, period: period, periods: periods, currency: contract.tariff?.currency, rows: rows)
         return Response.object { document.writeMembers(to: &$0) }
     }
 
@@ -95,8 +100,9 @@ struct BuildingRoutes {
                     + "choose a longer period or a shorter range")
         }
         let rows = try await rows(
-            of: part, in: range.current, days: range.days,
-            by: BuildingReport(range: range, tariff: nil, supply: part.tree.root, periods: periods, periodsDepth: .max))
+            of: part, in: [range.current], days: range.days,
+            by: BuildingReport(range: range, tariffs: nil, supply: part.tree.root, periods: periods, periodsDepth: .max)
+        )
         var response = Response.text(
             ConsumptionTable.text(rows, of: part, periods: periods, zone: zone), type: "text/csv; charset=utf-8")
         let day = EnergyTime.text(range.current.lowerBound, zone: zone).prefix(10)
@@ -104,7 +110,7 @@ struct BuildingRoutes {
         return response
     }
 
-    private func rows(of part: BuildingPart, in range: Range<Int64>, days: Int64, by report: BuildingReport)
+    private func rows(of part: BuildingPart, in spans: [Range<Int64>], days: Int64, by report: BuildingReport)
         async throws
         -> [BuildingReport.Row]
     {
@@ -114,7 +120,7 @@ struct BuildingRoutes {
                 "from",
                 "is too far before to: \(meters) meters can be read for \(Self.meterDaysMax / meters) days at once")
         }
-        return try await energy.rows(of: part, in: range, by: report)
+        return try await energy.rows(of: part, in: spans, by: report)
     }
 
     /// Returns the part of the building that `floor` or `group` selects.
@@ -149,7 +155,9 @@ struct BuildingRoutes {
         guard toMs - fromMs <= Self.daysMax * CivilTime.dayMs else {
             throw .invalidParameter("from", "is more than ten years before to")
         }
-        return ReportRange(fromMs: fromMs, toMs: toMs, nowMs: nowMs, zone: zone)
+        return ReportRange(
+            fromMs: fromMs, toMs: toMs, nowMs: nowMs, zone: zone,
+            comparison: try call.query.word("compare", ReportRange.Comparison.self) ?? .previous)
     }
 
     /// Reads a time, or a date as the start of that day in the building's zone.
@@ -157,10 +165,10 @@ struct BuildingRoutes {
         guard let text = call.query[name], text.utf8.count == 10, text.contains("-") else {
             return try call.query.moment(name)
         }
-        guard let noonMs = EnergyTime.milliseconds(text + "T12:00:00Z") else {
+        guard let startMs = EnergyTime.start(ofDate: text, zone: zone) else {
             throw .invalidParameter(name, "expected a date as in 2026-11-30, or a time; found \"\(text)\"")
         }
-        return ConsumptionPeriod.day.start(of: noonMs - Int64(zone.offsetSeconds(atMs: noonMs)) * 1_000, zone: zone)
+        return startMs
     }
 
     /// Chooses a period that gives a chart at most about 200 bars.

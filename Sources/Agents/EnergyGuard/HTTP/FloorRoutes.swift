@@ -1,3 +1,4 @@
+import ApplicationKit
 import EnergyGuardRules
 import Gateway
 import HTTPTypes
@@ -42,6 +43,7 @@ struct FloorRoutes {
             page = try await energy.floors(after: after, limit: limit + 1, find: find)
         }
         let shown = page.prefix(limit)
+        let factors = try await energy.documents.read(FactorIndex.self, at: FactorIndex.key)?.byFloor ?? [:]
         let latest = try await energy.latestWithHistory(floors: shown.map(\.piano))
         let items = zip(shown, latest).map { (floor: $0, latest: $1.reading, hasHistory: $1.hasHistory) }
         return Response.object(capacity: 256 + items.count * 256) {
@@ -55,6 +57,7 @@ struct FloorRoutes {
                         if item.floor.document.hidden { $0.member("hidden", true) }
                         if !item.hasHistory { $0.member("history", false) }
                         Self.writeImported(of: item.floor.document, newest: item.latest?.reading, to: &$0)
+                        if let own = factors[item.floor.piano] { Self.write(own, to: &$0) }
                         $0.name("latest")
                         if let latest = item.latest { $0.raw(latest.encoded()) } else { $0.null() }
                     }
@@ -62,6 +65,13 @@ struct FloorRoutes {
             }
             let last = shown.last.map { Array(String($0.piano).utf8) }
             $0.member("next_cursor", page.count > limit ? last.map { PageCursor.text(.floors, $0) } : nil)
+        }
+    }
+
+    private static func write(_ factors: TransformerFactors, to writer: inout JSONWriter) {
+        writer.objects("factors", factors.steps) { writer, step in
+            writer.member("factor", step.factor)
+            if let ms = step.fromMs { writer.member("valid_from", EnergyTime.text(ms)) }
         }
     }
 
@@ -75,25 +85,36 @@ struct FloorRoutes {
         }
     }
 
-    /// Names, hides or shows a floor.
+    /// Names, hides or shows a floor, and records how its meter counts.
     private func change(_ call: Call) async throws -> Response {
         let floor = try call.floor(energy.settings.rules)
         let body = try call.fields()
         let (name, clearsName, hidden) = (
             body.given("name")?.text, body.json["name"] == .null, body.given("hidden")?.flag
         )
-        guard
-            let document = try await energy.changeFloor(
-                floor,
-                { floor in
-                    if let name { floor.name = name } else if clearsName { floor.name = nil }
-                    if let hidden { floor.hidden = hidden }
-                })
-        else { throw Problem.notFound("floor", "floor \(floor) has never reported") }
+        func edit(_ floor: inout FloorDocument) {
+            if let name { floor.name = name } else if clearsName { floor.name = nil }
+            if let hidden { floor.hidden = hidden }
+        }
+        let fromMs = body.given("valid_from")?.pastMs(energy.settings.rules)
+        let corrections = [
+            body.given("factor").map { MeterCorrection.factor(factor: $0.number, fromMs: fromMs) },
+            body.given("net_phases").map { MeterCorrection.netPhases(isOn: $0.flag, fromMs: fromMs) },
+        ].compactMap(\.self)
+        let document =
+            if corrections.isEmpty { try await energy.changeFloor(floor, edit) } else {
+                try await energy.correct(floor: floor) { log, document in
+                    log.add(corrections, comment: body.given("comment")?.text, by: call.author)
+                    edit(&document)
+                }?.floor
+            }
+        guard let document else { throw Problem.notFound("floor", "floor \(floor) has never reported") }
         return Response.object {
             $0.member("piano", floor)
             $0.member("name", document.name)
             $0.member("hidden", document.hidden)
+            if let factor = body.given("factor") { $0.member("factor", factor.number) }
+            if let nets = body.given("net_phases") { $0.member("net_phases", nets.flag) }
         }
     }
 
@@ -131,6 +152,10 @@ extension Operation {
                                         "True if the latest reading comes from a file, so that the floor is not silent."
                                     ),
                                 ]), "The time that the floor's imports cover."),
+                            .optional(
+                                "factors",
+                                .list(.object([.required("factor", .number), .optional("valid_from", .moment)])),
+                                "The transformer ratios in the order of time. Readings are as the meter sent them."),
                             .required("latest", .reading(rules).orNull),
                         ]), [.required("count", .count, "Items on this page.")]))
             ])
@@ -138,15 +163,25 @@ extension Operation {
 
     fileprivate static func changeFloor(_ rules: EnergySettings) -> Operation {
         Operation(
-            "changeFloor", .meters, "Names, hides or unhides a floor.", parameters: [.floor(rules)],
+            "changeFloor", .meters, "Names, hides or unhides a floor, and sets how its meter counts.",
+            parameters: [.floor(rules)],
             body: .closed([
                 .optional("name", .text(1...FloorDocument.nameBytesMax).orNull, "Null removes the name."),
                 .optional("hidden", .flag),
+                .optional(
+                    "factor", .number(above: 0, upTo: 1e6),
+                    "The ratio of the meter's transformers, which multiplies its energy, power and current."),
+                .optional("net_phases", .flag, "Whether import and export within a quarter of an hour cancel out."),
+                .optional(
+                    "valid_from", .past(rules),
+                    "The date or time from which `factor` and `net_phases` apply. Default: always."),
+                Schema.correctionComment,
             ]).example(#"{"name":"Kitchen"}"#),
             answers: [
                 .json(
                     .object([
                         .required("piano", .count), .required("name", .text.orNull), .required("hidden", .flag),
+                        .optional("factor", .number), .optional("net_phases", .flag),
                     ])), .noFloor,
             ])
     }

@@ -63,6 +63,8 @@ extension Operation.Parameter {
     fileprivate static func fileOptions(_ rules: EnergySettings) -> [Self] {
         let described: [Self] = [
             .query("floor", .floor(rules), "The floor of all readings."),
+            .query(
+                "override", .flag, "Whether the file replaces the consumption of its time, also that of live readings."),
             .query("time-zone", .text, "The zone of times without an offset. Default: the building's."),
         ]
         return described
@@ -98,8 +100,11 @@ extension Schema {
             .required("state", .words(ImportListing.State.self)), .required("readings", .count),
             .required("published", .count, "The readings that are in the history so far."),
             .required("floors", .list(.object(part(rules)))),
+            .optional("override", .flag, "True if the file replaces other sources."),
             .optional("repeated", .flag, "In the response to a file: whether it had been imported before."),
-            .optional("warnings", .list(.text), "In the response to a file: skipped lines and gaps."),
+            .optional(
+                "warnings", .list(.text),
+                "In the response to a file: skipped lines, gaps, and values that do not count."),
         ]).named("Import")
     }
 

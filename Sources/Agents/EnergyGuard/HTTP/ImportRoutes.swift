@@ -88,10 +88,12 @@ final class ImportRoutes: Sendable {
         return try await withFile(of: call, floor: isOfOneFloor ? replaced?.floors.first?.floor : nil) { file in
             try await energy.makeTopics()
             let name = call.query["name"] ?? replaced?.name ?? "upload"
-            let result = try await energy.importer.run(ImportFile(file, name: name), replacing: replaced?.id)
+            let overrides = try call.query.flag("override") ?? replaced?.override ?? false
+            let result = try await energy.importer.run(
+                ImportFile(file, name: name, overrides: overrides), replacing: replaced?.id)
             var listing = energy.listing(of: result.document)
             listing?.repeated = result.isRepeated
-            listing?.warnings = file.summary.warnings
+            listing?.warnings = await energy.warnings(about: result) + file.summary.warnings
             return .json(
                 try JSONDocument.encode(listing), status: replaced == nil && !result.isRepeated ? .created : .ok)
         }

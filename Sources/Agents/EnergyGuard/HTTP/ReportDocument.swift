@@ -18,6 +18,7 @@ struct ReportDocument {
             $0.members(of: $1, zone: range.zone)
             $0.member("compared_until", time(range.previousDue.upperBound))
         }
+        writer.optionalObject("preceding", range.preceding) { $0.members(of: $1, zone: range.zone) }
         writer.member("currency", currency)
         writer.member("by", period.rawValue)
         writer.objects("periods", periods) { $0.members(of: $1, zone: range.zone) }
@@ -49,6 +50,13 @@ struct ReportDocument {
             writer.members(of: rest)
             if !restPeriods.isEmpty { writer.objects("periods", restPeriods) { $0.members(of: $1) } }
         }
+        writer.optionalObject("solar", figures.solar) {
+            $0.member("generated_kwh", $1.generatedKwh?.thousandths)
+            $0.member("self_consumed_kwh", $1.selfConsumedKwh?.thousandths)
+            $0.member("consumption_kwh", $1.consumptionKwh?.thousandths)
+            $0.member("saving", $1.saving)
+            $0.member("complete", $1.isComplete)
+        }
         writer.name("missing")
         writer.array { for floor in figures.missingFloors { $0.integer(floor) } }
     }
@@ -56,6 +64,8 @@ struct ReportDocument {
     private func write(_ line: Bill.Line, to writer: inout JSONWriter) {
         writer.member("kind", line.kind.rawValue)
         if let band = line.band { writer.member("band", band) }
+        if let name = line.name { writer.member("name", name) }
+        if let period = line.period { writer.members(of: period, zone: range.zone) }
         writer.member("quantity", line.quantity.thousandths)
         writer.member("price", line.price)
         if let atMs = line.atMs {
@@ -82,7 +92,7 @@ extension JSONWriter {
     }
 
     /// Writes a member that is an array of objects.
-    fileprivate mutating func objects<Value>(
+    mutating func objects<Value>(
         _ key: String, _ values: [Value], _ members: (inout JSONWriter, Value) -> Void
     ) {
         name(key)

@@ -11,6 +11,9 @@ package struct MeterFile: Sendable {
     /// Each sheet of a workbook is tried, up to this many.
     private static let sheetsMax = 40
 
+    /// The choices of a refusal are tried on files up to this size, because each reads the file again.
+    private static let verifiedBytesMax = 1 << 20
+
     package let summary: MeterFileSummary
     private let start: MeterReadings
 
@@ -19,7 +22,18 @@ package struct MeterFile: Sendable {
         _ source: ByteSource, options: MeterFileOptions, nowMs: Int64, progress: (Double) -> Bool = { _ in true }
     ) throws(MeterFileRefusal) {
         func report(_ share: Double) throws { guard progress(share) else { throw CancellationError() } }
-        do { self = try Self.read(source, options, nowMs: nowMs, progress: report) } catch {
+        do {
+            let source = try Self.unpacked(source, options) { _ in try report(0) }
+            do {
+                self = try Self.read(source, options, nowMs: nowMs, progress: report)
+            } catch let refusal as MeterFileRefusal
+                where !refusal.choices.isEmpty && source.count <= Self.verifiedBytesMax
+            {
+                throw try refusal.verified { choice in
+                    try Self.read(source, options.taking(choice), nowMs: nowMs) { _ in try report(1) }.summary
+                }
+            }
+        } catch {
             throw error is CancellationError
                 ? MeterFileRefusal("the import was cancelled") : MeterFileRefusal(wrapping: error)
         }
@@ -41,6 +55,45 @@ package struct MeterFile: Sendable {
         }
     }
 
+    /// Returns the file in a ZIP download, and any other file as it is.
+    private static func unpacked(_ source: ByteSource, _ options: MeterFileOptions, progress: ByteSource.Progress)
+        throws -> ByteSource
+    {
+        guard try FileFormat(of: source) == .zip, case let archive = try ZipArchive(source), !archive.isWorkbook,
+            !archive.contains("mimetype")
+        else {
+            guard options[.member] == nil else {
+                throw MeterFileRefusal("the file is not an archive: leave out --member")
+            }
+            return source
+        }
+        let all = archive.filePaths
+        let paths = all.filter { options[.member]?.lowercased() ?? $0 == $0 }
+        guard paths.count == 1 else {
+            let reason =
+                options[.member].map { "the archive has no file \($0.cited)" }
+                ?? "the archive has \(all.count) files, and an import takes one"
+            throw MeterFileRefusal(reason, all.map { .init(.member, $0, "") })
+        }
+        return try archive.extract(paths[0], progress: progress)
+    }
+
+    /// Reads a table as one run of rows. If that fails and it has blocks that cover the same time, they are series of their own.
+    private init(
+        _ options: MeterFileOptions, nowMs: Int64, progress: ByteSource.Progress,
+        record: (MeterFileOptions) throws -> Recording
+    ) throws {
+        var options = options
+        options.separatesBlocks = options.selections.contains(where: TableBlocks.isName)
+        let recording = try record(options)
+        do {
+            self = try Self(recording, options, nowMs: nowMs, progress: progress)
+        } catch is MeterFileRefusal where recording.hasBlocks && !options.separatesBlocks {
+            options.separatesBlocks = true
+            self = try Self(record(options), options, nowMs: nowMs, progress: progress)
+        }
+    }
+
     private static func read(
         _ source: ByteSource, _ options: MeterFileOptions, nowMs: Int64, progress: ByteSource.Progress
     ) throws -> Self {
@@ -50,9 +103,9 @@ package struct MeterFile: Sendable {
             guard options[.sheet] == nil else {
                 throw MeterFileRefusal("the file is not a workbook: leave out --sheet")
             }
-            return try Self(
-                record(source, format, options, nowMs: nowMs, progress: report), options, nowMs: nowMs,
-                progress: progress)
+            return try Self(options, nowMs: nowMs, progress: progress) {
+                try record(source, format, $0, nowMs: nowMs, progress: report)
+            }
         }
         let all = try Workbook(source).sheets
         let sheets = all.filter { options[.sheet] ?? $0.name == $0.name }
@@ -65,13 +118,10 @@ package struct MeterFile: Sendable {
         for sheet in sheets {
             let rows = try sheet.head().count
             do {
-                found.append(
-                    (
-                        sheet.name, rows,
-                        .success(
-                            try Self(
-                                record(sheet, options, progress: report), options, nowMs: nowMs, progress: progress))
-                    ))
+                let file = try Self(options, nowMs: nowMs, progress: progress) {
+                    try record(sheet, $0, progress: report)
+                }
+                found.append((sheet.name, rows, .success(file)))
             } catch let refusal as MeterFileRefusal { found.append((sheet.name, rows, .failure(refusal))) }
             let plausible = found.filter { (try? $0.result.get()) != nil }
             guard plausible.count > 1 else { continue }
@@ -96,10 +146,14 @@ package struct MeterFile: Sendable {
                 .selecting(options)
         }
         let lines = TextLines(source)
-        if !options.namesColumns, options[.floorColumn] == nil, CaptureRecorder.recognizes(lines) {
-            let floor = try floor(ofFixedFormat: options)
+        // Lines of plain JSON with unknown names are a table, and lines with a topic are not.
+        let isText = format == .text
+        if !options.namesColumns || isText, options[.floorColumn] == nil,
+            CaptureRecorder.recognizes(lines, orScript: isText)
+        {
+            guard let floor = options.floor else { throw MeterFileRefusal.withoutFloor }
             if let recording = try CaptureRecorder.record(
-                lines, floor: floor, zone: options.zone, nowMs: nowMs, progress: progress)
+                lines, floor: floor, options: options, nowMs: nowMs, progress: progress)
             {
                 return try recording.selecting(options)
             }
@@ -117,7 +171,17 @@ package struct MeterFile: Sendable {
     private static func record(_ rows: some RowSource, _ options: MeterFileOptions, progress: ByteSource.Progress)
         throws -> Recording
     {
-        if NEM12Recorder.recognizes(try rows.head()) {
+        let head = try rows.head()
+        if head.first?[1].uppercased() == "NEM13" {
+            throw MeterFileRefusal(
+                "the file is NEM13, a format of occasional register readings that is not read: ask for NEM12 interval data"
+            )
+        }
+        if HomeAssistantRecorder.recognizes(head) {
+            return try HomeAssistantRecorder.record(
+                rows, floor: floor(ofFixedFormat: options), options: options, progress: progress)
+        }
+        if NEM12Recorder.recognizes(head) {
             return try NEM12Recorder.record(rows, floor: floor(ofFixedFormat: options), progress: progress).selecting(
                 options)
         }

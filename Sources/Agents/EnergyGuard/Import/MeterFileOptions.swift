@@ -17,7 +17,8 @@ package struct MeterFileOptions: Sendable {
         case unit, every, stamps
         case monthFirst = "month-first"
         case dayFirst = "day-first"
-        case decimal, select, sheet
+        case decimal, select, sheet, member
+        case netPhases = "net-phases"
     }
 
     /// What the time of a row marks.
@@ -38,6 +39,8 @@ package struct MeterFileOptions: Sendable {
     package var floor: Int?
     /// The zone of the building's days, and of times that do not state theirs.
     package var zone = CivilZone.utc
+    /// Whether the blocks of a table are told apart; see ``TableBlocks``.
+    var separatesBlocks = false
     private(set) var nominalVoltage: Double?
     private(set) var unit: MeterUnit?
     private(set) var everyMs: Int64?
@@ -49,7 +52,8 @@ package struct MeterFileOptions: Sendable {
     /// Reads the options from flags or query parameters. `zone` applies unless `time-zone` is given.
     package init(zone: CivilZone = .utc, _ value: (String) -> String? = { _ in nil }) throws(MeterFileRefusal) {
         for name in Name.allCases { given[name] = value(name.rawValue) }
-        for name in [Name.monthFirst, .dayFirst] where try parse(name, "true or false", { Bool($0) }) == false {
+        for name in [Name.monthFirst, .dayFirst, .netPhases]
+        where try parse(name, "true or false", { Bool($0) }) == false {
             given[name] = nil
         }
         for (one, other) in [(Name.usage, Name.energy), (.power, .meanPower), (.monthFirst, .dayFirst)]
@@ -78,6 +82,15 @@ package struct MeterFileOptions: Sendable {
             Quantity.durationMs(text, unit: "s").flatMap { (1_000...31 * 86_400_000).contains($0) ? Int64($0) : nil }
         }
         isMonthFirst = given[.monthFirst] != nil ? true : given[.dayFirst] != nil ? false : nil
+    }
+
+    /// The options after the user has taken a choice.
+    func taking(_ choice: MeterFileRefusal.Choice) throws(MeterFileRefusal) -> Self {
+        var options = try Self(zone: zone) { name in
+            name == choice.option ? choice.value : Name(rawValue: name).flatMap { given[$0] }
+        }
+        options.floor = floor
+        return options
     }
 
     /// The text of an option.

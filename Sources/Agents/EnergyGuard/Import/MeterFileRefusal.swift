@@ -41,6 +41,30 @@ package struct MeterFileRefusal: Error, Encodable, Equatable, Sendable, CustomSt
         self.choices = Array(choices.prefix(Self.choicesMax))
     }
 
+    /// Tries each choice, and drops those that end in a refusal without further choices. Where the others give different energy,
+    /// each names its own.
+    func verified(by read: (Choice) throws -> MeterFileSummary) throws -> Self {
+        var working: [(choice: Choice, result: String?)] = []
+        for choice in choices {
+            do {
+                working.append((choice, try read(choice).totals))
+            } catch let next as Self {
+                // A choice that replaces a flag contradicts that flag here.
+                if !next.choices.isEmpty || next.isUsageError || next.reason == reason && choice.option != "select" {
+                    working.append((choice, nil))
+                }
+            }
+        }
+        let differ = Set(working.compactMap(\.result)).count > 1
+        return Self(
+            reason,
+            working.map { choice, result in
+                var choice = choice
+                if differ, choice.meaning.isEmpty { choice.meaning = result ?? "" }
+                return choice
+            })
+    }
+
     /// Takes over the message of a lower layer.
     init(wrapping error: any Error) { self = error as? Self ?? Self("\(error)") }
 

@@ -71,6 +71,13 @@ package struct MeterFileSummary: Encodable, Sendable {
 }
 
 extension MeterFileSummary {
+    /// The energy of all floors in a few words.
+    var totals: String {
+        let exported = floors.compactMap(\.exportedKwh).reduce(0, +)
+        return "\(floors.map(\.kwh).reduce(0, +).thousandths) kWh"
+            + (exported > 0 ? ", \(exported.thousandths) kWh exported" : "")
+    }
+
     /// Converts all rows once. `progress` receives the time of the latest reading.
     init(_ readings: MeterReadings, conversion: ReadingBuilder.Conversion, progress: (Reading) throws -> Void) throws {
         var readings = readings
@@ -96,6 +103,9 @@ extension MeterFileSummary {
         }
         (understood, warnings) = (readings.findings.understood, readings.findings.warnings)
         (skipped, withoutRegister) = (readings.findings.skipped, readings.withoutRegister)
+        if skipped > Findings.namedMax {
+            warnings.append("\(skipped) lines are skipped in all, and their energy may be missing from the totals.")
+        }
         if readings.gaps > 0 { warnings.append(conversion.warning(gaps: readings.gaps)) }
         guard floors.isEmpty else { return }
         throw MeterFileRefusal(
@@ -106,7 +116,7 @@ extension MeterFileSummary {
 extension MeterFileSummary.Floor {
     fileprivate mutating func setDays(drawn: [Int64: Double], exported: [Int64: Double]) {
         func rounded(_ kwh: Double) -> Double { (kwh * 1e3).rounded() / 1e3 }
-        let sorted = drawn.sorted { $0.key < $1.key }
+        let sorted = drawn.merging(exported.mapValues { _ in 0 }) { kwh, _ in kwh }.sorted { $0.key < $1.key }
         days = sorted.map { day, kwh in
             MeterFileSummary.Day(
                 date: String(EnergyTime.text(day * CivilTime.dayMs).prefix(10)), kwh: rounded(kwh),

@@ -106,7 +106,14 @@ final class MQTTSubscriber<Cluster: ApplicationCluster>: Service {
                 report(problem: nil)
                 let connectedMs = EnergyTime.nowMs()
                 while true {
-                    for message in try await connection.acknowledgeAndReceive() { add(message, to: &table) }
+                    let messages = try await connection.acknowledgeAndReceive()
+                    // A mapping applies to the next message of its script.
+                    if messages.contains(where: { $0.topic.hasSuffix("SENSOR") }) {
+                        assignments = try await patiently { [assignments] in
+                            try await store.assignments(known: assignments)
+                        }
+                    }
+                    for message in messages { add(message, mappings: assignments?.0.mappings, to: &table) }
                     try await commit(&table, &assignments)
                     // A broker that accepts the session and then drops it is not tried faster and faster.
                     if EnergyTime.nowMs() - connectedMs > configuration.pausesMs.upperBound {
@@ -122,9 +129,9 @@ final class MQTTSubscriber<Cluster: ApplicationCluster>: Service {
         }
     }
 
-    private func add(_ message: BrokerMessage, to table: inout DeviceTable) {
+    private func add(_ message: BrokerMessage, mappings: [String: FieldMapping]?, to table: inout DeviceTable) {
         do throws(PayloadError) {
-            counters.add(try table.add(message) ? .messages : .otherMessages)
+            counters.add(try table.add(message, mappings: mappings) ? .messages : .otherMessages)
         } catch {
             counters.add(.unreadableMessages)
             logger.debug("ignored a message", metadata: ["topic": "\(message.topic.prefix(200))", "error": "\(error)"])

@@ -46,7 +46,7 @@ struct Destination: Equatable, Sendable, CustomStringConvertible {
                 rest.split(separator: "/").prefix(2).last?.contains("@") == true && rest.contains("://")
             throw ValueProblem(
                 expected: hasCredentials
-                    ? "a URL without credentials; put a token into the query instead"
+                    ? "a URL without credentials; put them into energy.webhook-authorization instead"
                     : "https://HOST/PATH, http://HOST/PATH, FORMAT+https://HOST/PATH or mailto:ADDRESS")
         }
         switch plus.map({ String(entry[..<$0]) }) {

@@ -7,8 +7,6 @@ import WireTransport
 
 /// Hands e-mails to the host's `sendmail`. The program is started directly, without a shell.
 struct Sendmail: Sendable {
-    /// `EX_DATAERR` of sysexits.h: the message itself is at fault.
-    private static let refusedMessage = ChildExit.code(65)
     /// Bytes of the program's output that are kept for an error.
     private static let outputMax = 300
     private static let pollMs = 20
@@ -36,9 +34,8 @@ struct Sendmail: Sendable {
         }
         let (exit, text) = try await wait(for: pid, output: output.readEnd)
         guard exit != .code(0) else { return }
-        throw DeliveryFailure(
-            "sendmail ended with \(exit)" + (text.isEmpty ? "" : ": \(text)"),
-            retry: exit == Self.refusedMessage ? .never : .after(ms: 0))
+        // Even EX_DATAERR may pass: msmtp returns it when the relay refuses the sender or asks for a password.
+        throw DeliveryFailure("sendmail ended with \(exit)" + (text.isEmpty ? "" : ": \(text)"))
     }
 
     private func spawn(_ arguments: [String], input: Int32, output: Int32) throws(DeliveryFailure) -> pid_t {

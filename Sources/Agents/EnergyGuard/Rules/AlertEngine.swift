@@ -78,8 +78,10 @@ package struct AlertEngine: Sendable {
     /// Evaluates one reading that was received at `receivedMs`, by the rules in force at `nowMs` (both ms since 1970). The alerts of
     /// `isHistory` are kept, and nobody is notified, unless the floor's readings come as time passes: then its clock is wrong.
     /// With `defersReturn` the end of a `no_data` alert is left to ``handleSilence(floor:rules:nowMs:watchedSinceMs:)``.
+    /// Without `raisesAlerts`, the reading is learned and may end an alert, but begins none.
     package mutating func handle(
-        _ reading: Reading, receivedMs: Int64? = nil, isHistory: Bool = false, defersReturn: Bool = false,
+        _ reading: Reading, receivedMs: Int64? = nil, isHistory: Bool = false, raisesAlerts: Bool = true,
+        defersReturn: Bool = false,
         rules: BuildingRules, nowMs: Int64
     ) -> Evaluation {
         guard reading.problems(nowMs: nowMs, limits: settings.reading).isEmpty else {
@@ -99,7 +101,8 @@ package struct AlertEngine: Sendable {
             if state.clock.lastMs == reading.timestampMs {
                 counters.duplicates += 1
                 // Meters may stamp by the second, and send more often: what is over a limit counts.
-                let checks = limitChecks(reading, nil, rules, state).filter(\.isBeyond).map(\.breachesOnly)
+                let checks = limitChecks(reading, nil, rules, state).filter { raisesAlerts && $0.isBeyond }.map(
+                    \.breachesOnly)
                 let judgements = judge(checks, atMs: reading.timestampMs, &state)
                 evaluation.alerts = apply(
                     judgements, piano: reading.piano, atMs: reading.timestampMs, rules: rules, nowMs: nowMs, &state)
@@ -112,7 +115,7 @@ package struct AlertEngine: Sendable {
                         atMs: reading.timestampMs, zone: settings.baseline.zone)
                 }
                 // What was received before the newest reading comes again from the topic.
-                if !isHistory, received > state.clock.receivedMs ?? .max {
+                if raisesAlerts, !isHistory, received > state.clock.receivedMs ?? .max {
                     evaluation.alerts = lateAlerts(
                         of: reading, receivedMs: received, rules: rules, nowMs: nowMs, &state)
                 }
@@ -124,7 +127,7 @@ package struct AlertEngine: Sendable {
         counters.evaluated += 1
         let lateAlerts = endLateAlerts(
             piano: reading.piano, atMs: atMs, receivedMs: received, isSetBack: atMs <= beforeMs ?? .min, &state)
-        state.isHistory = isHistory && state.clock.isInPace != true ? true : nil
+        state.isHistory = !raisesAlerts || isHistory && state.clock.isInPace != true ? true : nil
         let isFirst = state.register == nil && !reading.hasRegisterError
         let step = state.advanceRegister(to: reading, atMs: atMs)
         if step == nil, !isFirst, reading.kwh != nil { counters.doubtfulRegisters += 1 }
@@ -133,8 +136,14 @@ package struct AlertEngine: Sendable {
             reading, atMs: atMs, step: step, usualMs: usualMs, usedKwh: state.register?.usedKwh ?? 0)
         observation.isHoliday = rules.calendar.isHoliday(atMs: atMs, zone: settings.baseline.zone)
         let energyMs = step.map { min($0.elapsedMs, usualMs ?? $0.elapsedMs) }
-        var judgements = judge(limitChecks(reading, step, rules, state), atMs: atMs, &state)
-        judgements += patterns[reading.piano]?.handle(observation, energyMs: energyMs, settings: settings) ?? []
+        var judgements = judge(
+            limitChecks(reading, step, rules, state).filter { raisesAlerts || !$0.isBeyond }, atMs: atMs, &state)
+        let unusual = patterns[reading.piano]?.handle(observation, energyMs: energyMs, settings: settings) ?? []
+        let ratio = factor(of: reading, rules, state)
+        judgements += unusual.map { type, judgement in
+            (type, judgement.scaled(by: type == .patternOutlierVolt ? 1 : ratio))
+        }
+        if !raisesAlerts { judgements.removeAll { $0.1.isBeyond } }
         if state[.noData].isFiring { state.returnedMs = state.returnedMs ?? atMs }
         var alerts = apply(judgements, piano: reading.piano, atMs: atMs, rules: rules, nowMs: nowMs, &state)
         if !defersReturn { alerts += reportReturn(piano: reading.piano, rules: rules, nowMs: nowMs, &state) }
@@ -244,6 +253,11 @@ package struct AlertEngine: Sendable {
         return max(byTime, min(byReadings, kw.map { $0 * Double(elapsedMs) / 3_600_000 } ?? byReadings))
     }
 
+    /// Only live readings are scaled, because a utility's file has the true values already.
+    private func factor(of reading: Reading, _ rules: BuildingRules, _ state: FloorState) -> Double {
+        state.importRevision == nil ? rules.factors[reading.piano]?.factor(atMs: reading.timestampMs) ?? 1 : 1
+    }
+
     private func limitChecks(
         _ reading: Reading, _ step: EnergyRegister.Step?, _ rules: BuildingRules, _ state: FloorState
     ) -> [LimitCheck] {
@@ -252,9 +266,11 @@ package struct AlertEngine: Sendable {
         if let step, let dkwh = limits.dkwh {
             limits.dkwh = energyLimit(dkwh, kw: limits.kw, elapsedMs: step.elapsedMs, usualMs: usualMs)
         }
+        let ratio = factor(of: reading, rules, state)
+        let (primary, stepKwh) = (reading.scaled(by: ratio), step.map { $0.kwh * ratio })
         return Limit.allCases.map {
             LimitCheck(
-                $0, of: limits, reading: reading, stepKwh: step?.kwh, usualMs: usualMs, settings: settings.detector)
+                $0, of: limits, reading: primary, stepKwh: stepKwh, usualMs: usualMs, settings: settings.detector)
         }
     }
 

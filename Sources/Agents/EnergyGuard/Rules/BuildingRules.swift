@@ -6,6 +6,8 @@ package struct BuildingRules: Equatable, Sendable {
     package var silences: [Silence]
     /// The days on which the building is closed.
     package var calendar = HolidayCalendar()
+    /// The transformer ratios of the floors that have any.
+    package var factors: [Int: TransformerFactors] = [:]
 
     /// Rules with these values.
     package init(thresholds: Thresholds = Thresholds(), silences: [Silence] = []) {

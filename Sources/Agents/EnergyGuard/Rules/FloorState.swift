@@ -29,6 +29,8 @@ package struct FloorState: Equatable, Codable, Sendable {
     /// The revision of the import that the newest reading belongs to; nil if that reading is live.
     package private(set) var importRevision: String?
 
+    /// True while all its readings come from the simulator.
+    package private(set) var isSimulated: Bool?
     /// The last revisions that were undone or replaced. Their readings may still be in the topic.
     private var undoneRevisions: [String]?
     private static let undoneRevisionsMax = 16
@@ -84,6 +86,20 @@ package struct FloorState: Equatable, Codable, Sendable {
     package mutating func changeSource(to revision: String?) {
         importRevision = revision
         register = nil
+        // The intervals of a file say nothing about how often the meter reports.
+        if revision == nil { clock = ReadingClock() }
+    }
+
+    /// Whether the floor has readings that the simulator did not make.
+    package var hasRealReadings: Bool { isSimulated != true && clock.lastMs != nil }
+
+    /// Records that the floor's readings are made up.
+    package mutating func markSimulated() { isSimulated = true }
+
+    /// Discards the made-up readings, when a real one is received. Their alerts stay until real readings end them.
+    package mutating func endSimulation(receivedMs: Int64) {
+        removedMs = min(receivedMs, clock.receivedMs ?? receivedMs)
+        (isSimulated, register, first, clock) = (nil, nil, nil, ReadingClock())
     }
 
     /// Whether the readings of an import's revision must be skipped.

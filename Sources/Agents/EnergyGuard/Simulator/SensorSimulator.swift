@@ -17,6 +17,14 @@ package struct SensorSimulatorConfiguration: Sendable {
     /// Whether synthetic meters go on when a file has ended.
     package var goesOnLive = false
 
+    /// The floors that it would write to.
+    fileprivate var reportingFloors: [Int] { floors.isEmpty ? source.floors : floors }
+
+    /// A file that is replayed at its own times is the user's real history, which a meter may continue.
+    fileprivate var isMadeUp: Bool {
+        if case .replay(_, _, .original) = source { goesOnLive } else { true }
+    }
+
     package init() {}
 }
 
@@ -55,6 +63,7 @@ package final class SensorSimulator: Service, Sendable {
     private let configuration: SensorSimulatorConfiguration
     private let logger: Logger
     private let state: Mutex<State>
+    private let taken: TakenFloors
     /// Wakes the publishing loop when there are readings, or none will come.
     private let news = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
 
@@ -63,6 +72,8 @@ package final class SensorSimulator: Service, Sendable {
         self.store = store
         self.configuration = configuration
         self.logger = logger
+        taken = TakenFloors(
+            among: configuration.isMadeUp ? configuration.reportingFloors : [], store: store, logger: logger)
         state = Mutex(State(buffer: OutgoingBuffer(most: store.settings.bufferMax)))
     }
 
@@ -86,6 +97,8 @@ package final class SensorSimulator: Service, Sendable {
         try await untilReachable(pausesMs: store.settings.pausesMs, logger) { () throws(ClientError) in
             try await self.store.makeTopics()
         }
+        // It is cancelled when the simulation ends.
+        async let _: Void = taken.watch()
         let source = try await start()
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try await self.generate(source) }
@@ -96,9 +109,12 @@ package final class SensorSimulator: Service, Sendable {
 
     private func start() async throws -> RunningSource {
         let floors = configuration.floors
-        let reporting = floors.isEmpty ? configuration.source.floors : floors
+        let reporting = configuration.reportingFloors
         let latest = try await untilReachable(pausesMs: store.settings.pausesMs, logger) { () throws(ClientError) in
             try await self.store.latest(floors: reporting)
+        }
+        try await untilReachable(pausesMs: store.settings.pausesMs, logger) {
+            try await taken.load(latest: latest.compactMap { $0?.reading })
         }
         var registers: [Int: Double] = [:]
         var newestMs: Int64?
@@ -127,7 +143,7 @@ package final class SensorSimulator: Service, Sendable {
             var ahead = building
             let past = early + ahead.quarterlyReadings(untilMs: nowMs)
             try await untilReachable(pausesMs: store.settings.pausesMs, logger) { () throws(ClientError) in
-                try await self.store.storeSampleBuilding(past: past)
+                try await self.store.storeSampleBuilding(past: past, taken: self.taken.all)
             }
             return .building(building)
         }
@@ -205,11 +221,15 @@ package final class SensorSimulator: Service, Sendable {
             ($0.buffer.first(store.settings.publishBatchMax), $0.buffer.dropped)
         }
         guard !batch.isEmpty else { return false }
+        let others = taken.all
+        let own = batch.filter { !others.contains($0.piano) }
         // What live readings follow is the past, and not something to watch.
-        try await store.publish(batch, isReplay: !configuration.goesOnLive)
+        if !own.isEmpty {
+            try await store.publish(own, isReplay: !configuration.goesOnLive, isSimulated: configuration.isMadeUp)
+        }
         state.withLock { state in
             state.buffer.remove(batch, droppedBefore: droppedBefore)
-            state.counters.published += batch.count
+            state.counters.published += own.count
         }
         return true
     }

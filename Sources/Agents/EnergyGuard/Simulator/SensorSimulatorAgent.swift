@@ -40,6 +40,12 @@ enum SensorSimulatorAgent: Agent {
         "Simulate a whole building in place of single floors: a main meter, floors, a sub-meter and solar panels, with the last two "
             + "months, a meter tree and a tariff. A meter file to replay takes precedence.")
 
+    /// Beside real meters it runs only if a setting says what to simulate.
+    static func isStartedByUp(isGiven: (SettingDefinition) -> Bool) -> Bool {
+        !isGiven(MQTTAgent.enablingSetting)
+            || [floors.definition, replay.definition, sampleBuilding.definition].contains(where: isGiven)
+    }
+
     static func service(_ context: AgentContext) throws(ConfigurationError) -> any Service {
         let settings = context.settings
         let speed = try settings.value(AgentSettings.speed)

@@ -44,13 +44,15 @@ struct DeviceStore<Cluster: ApplicationCluster>: Sendable {
 
     /// Assigns a device to a floor, or with nil ends its assignment. It applies to every reading that is completed afterwards.
     /// - Throws: ``DeviceAssignments/Refusal``, ``DocumentError`` or the client's error.
-    func assign(_ device: String, to floor: Int?) async throws {
+    func assign(_ device: String, to floor: Int?, mapping: FieldMapping? = nil) async throws {
+        if mapping?.paths.isEmpty == false { try await cluster.require(.fieldMappings) }
         let key = EnergyKeys.deviceAssignments
         let failure = try await store.change { change throws(ClientError) -> (any Error)? in
             let stored = try await change.value(at: key)
             do {
                 var assignments = try Self.assignments(in: stored)
                 try assignments.assign(device, to: floor)
+                if let mapping { try assignments.setMapping(mapping, of: device) }
                 try change.set(Document(assignments), at: key)
                 return nil
             } catch { return error }

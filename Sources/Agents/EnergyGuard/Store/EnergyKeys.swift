@@ -11,6 +11,8 @@ package enum EnergyTopics {
     static let archivedHeader = "archived"
     /// The header of a file's readings, with the revision of their import. The importer writes their history itself.
     static let importHeader = "import"
+    /// The header of readings that the simulator has made up.
+    static let simulatedHeader = "simulated"
     /// Alerts, keyed by floor.
     package static let alerts = "energyguard.alerts"
     /// Records of the readings topic that are no readings, as they came, with the reason in a header.

@@ -49,7 +49,8 @@ extension EnergyStore {
     }
 
     /// Reads the meters of a part and returns the report's rows, each before its children.
-    func rows(of part: BuildingPart, in range: Range<Int64>, by report: BuildingReport) async throws -> [BuildingReport
+    func rows(of part: BuildingPart, in spans: [Range<Int64>], by report: BuildingReport) async throws
+        -> [BuildingReport
         .Row]
     {
         var report = report
@@ -61,21 +62,28 @@ extension EnergyStore {
             pending.removeLast(visits.count)
             let read = try await pipelined(visits, inFlightMax: visits.count) { visit throws(ClientError) in
                 guard let floor = visit.node.floor else { return MeterQuarters() }
-                return try await self.quarters(floor: floor, in: range)
+                var meter = MeterQuarters()
+                for span in spans {
+                    let found = try await self.quarters(floor: floor, in: span)
+                    meter.drawn += found.drawn
+                    meter.exported += found.exported
+                }
+                return meter
             }
             rows += zip(visits, read).map { report.add($0, quarters: $1) }
         }
         return rows.reversed()
     }
 
-    /// Stores the sample building's past as consumption; and its names, tariff and tree, unless a tree is stored already.
-    func storeSampleBuilding(past: [Reading]) async throws(ClientError) {
-        for (floor, readings) in Dictionary(grouping: past, by: \.piano) {
+    /// Stores the sample building's past as consumption; and its names, tariff and tree, unless a tree is stored
+    /// already or one of its floors is `taken` by other data.
+    func storeSampleBuilding(past: [Reading], taken: Set<Int>) async throws(ClientError) {
+        for (floor, readings) in Dictionary(grouping: past, by: \.piano) where !taken.contains(floor) {
             var samples = MeterSamples()
             for reading in readings { samples.insert(reading, atMs: reading.timestampMs) }
             try await archive(samples, floor: floor, generation: detectorDocument(floor: floor)?.state.removedMs)
         }
-        guard try await documents.value(at: MeterTreeDocument.key) == nil else { return }
+        guard taken.isEmpty, try await documents.value(at: MeterTreeDocument.key) == nil else { return }
         for (floor, name) in SampleSite.names {
             try await listFloor(floor)
             _ = try await changeFloor(floor) { $0.name = $0.name ?? name }

@@ -30,18 +30,23 @@ extension EnergyStore {
     }
 
     /// Returns a floor's drawn and exported energy from all sources. `range` begins and ends at quarters of an hour.
-    package func quarters(floor: Int, in range: Range<Int64>) async throws(ClientError) -> MeterQuarters {
+    /// - Parameter revision: an import to leave out.
+    package func quarters(floor: Int, in range: Range<Int64>, without revision: String? = nil) async throws(ClientError)
+        -> MeterQuarters
+    {
         // The state is read first: samples that are archived meanwhile are then found twice, and not missed.
         let document = try await detectorDocument(floor: floor)
         let days = try await sampleDays(floor: floor, around: range)
             .filter { $0.generation ?? 0 >= document?.state.removedMs ?? 0 }
         let released = try await releasedConsumption(floor: floor, in: range, waiting: document?.released)
+        let files = try await imports.files(floor: floor, around: range, without: revision) + SampleDay.files(in: days)
+        // The detector discards simulated samples only when the file's readings reach it.
+        let isMadeUp = document?.state.isSimulated == true && (!files.isEmpty || revision != nil)
         let sources = MeterSources(
-            live: MeterSamples(merging: days.map(\.samples) + [document?.meterSamples ?? MeterSamples()]),
-            files: try await imports.files(floor: floor, around: range) + SampleDay.files(in: days))
-        return MeterQuarters(
-            drawn: sources.quarters(of: .drawn, in: range) { released.quarters(continuedBy: $0, in: range) },
-            exported: sources.quarters(of: .exported, in: range))
+            live: MeterSamples(
+                merging: isMadeUp ? [] : days.map(\.samples) + [document?.meterSamples ?? MeterSamples()]),
+            files: files, corrections: try await corrections(floor: floor).inForce)
+        return sources.quarters(in: range) { released.quarters(continuedBy: $0, in: range) }
     }
 
     /// Returns the time from a floor's first to its last consumption data, in milliseconds since 1970; nil if it has none.

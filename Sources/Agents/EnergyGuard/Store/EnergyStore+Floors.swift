@@ -72,6 +72,9 @@ extension EnergyStore {
         let tombstone = DetectorDocument(partition: 0, offset: 0, state: FloorState(removedMs: EnergyTime.nowMs()))
         try await documents.overwrite(stateKey, with: tombstone)
         try await deleteKeys(prefix: EnergyKeys.floorPrefix(floor), except: stateKey)
+        try await documents.change { change throws(ClientError) in
+            try await FactorIndex.set(MeterCorrections().factors, floor: floor, in: &change)
+        }
         try await removeFromLatestPage(floor: floor)
         try await cluster.delete(EnergyKeys.floor(floor), if: .none)
         try await resolveFiringAlerts(floor: floor)

@@ -45,7 +45,9 @@ package final class EnergyStore: Sendable {
     ///
     /// Old ones are marked as history, of which nobody is notified; a replay (`isReplay`) pretends to be the present. The
     /// readings of a file name their `importRevision`, and the detector takes no samples from them.
-    package func publish(_ readings: [Reading], isReplay: Bool = false, importRevision: String? = nil)
+    package func publish(
+        _ readings: [Reading], isReplay: Bool = false, isSimulated: Bool = false, importRevision: String? = nil
+    )
         async throws(ClientError)
     {
         if !readings.allSatisfy(\.isComplete) { try await cluster.require(.partialReadings) }
@@ -54,7 +56,9 @@ package final class EnergyStore: Sendable {
         // When they were received: a meter's own clock may be wrong.
         let nowMs = EnergyTime.nowMs()
         let history = [Record.Header(name: EnergyTopics.historyHeader, value: [])]
-        let marks = importRevision.map(EnergyTopics.headers(ofImport:)) ?? []
+        let marks =
+            importRevision.map(EnergyTopics.headers(ofImport:))
+            ?? (isSimulated ? [.init(name: EnergyTopics.simulatedHeader, value: [])] : [])
         for reading in Self.distinct(readings.sorted { $0.timestampMs < $1.timestampMs }) {
             records.append(
                 Record(
@@ -82,10 +86,10 @@ package final class EnergyStore: Sendable {
 
     /// Publishes readings however long the cluster does not answer; some may be published twice, which changes nothing. Throws what the
     /// cluster refuses for good.
-    package func publishPatiently(_ readings: [Reading]) async throws {
+    package func publishPatiently(_ readings: [Reading], isSimulated: Bool = false) async throws {
         let refusal: ClientError? = try await untilReachable(pausesMs: settings.pausesMs, logger) {
             () throws(ClientError) in
-            do throws(ClientError) { try await publish(readings) } catch {
+            do throws(ClientError) { try await publish(readings, isSimulated: isSimulated) } catch {
                 guard case .refused(let code, _) = error, code.isPermanent else { throw error }
                 return error
             }

@@ -24,6 +24,20 @@ package enum EnergyTime {
             + digits(minutes / 60) + ":" + digits(minutes % 60)
     }
 
+    /// The start of a date such as `2026-11-30` in a zone; nil for any other text.
+    static func start(ofDate text: String, zone: CivilZone) -> Int64? {
+        day(text).map { ConsumptionPeriod.begin(ofDay: $0, zone: zone) }
+    }
+
+    /// The days since 1970 of a date such as `2026-11-30`.
+    static func day(_ text: String) -> Int64? { milliseconds(text + "T00:00:00Z").map { $0 / CivilTime.dayMs } }
+
+    /// An RFC 3339 time, or a date or a time such as `2026-11-30T08:15` by the clocks of a zone.
+    static func moment(_ text: String, zone: CivilZone) -> Int64? {
+        milliseconds(text) ?? start(ofDate: text, zone: zone)
+            ?? milliseconds(text + ":00Z").flatMap { zone.moments(localMs: $0).first }
+    }
+
     /// Milliseconds since 1970 of an RFC 3339 text, nil when it is none.
     package static func milliseconds(_ text: some StringProtocol) -> Int64? {
         Timestamp.milliseconds(rfc3339: text).map { Int64(clamping: $0) }

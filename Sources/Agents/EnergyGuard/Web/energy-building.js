@@ -73,7 +73,7 @@ export class Building {
 
     #setUpControls() {
         const onClick = (id, range) => byId(id).addEventListener("click", () => this.#report && showRange(range(this.#report)));
-        onClick("range-previous", ({ previous }) => previous);
+        onClick("range-previous", ({ preceding }) => preceding);
         onClick("range-next", following);
         onClick("range-wider", widened);
         for (const button of byId("range-units").children) {
@@ -85,6 +85,7 @@ export class Building {
             showRange({ from: first, to: addDays(last, 1) });
         });
         byId("range-by").addEventListener("change", ({ target }) => go({ by: target.value }));
+        byId("range-compare").addEventListener("change", ({ target }) => go({ compare: target.value }));
         byId("range-split").checked = chosen("split") !== null;
         byId("range-split").addEventListener("change", ({ target }) => {
             remember("split", target.checked ? "meters" : null);
@@ -145,6 +146,7 @@ export class Building {
         if (isNewRange) [byId("range-first").value, byId("range-last").value] = [dateOf(report.from), lastDay(report)];
         for (const button of byId("range-units").children) button.ariaPressed = String(button.value === unitOf(report));
         byId("range-by").value = report.by;
+        byId("range-compare").value = chosen("compare") ?? "";
         byId("range-next").disabled = Date.parse(report.to) > Date.parse(this.#outline.now);
         byId("range-figures").replaceChildren(...keyFigures(report));
         const isOutside = dateOf(report.from) > this.#outline.days.last || lastDay(report) < this.#outline.days.first;
@@ -180,9 +182,9 @@ async function load() {
     const last = [outline.days.last, outline.today].sort()[0];
     const thisMonth = rangeAround(last, "month");
     const usual = last === outline.today ? thisMonth : latestDays(outline.days, 366);
-    const wanted = { ...(chosen("from") ? { from: chosen("from"), to: chosen("to") } : usual), by: chosen("by") };
+    const wanted = { ...(chosen("from") ? { from: chosen("from"), to: chosen("to") } : usual), by: chosen("by"), compare: chosen("compare") };
     const month = getBuilding("/report", { ...part, ...thisMonth });
-    const isThisMonth = wanted.from === thisMonth.from && wanted.to === thisMonth.to && wanted.by === null;
+    const isThisMonth = wanted.from === thisMonth.from && wanted.to === thisMonth.to && wanted.by === null && wanted.compare === null;
     const range = isThisMonth ? month : getBuilding("/report", { ...part, ...wanted }).catch((problem) => {
         if (problem.code !== "invalid_parameter") throw problem;
         return problem;

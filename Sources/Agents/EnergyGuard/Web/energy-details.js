@@ -5,7 +5,7 @@ import { fixed, localTime, number } from "./format.js";
 import { call, get, serverNow, session } from "./api.js";
 import { PowerChart } from "./energy-chart.js";
 import { lastDay } from "./energy-dates.js";
-import { thresholdsOf } from "./energy-rules.js";
+import { factorAt, scaled, thresholdsOf } from "./energy-rules.js";
 
 /** Periods shown, by the name that the gateway knows them by. */
 const periods = { hour: "hours", day: "days", week: "weeks", month: "months" };
@@ -30,7 +30,7 @@ onThemeChange(() => draw?.());
 let zone = "UTC";
 
 /** Opens the dialog for a floor, whose card has its name. */
-export async function openDetails(Chart, floor, { name, isHidden, hasHistory, newestMs, importedUntil }, thresholds, silences) {
+export async function openDetails(Chart, floor, { name, isHidden, hasHistory, newestMs, importedUntil, scale }, thresholds, silences) {
     const dialog = byId("floor-details");
     const power = el("div", { class: "chart" });
     const span = select("Time shown", chartHours);
@@ -56,6 +56,11 @@ export async function openDetails(Chart, floor, { name, isHidden, hasHistory, ne
         get(`/notifications?limit=200&piano=${floor}`).catch(() => ({ items: [] })),
     ]);
     if (!dialog.open) return;
+    // The baseline is learned in the meter's own scale.
+    const factor = factorAt(scale, new Date(newestMs || serverNow()).toISOString());
+    for (const { metrics: { kw } } of baseline?.buckets ?? []) {
+        if (kw && factor !== 1) [kw.mean, kw.sd] = [kw.mean * factor, kw.sd * factor];
+    }
     const showPower = async () => {
         const hours = span.value;
         const { items, note } = await readingsSince(floor, (newestMs || serverNow()) - Number(hours) * 3_600_000);
@@ -64,7 +69,7 @@ export async function openDetails(Chart, floor, { name, isHidden, hasHistory, ne
         draw = () => {
             chart?.close();
             chart = new PowerChart(Chart, power);
-            chart.show(items, thresholdsOf(floor, thresholds).kw, {
+            chart.show(items.map((item) => scaled(item, scale)), thresholdsOf(floor, thresholds).kw, {
                 usual: baseline ? usualPower(baseline) : null,
                 alerts: alerts.items.filter(({ metric }) => metric === "kw"),
             });

@@ -12,6 +12,23 @@ const CLOCK_TOLERANCE_MS = 600_000;
 
 const MEASURES = [["kw", "kW", 3], ["kwh", "kWh", 2], ["exported_kwh", "kWh exported", 2], ["volts", "V", 1], ["amps", "A", 2]];
 
+/** The values to which a script's fields can be mapped, with their units. The first unit is the default. */
+const TARGETS = [
+    ["kwh", "Energy register", ["kWh", "Wh"]], ["exported_kwh", "Export register", ["kWh", "Wh"]], ["kw", "Power", ["W", "kW"]],
+    ["amps", "Current", ["A", "mA"]], ["volts", "Voltage", ["V"]],
+];
+
+/** A choice among a script's fields for each value of a meter. */
+function mappingFields({ fields = {}, mapping = {} }) {
+    return TARGETS.map(([name, label, units]) => {
+        const options = new Map([["", "none"], ...Object.entries(fields).flatMap(([path, value]) => (
+            units.map((unit, index) => [index === 0 ? path : `${path}:${unit}`, `${path}: ${value} ${unit}`])))]);
+        if (mapping[name] && !options.has(mapping[name])) options.set(mapping[name], mapping[name]);
+        return el("label", { class: "field" }, label,
+            el("select", { name }, ...[...options].map(([value, text]) => el("option", { value, selected: value === mapping[name] }, text))));
+    });
+}
+
 function problemOf({ problem, values, last_seen: lastSeen }) {
     if (problem) return `Last message: ${problem}.`;
     const lagMs = values ? Date.parse(lastSeen) - Date.parse(values.timestamp) : 0;
@@ -33,6 +50,8 @@ class DeviceRow {
     #unassign = el("button", { type: "button", class: "link" }, "Unassign");
     #remove = el("button", { type: "button", class: "link" }, "Remove");
     #form;
+    #mappingForm = el("form");
+    #mapping = el("details", {}, el("summary", {}, "Map the script's fields"), this.#mappingForm);
 
     constructor(id, onChange) {
         this.#path = `/devices/${encodeURIComponent(id)}`;
@@ -45,9 +64,14 @@ class DeviceRow {
         });
         this.#unassign.addEventListener("click", () => this.#send("PUT", { floor: null }));
         this.#remove.addEventListener("click", () => this.#send("DELETE"));
+        this.#mappingForm.addEventListener("submit", (event) => {
+            event.preventDefault();
+            this.#mapping.open = false;
+            this.#send("PUT", { floor: this.#floor, mapping: Object.fromEntries([...new FormData(this.#mappingForm)].filter(([, path]) => path)) });
+        });
         this.element = el(
             "li", { data: { device: id } },
-            el("div", {}, el("p", {}, el("strong", {}, id), " ", this.#state), this.#values, this.#problem), this.#form, this.#error);
+            el("div", {}, el("p", {}, el("strong", {}, id), " ", this.#state), this.#values, this.#problem), this.#form, this.#mapping, this.#error);
     }
 
     show(device) {
@@ -62,6 +86,10 @@ class DeviceRow {
         setText(this.#values, [...values, heard].join(" · "));
         setText(this.#problem, problemOf(device));
         this.#form.hidden = !session.mayOperate;
+        this.#mapping.hidden = !session.mayOperate || !(device.fields ?? device.mapping);
+        if (!this.#mapping.open && !this.#mapping.hidden) {
+            this.#mappingForm.replaceChildren(...mappingFields(device), el("button", { type: "submit" }, "Save the mapping"));
+        }
         this.#unassign.hidden = !isAssigned;
         this.#remove.hidden = isAssigned;
     }

@@ -30,12 +30,7 @@ export function mountEditor(element, { path, fill, read, fieldName, loadContext 
         message.className = isError ? "form-error" : "muted";
     }
 
-    function explain(problem) {
-        if (problem instanceof InputError) return problem.message;
-        if (problem.status === 412) return "Another user has changed this meanwhile. Discard your changes to see theirs.";
-        if (problem.fields?.length > 0) return problem.fields.map(({ name, reason }) => `${fieldName(name)}: ${reason}.`).join("\n");
-        return [problem.title, problem.detail ?? problem.message].filter(Boolean).join(": ");
-    }
+    const explain = (problem) => explainProblem(problem, fieldName);
 
     async function load({ keepsEdits = false } = {}) {
         try {
@@ -80,6 +75,28 @@ export function mountEditor(element, { path, fill, read, fieldName, loadContext 
     return refresh;
 }
 
+/** The message for a form that could not be saved. `fieldName(path)` names a field of a 422 as the form does. */
+export function explainProblem(problem, fieldName = (path) => path) {
+    if (problem instanceof InputError) return problem.message;
+    if (problem.status === 412) return "Another user has changed this meanwhile. Discard your changes to see theirs.";
+    if (problem.fields?.length > 0) return problem.fields.map(({ name, reason }) => `${fieldName(name)}: ${reason}.`).join("\n");
+    return [problem.title, problem.detail ?? problem.message].filter(Boolean).join(": ");
+}
+
+/** A status line, and a function that runs some work and shows there the text that it returns, or its problem. */
+export function statusLine(fieldName) {
+    const node = el("p", { role: "status" });
+    async function run(work) {
+        Object.assign(node, { className: "muted", textContent: "Working…" });
+        try {
+            node.textContent = await work() ?? "";
+        } catch (problem) {
+            Object.assign(node, { className: "form-error", textContent: explainProblem(problem, fieldName) });
+        }
+    }
+    return [node, run];
+}
+
 /** An input with its label above it. */
 export function labelled(label, input) {
     return el("label", { class: "field" }, label, input);
@@ -88,4 +105,15 @@ export function labelled(label, input) {
 /** A button that does not submit its form. */
 export function action(text, click, className = null) {
     return el("button", { type: "button", class: className, on: { click } }, text);
+}
+
+/** Reads a number with a point or a comma before its decimals; undefined if the input is empty. */
+export function readNumber(input, label) {
+    const text = input.value.trim();
+    if (text === "") return undefined;
+    if (/^-?[1-9]\d{0,2},\d{3}$/.test(text)) {
+        throw new InputError(`${label}: “${text}” is ambiguous. Write ${text.replace(",", "")} or ${text.replace(",", ".")}.`);
+    }
+    if (!/^-?(\d+|\d*[.,]\d+)$/.test(text)) throw new InputError(`${label}: expected a number such as 0.25, found “${text}”.`);
+    return Number(text.replace(",", "."));
 }

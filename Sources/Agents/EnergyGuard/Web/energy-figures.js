@@ -70,7 +70,8 @@ export function keyFigures(report) {
     const [node] = report.nodes;
     const { previous, peak, cost } = node;
     const figure = (title, value, ...notes) => el("div", { class: "figure" }, el("h3", {}, title), value, ...notes.map((note) => el("p", { class: "muted" }, note)));
-    const before = (text, isComplete = true) => `${report.ongoing ? "Whole previous period" : "Previous period"}: ${text}${isComplete || text === UNKNOWN ? "" : " (incomplete)"}`;
+    const period = report.previous.from === report.preceding.from ? "Previous period" : "Period last year";
+    const before = (text, isComplete = true) => `${report.ongoing ? `Whole ${period.toLowerCase()}` : period}: ${text}${isComplete || text === UNKNOWN ? "" : " (incomplete)"}`;
     const drawn = headline(node.kwh, "kWh");
     const change = changeChip(report, node);
     if (report.ongoing) change?.append(" so far");
@@ -87,6 +88,27 @@ export function keyFigures(report) {
         figure("Base load", headline(node.base_load_kw, "kW"), before(amount(previous.base_load_kw, "kW"))),
         figure("Highest quarter hour", highest, ...(peak ? [timeName(peak.at)] : [])),
         figure("Cost", price, ...(report.currency ? [before(money(previous.cost?.total, report.currency), previous.cost?.complete)] : [])),
+        ...solarFigures(report, before),
+    ];
+}
+
+/** What became of the generated energy. `before(text, isComplete)` describes a figure of the previous period. */
+function solarFigures({ nodes, currency }, before) {
+    const [{ solar, previous, cost }] = nodes;
+    if (!solar || nodes.length === 1) return [];
+    const figure = (title, value, note) => el("div", { class: "figure solar" }, el("h3", {}, title), value, el("p", { class: "muted" }, note));
+    const energy = (title, name) => figure(title, headline(solar[name], "kWh"), before(amount(previous.solar[name], "kWh"), previous.solar.complete));
+    const text = (value) => el("p", { class: `value ${value === UNKNOWN ? "unknown" : ""}` }, value);
+    const share = (kwh) => (kwh > 0 ? percent(solar.self_consumed_kwh / kwh) : UNKNOWN);
+    const generated = energy(solar.complete ? "Generated" : "Generated (incomplete)", "generated_kwh");
+    if (solar.self_consumed_kwh === null) {
+        return [generated, figure("Self-consumed", text(UNKNOWN), "This needs the export of a main meter, and a meter on every generator.")];
+    }
+    const credit = cost?.lines.filter(({ kind }) => kind === "export").reduce((sum, line) => sum - line.amount, 0);
+    return [
+        generated, energy("Self-consumed", "self_consumed_kwh"), energy("Real consumption", "consumption_kwh"),
+        figure("Covered by solar", text(share(solar.consumption_kwh)), `${share(solar.generated_kwh)} of the generation was used here`),
+        figure("Solar saving", text(money(solar.saving, currency)), currency ? `And ${money(credit, currency)} for export` : "There is no tariff."),
     ];
 }
 
@@ -160,7 +182,7 @@ export function meterTable(report, title) {
     const notes = [
         rows.length > 1 && "A meter includes the meters under it.",
         report.ongoing && "The change compares the same part of both periods.",
-        report.currency && rows.length > 1 && "Only the whole building has standing and demand charges.",
+        report.currency && rows.length > 1 && "Only the whole building has standing and demand charges, and a sub-meter earns no export credit.",
         table.querySelector("abbr") && "* Readings are missing or too far apart.",
     ];
     return [el("div", { class: "table" }, table), el("p", { class: "footnote" }, notes.filter(Boolean).join(" "))];
@@ -170,6 +192,10 @@ export function meterTable(report, title) {
 function describeLine(line, hasBands) {
     return {
         energy: () => [line.band ?? (hasBands ? "Other times" : "Energy"), "kWh"],
+        market: () => ["Market price", "kWh"],
+        levy: () => [line.name, "kWh"],
+        tax: () => [line.name, ""],
+        unpriced: () => ["Without a known price", "kWh"],
         export: () => ["Export credit", "kWh"],
         standing_per_day: () => ["Standing charge", "days"],
         standing_per_month: () => ["Standing charge", "months"],
@@ -185,9 +211,12 @@ export function costTable({ nodes: [{ cost }], currency }) {
         const [title, unit] = describeLine(line, hasBands);
         const share = line.share < 1 ? ` × ${percent(line.share, { maximumFractionDigits: 1 })} of the month` : "";
         const rate = money(line.price, currency, { maximumFractionDigits: 5 });
+        const product = line.kind === "tax"
+            ? `${percent(line.price, { maximumFractionDigits: 3 })} of ${money(line.quantity, currency)}`
+            : amount(line.quantity, unit) + (line.kind === "unpriced" ? "" : ` × ${rate}${share}`);
         return el(
-            "tr", {}, el("th", { scope: "row" }, title, el("small", {}, `${amount(line.quantity, unit)} × ${rate}${share}`)),
-            cell(money(line.amount, currency)));
+            "tr", {}, el("th", { scope: "row" }, title, el("small", {}, product + (line.from ? ` · ${rangeName(line)}` : ""))),
+            cell(line.kind === "unpriced" ? UNKNOWN : money(line.amount, currency)));
     });
     const total = el("tr", { class: "total" }, el("th", { scope: "row" }, cost.complete ? "Total" : "Total of what is known"), cell(money(cost.total, currency)));
     return el("table", { class: "bill" }, el("tbody", {}, ...rows, total));

@@ -8,7 +8,7 @@ import { report, resolved } from "./problems.js";
 import { PowerChart } from "./energy-chart.js";
 import { NO_HISTORY, openDetails } from "./energy-details.js";
 import { LIMIT_URGENCY, floorsByNumber, orders, urgencyOf } from "./energy-ranking.js";
-import { alertType, breaches, energyStep, joinReadings, measures, thresholdsOf, usualPause, withoutPast } from "./energy-rules.js";
+import { alertType, breaches, energyStep, joinReadings, measures, scaled, thresholdsOf, usualPause, withoutPast } from "./energy-rules.js";
 import { link } from "./energy-view.js";
 
 /** Readings kept of a floor on the screen: the chart's length. */
@@ -100,9 +100,10 @@ export class Floors {
         this.#isLoaded = true;
         [this.#isSearch, this.#isPart] = [isSearch, hasMore && !isSearch];
         const isGrown = items.some(({ piano }) => !this.#cards.has(piano));
-        for (const { piano, latest, name, hidden, history, imported } of items) {
+        for (const { piano, latest, name, hidden, history, imported, factors } of items) {
             const card = this.card(piano);
-            card.setLatest(latest ?? null);
+            card.setScale(factors ? { factors, imported } : {});
+            card.setLatest(scaled(latest ?? null, card.scale));
             card.setName(name, hidden === true);
             card.hasHistory = history !== false;
             card.importedUntil = imported?.newest ? imported.to : null;
@@ -227,6 +228,8 @@ class FloorCard {
     importedUntil = null;
     /** What people call the floor; null for its number. */
     name = null;
+    /** The argument of `scaled` for its readings. */
+    scale = {};
     #floors;
     #floor;
     #latest = null;
@@ -265,6 +268,12 @@ class FloorCard {
             el("p", { class: "latest" }, "Last reading ", when, " ", ago, " · ", link({ view: "building", meter: floor, group: null, from: null, to: null, by: null }, "Energy and cost")),
             phases,
             el("div", { class: "readings" }, el("table", {}, el("thead", {}, head), rows)));
+    }
+
+    /** Discards the readings when their factor changes. */
+    setScale(scale) {
+        if (JSON.stringify(scale) === JSON.stringify(this.scale)) return;
+        [this.scale, this.#readings, this.#latest, this.#drawn] = [scale, [], null, null];
     }
 
     setLatest(latest) {
@@ -324,9 +333,9 @@ class FloorCard {
 
     /** Reads the history, or only its newest part when that joins what is known. */
     async read() {
-        const path = `/floors/${this.#floor}/readings?limit=`;
+        const newest = async (limit) => (await get(`/floors/${this.#floor}/readings?limit=${limit}`)).items.map((item) => scaled(item, this.scale));
         if (this.#readings.length > 0) {
-            const { items } = await get(path + REFRESH_COUNT);
+            const items = await newest(REFRESH_COUNT);
             // Without a history there is only the newest reading: the card collects them.
             const joined = this.hasHistory
                 ? joinReadings(this.#readings, items, HISTORY_MAX) : joinReadings([], [...this.#readings, ...items], HISTORY_MAX);
@@ -335,7 +344,7 @@ class FloorCard {
                 return;
             }
         }
-        this.#readings = joinReadings([], (await get(path + HISTORY_MAX)).items, HISTORY_MAX);
+        this.#readings = joinReadings([], await newest(HISTORY_MAX), HISTORY_MAX);
     }
 
     render() {
@@ -402,7 +411,8 @@ class FloorCard {
             return el("span", { class: found.some(({ phase }) => phase === name) ? "over" : null }, el("b", {}, name), ` ${text}`);
         });
         const exported = Number.isFinite(newest?.exported_kwh) ? [el("span", {}, el("b", {}, "Exported"), ` ${fixed(newest.exported_kwh, 2)} kWh`)] : [];
-        this.#parts.phases.replaceChildren(...phases, ...exported);
+        const factor = newest?.factor ? [el("span", {}, el("b", {}, "Factor"), ` ${newest.factor}, applied to all but volts and registers`)] : [];
+        this.#parts.phases.replaceChildren(...phases, ...exported, ...factor);
     }
 
     #renderRows(readings, limits) {

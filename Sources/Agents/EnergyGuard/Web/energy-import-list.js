@@ -77,7 +77,7 @@ export function importList({ onPage, onReplace }) {
         const cell = (label, content) => el("td", { data: { label } }, content);
         const button = (text, click) => el("button", { type: "button", "aria-label": `${text} ${item.name}`, on: { click } }, text);
         return el("tr", { data: { import: item.id } },
-            el("td", {}, `${item.name} `, stateNode(item)),
+            el("td", {}, `${item.name} `, item.override ? el("span", { class: "chip" }, "overrides") : null, stateNode(item)),
             cell("Floor", floors.length === 1 ? floorLink(floors[0].floor, `${floors[0].floor}`) : `${number(floors.length)} floors`),
             cell("Period", el("span", {}, clockNode(from), " to ", clockNode(to))),
             cell("Energy", energyText({ kwh: sum("kwh"), exported_kwh: sum("exported_kwh") })),

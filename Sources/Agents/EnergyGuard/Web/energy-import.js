@@ -18,10 +18,15 @@ const OPTIONS = [
     ["floor-column", "Floor column", ""], ["unit", "Unit", "kWh"], ["every", "Interval length", "15m"],
     ["stamps", "Times mark the", "start or end"], ["decimal", "Decimal mark", "point or comma"],
     ["select", "Only the rows of", ""], ["sheet", "Sheet", ""],
+    ["member", "File in the archive", ""],
 ];
 
 function field(label, attributes) {
     return el("label", { class: "field" }, label, el("input", { autocomplete: "off", spellcheck: "false", ...attributes }));
+}
+
+function checkbox(name, label) {
+    return el("p", {}, el("label", {}, el("input", { type: "checkbox", name, value: "true" }), ` ${label}`));
 }
 
 function working(text) {
@@ -42,13 +47,15 @@ export function mount(element) {
     const chooser = el("input", { type: "file", class: "visually-hidden" });
     const prompt = el("strong");
     const drop = el("label", { class: "import-drop" }, chooser, prompt,
-        el("span", { class: "muted" }, `CSV, Excel, JSON Lines, NEM12 or Green Button, up to ${FILE_MIB_MAX} MiB`));
+        el("span", { class: "muted" }, `CSV, Excel, JSON Lines, NEM12, Green Button or ZIP, up to ${FILE_MIB_MAX} MiB`));
     const zones = el("datalist", { id: "import-zones" }, ...Intl.supportedValuesOf("timeZone").map((value) => el("option", { value })));
     const form = el("form", {},
         el("div", { class: "import-fields" },
             field("Floor", { name: "floor", type: "number", min: 0, step: 1 }),
             field("Time zone of the file", { name: "time-zone", list: zones.id }), zones),
+        checkbox("override", "Replace the consumption that the floor has for this time, also that of live readings"),
         el("details", {}, el("summary", {}, "Columns and other options"),
+            checkbox("net-phases", "Offset import against export, for a meter that counts each phase apart"),
             el("div", { class: "import-fields" }, ...OPTIONS.map(([name, label, placeholder]) => field(label, { name, placeholder })))));
     const result = el("div", { class: "import-preview", "aria-live": "polite" });
     const submit = el("button", { type: "button", class: "primary", on: { click: store } });
@@ -75,12 +82,14 @@ export function mount(element) {
     function reset(...nodes) {
         previewing?.abort();
         file = replaced = null;
+        form.elements.override.checked = form.elements["net-phases"].checked = false;
         forgetOptions();
         show(nodes);
     }
 
     async function upload(method, path, parameters, signal) {
-        const given = [...new FormData(form), ...decisions, ...Object.entries(parameters)].filter(([, value]) => value !== "");
+        const options = { override: false, ...Object.fromEntries([...new FormData(form), ...decisions]), ...parameters };
+        const given = Object.entries(options).filter(([, value]) => value !== "");
         const headers = { "Content-Type": "application/octet-stream" };
         return (await send(`${path}?${new URLSearchParams(given)}`, { method, headers, body: file, signal })).json();
     }
@@ -128,7 +137,7 @@ export function mount(element) {
                 ? `Nothing has changed: the same readings were imported from ${item.name}. `
                 : `Imported ${number(item.readings)} readings from ${item.name}. `;
             const { floor } = item.floors[0];
-            reset(note("good", el("p", {}, text, floorLink(floor, `Show floor ${floor}`))));
+            reset(note("good", el("p", {}, text, floorLink(floor, `Show floor ${floor}`))), ...item.warnings.map((warning) => note("warn", warning)));
             announceChange(item);
         } catch (problem) {
             isImporting = false;
@@ -141,6 +150,7 @@ export function mount(element) {
         if (isImporting) return;
         reset();
         replaced = item;
+        form.elements.override.checked = item.override ?? false;
         form.elements.floor.value = item.floors.length === 1 ? item.floors[0].floor : "";
         show([]);
         drop.scrollIntoView({ block: "nearest" });

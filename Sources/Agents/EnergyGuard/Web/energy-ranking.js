@@ -1,7 +1,7 @@
 // Which floors come first in an order other than by number. The page has cards for some floors only, so all of them are read now and then.
 
 import { get, serverNow } from "./api.js";
-import { measures } from "./energy-rules.js";
+import { measures, scaled } from "./energy-rules.js";
 
 /** Floors in one page of the list, and in one call that names them. */
 const PAGE_MAX = 1_000;
@@ -68,9 +68,9 @@ export class Ranking {
         let cursor = null;
         do {
             const found = await page(find, PAGE_MAX, cursor);
-            for (const { piano, name, latest, imported } of found.items) {
+            for (const { piano, name, latest, imported, factors } of found.items) {
                 const isPresent = serverNow() - Date.parse(latest?.timestamp) < PRESENT_MS;
-                all.push({ piano, name, isSilent: !isPresent && !imported?.newest, power: isPresent ? latest[measures.kw.field] ?? 0 : 0 });
+                all.push({ piano, name, isSilent: !isPresent && !imported?.newest, power: isPresent ? scaled(latest, { factors, imported })[measures.kw.field] ?? 0 : 0 });
             }
             cursor = found.next_cursor;
         } while (cursor);

@@ -38,10 +38,27 @@ function merged(base = {}, own = {}) {
     return { ...base, ...Object.fromEntries(entries) };
 }
 
+/** The transformer ratio of a floor of `GET /floors` at a time. It is 1 up to the end of its files, which may have true values. */
+export function factorAt({ factors = [], imported }, timestamp) {
+    const ms = Date.parse(timestamp);
+    if (ms <= Date.parse(imported?.to)) return 1;
+    return factors.findLast((step) => !step.valid_from || Date.parse(step.valid_from) <= ms)?.factor ?? 1;
+}
+
+/** A reading with its `factor` applied to power and current. Registers stay as the meter shows them. */
+export function scaled(reading, floor) {
+    const factor = reading ? factorAt(floor, reading.timestamp) : 1;
+    if (factor === 1) return reading;
+    const times = (values, names) => Object.fromEntries(Object.entries(values).map(([name, value]) => (
+        [name, names.includes(name) && Number.isFinite(value) ? Math.round(value * factor * 1e6) / 1e6 : value])));
+    const phases = reading.phases?.map((phase) => times(phase, [phaseFields.kw, phaseFields.amp]));
+    return { ...times(reading, [measures.kw.field, measures.amp.field]), phases, factor };
+}
+
 /** The energy between a reading and the one before it, or NaN: the register went back, or further than the floor can have drawn. */
 export function energyStep(reading, before) {
     if (!before || before[measures.kwh.field] < 0) return NaN;
-    const step = reading[measures.kwh.field] - before[measures.kwh.field];
+    const step = (reading[measures.kwh.field] - before[measures.kwh.field]) * (reading.factor ?? 1);
     const mostKw = Math.max(300, ...[reading, before].map((one) => 10 * Math.abs(one[measures.kw.field] ?? 0)));
     return step >= 0 && step <= mostKw * Math.max(30_000, pause(reading, before)) / 3_600_000 ? step : NaN;
 }

@@ -51,6 +51,7 @@ export class Thresholds {
         this.#reset.addEventListener("click", () => {
             this.#save(this.#without(this.#scope.value), "The default is in force on this floor again.");
         });
+        byId("thresholds-propose").addEventListener("click", () => this.#propose().catch((problem) => this.#explain(problem)));
         session.addEventListener("change", () => this.#showForm());
         this.#showForm();
     }
@@ -143,7 +144,19 @@ export class Thresholds {
             input.value = String(valueAt(values, path) ?? "");
             problem.textContent = "";
         }
+        byId("thresholds-propose").hidden = scope === "";
         this.#reset.hidden = scope === "" || !(scope in (this.value?.per_floor ?? {}));
+    }
+
+    /** Fills the form with limits from the floor's history, for the user to check and save. */
+    async #propose() {
+        const scope = this.#scope.value;
+        this.#say("Reading the history…");
+        const { body } = await call("GET", `/floors/${scope}/proposed-limits`);
+        if (scope !== this.#scope.value) return;
+        for (const [name, value] of Object.entries(body.limits)) this.#inputs.get(name).input.value = String(value);
+        this.#isDirty = true;
+        this.#say(`In ${body.days === 1 ? "one day" : `${body.days} days`}, the load hardly exceeded ${number(body.usual_peak_kw, 2)} kW. Check the limits against your fuses, and save.`);
     }
 
     async #submit() {

@@ -5,6 +5,8 @@ package struct ZipArchive: Sendable {
     private struct Entry {
         var position: unz64_file_pos
         var size: Int
+        /// See ``ZipArchive/zip64Fields(ofEntryAt:in:)``.
+        var fields: [Int: UInt64]
     }
 
     private let source: ByteSource
@@ -23,22 +25,64 @@ package struct ZipArchive: Sendable {
                     unzGetFilePos64(handle, &position) == UNZ_OK
                 else { throw Self.damaged }
                 guard info.flag & 1 == 0 else { throw FileProblem("the file is encrypted: save it without a password") }
-                let size = Int(min(info.uncompressed_size, 1 << 40))
+                let start = Int(clamping: position.pos_in_zip_directory)
+                let fields = try Self.zip64Fields(ofEntryAt: start, in: source)
+                let size = Int(min(fields[start + Self.sizeOffset] ?? UInt64(info.uncompressed_size), 1 << 40))
                 (total, count) = (total + size, count + 1)
                 guard total <= limit else {
                     throw FileProblem(
-                        "the file expands to more than \(limit >> 20) MiB, the limit for its size: save its table as CSV"
+                        "the file expands to more than \(limit >> 20) MiB, the limit for its size: unpack it, or save its table as CSV"
                     )
                 }
                 guard count <= TableLimits.archiveEntries else {
                     throw FileProblem("the archive has more than \(TableLimits.archiveEntries) entries")
                 }
                 let text = String(decoding: name.prefix { $0 != 0 }.map(UInt8.init(bitPattern:)), as: UTF8.self)
-                entries[text.lowercased()] = Entry(position: position, size: size)
+                entries[text.lowercased()] = Entry(position: position, size: size, fields: fields)
                 status = unzGoToNextFile(handle)
             }
             guard status == UNZ_END_OF_LIST_OF_FILE else { throw Self.damaged }
         }
+    }
+
+    private static let sizeOffset = 24
+
+    /// The values of an entry's Zip64 extra field, by the position in the file of the 32-bit placeholder that each stands for
+    /// (APPNOTE 4.5.3). MiniZip 1.1 overlooks the field on 64-bit hosts, so it is given these values in place of the placeholders.
+    private static func zip64Fields(ofEntryAt start: Int, in source: ByteSource) throws -> [Int: UInt64] {
+        func number(_ bytes: ArraySlice<UInt8>) -> UInt64 { bytes.reversed().reduce(0) { $0 << 8 | UInt64($1) } }
+        let header = try source.read(at: start, length: 46)
+        guard header.count == 46 else { throw damaged }
+        let places = [sizeOffset, 20, 42].filter { number(header[$0..<$0 + 4]) == 0xFFFF_FFFF }
+        guard !places.isEmpty else { return [:] }
+        var extra = try source.read(
+            at: start + 46 + Int(number(header[28..<30])), length: Int(number(header[30..<32])))[...]
+        while extra.count >= 4, number(extra.prefix(2)) != 1 {
+            extra = extra.dropFirst(4 + Int(number(extra.dropFirst(2).prefix(2))))
+        }
+        guard extra.count >= 4 + 8 * places.count else { throw damaged }
+        return Dictionary(
+            uniqueKeysWithValues: places.enumerated().map {
+                (start + $1, number(extra.dropFirst(4 + 8 * $0).prefix(8)))
+            })
+    }
+
+    /// Whether the archive is an XLSX workbook.
+    package var isWorkbook: Bool { contains("xl/workbook.xml") }
+
+    /// The paths without folders, hidden files and the metadata that macOS adds.
+    package var filePaths: [String] {
+        paths.filter { !$0.hasSuffix("/") && !$0.hasPrefix("__macosx/") && $0.split(separator: "/").last?.first != "." }
+    }
+
+    /// Inflates an entry into a temporary file.
+    package func extract(_ path: String, progress: ByteSource.Progress) throws -> ByteSource {
+        let file = try TemporaryFile()
+        try scan(path, progress: progress) { chunk in
+            try file.append(chunk)
+            return true
+        }
+        return file.source
     }
 
     /// The paths of all entries, in small letters and sorted.
@@ -62,7 +106,7 @@ package struct ZipArchive: Sendable {
     /// MiniZip inflates no more than the directory declares, and the checksum then exposes an entry that is longer.
     private func scan(_ path: String, progress: ByteSource.Progress, _ body: ([UInt8]) throws -> Bool) throws {
         guard var entry = entries[path.lowercased()] else { throw FileProblem("the file is damaged: it lacks \(path)") }
-        try Self.withHandle(source) { handle in
+        try Self.withHandle(source, fields: entry.fields) { handle in
             guard unzGoToFilePos64(handle, &entry.position) == UNZ_OK, unzOpenCurrentFile(handle) == UNZ_OK else {
                 throw Self.damaged
             }
@@ -85,15 +129,29 @@ package struct ZipArchive: Sendable {
         let source: ByteSource
         var offset = 0
 
-        init(_ source: ByteSource) { self.source = source }
+        private let fields: [Int: UInt64]
+
+        init(_ source: ByteSource, fields: [Int: UInt64]) { (self.source, self.fields) = (source, fields) }
+
+        func read(length: Int) throws -> [UInt8] {
+            var bytes = try source.read(at: offset, length: length)
+            for (place, value) in fields where value < UInt32.max {
+                for index in 0..<4 where bytes.indices.contains(place + index - offset) {
+                    bytes[place + index - offset] = UInt8(truncatingIfNeeded: value >> (8 * index))
+                }
+            }
+            return bytes
+        }
 
         static func at(_ pointer: UnsafeMutableRawPointer?) -> Stream? {
             pointer.map { Unmanaged<Stream>.fromOpaque($0).takeUnretainedValue() }
         }
     }
 
-    private static func withHandle(_ source: ByteSource, _ body: (unzFile) throws -> Void) throws {
-        let stream = Unmanaged.passRetained(Stream(source))
+    private static func withHandle(_ source: ByteSource, fields: [Int: UInt64] = [:], _ body: (unzFile) throws -> Void)
+        throws
+    {
+        let stream = Unmanaged.passRetained(Stream(source, fields: fields))
         defer { stream.release() }
         var functions = zlib_filefunc64_def()
         functions.opaque = stream.toOpaque()
@@ -111,7 +169,7 @@ package struct ZipArchive: Sendable {
         }
         functions.zread_file = { opaque, _, buffer, size in
             guard let stream = Stream.at(opaque), let buffer,
-                let bytes = try? stream.source.read(at: stream.offset, length: Int(clamping: size))
+                let bytes = try? stream.read(length: Int(clamping: size))
             else { return 0 }
             buffer.copyMemory(from: bytes, byteCount: bytes.count)
             stream.offset += bytes.count

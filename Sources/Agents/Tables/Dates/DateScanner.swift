@@ -16,6 +16,7 @@ struct DateScanner {
     mutating func stamp() -> DateText.Stamp? {
         var stamp = DateText.Stamp(day: attempt { $0.numericDay() } ?? attempt { $0.namedDay() })
         let hasDay = stamp.day != nil
+        if hasDay { _ = attempt { $0.weekday() } }
         var isISO = false
         hasHalfOfDay = false
         stamp.clockMs = attempt { scanner in
@@ -44,9 +45,18 @@ struct DateScanner {
         return true
     }
 
+    /// The name of the day after its date, as in `16.11.2026 (Mon)`.
+    private mutating func weekday() -> String? {
+        guard skipAll(" ,("), let name = word(), DateWords.isWeekday(name), !DateWords.betweenStamps.contains(name)
+        else { return nil }
+        skipAll(".)")
+        return name
+    }
+
     private mutating func numericDay() -> DateText.Day? {
         if peekIsLetter {
             guard let name = word(), DateWords.isWeekday(name) else { return nil }
+            _ = attempt { $0.skip("-") && $0.word() == "feira" ? true : nil }
             skipAll(" .,")
         }
         let begin = position

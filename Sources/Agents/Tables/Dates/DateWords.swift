@@ -27,7 +27,11 @@ enum DateWords {
         monday tuesday wednesday thursday friday saturday sunday montag dienstag mittwoch donnerstag freitag samstag \
         sonntag lundi mardi mercredi jeudi vendredi samedi dimanche lunedi martedi mercoledi giovedi venerdi sabato \
         domenica lunes martes miercoles jueves viernes sabado domingo segunda terca quarta quinta sexta maandag dinsdag \
-        woensdag donderdag vrijdag zaterdag zondag mandag tirsdag tisdag onsdag torsdag fredag lordag sondag
+        woensdag donderdag vrijdag zaterdag zondag mandag tirsdag tisdag onsdag torsdag fredag lordag sondag \
+        maanantai tiistai keskiviikko torstai perjantai lauantai sunnuntai poniedzialek wtorek sroda czwartek piatek \
+        sobota niedziela pondeli utery streda ctvrtek patek nedele ponedeljek torek sreda cetrtek petek nedelja \
+        hetfo kedd szerda csutortok pentek szombat vasarnap luni marti miercuri joi vineri sambata duminica \
+        esmaspaev teisipaev kolmapaev neljapaev reede laupaev puhapaev pondelok utorok stvrtok piatok nedela
         """.split(separator: " ")
 
     /// The month, from 1, that a name or its first three or more letters stand for.

@@ -85,7 +85,7 @@ package struct Workbook: Sendable {
     /// Reads the list of sheets, the shared texts and the number formats.
     package init(_ source: ByteSource) throws {
         var parts = Parts(archive: try ZipArchive(source))
-        guard parts.archive.contains("xl/workbook.xml") else {
+        guard parts.archive.isWorkbook else {
             throw FileProblem(
                 "the file is a ZIP archive but not an XLSX workbook: unpack it, or save it as XLSX or CSV")
         }

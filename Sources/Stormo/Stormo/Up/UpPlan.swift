@@ -30,7 +30,7 @@ struct UpPlan: Sendable {
 
     /// Puts the children of a cluster together, each with the arguments that are its own; what all share goes through
     /// the environment. `applications` are the names of those that run. With a balancer the first of the gateways' ports is its.
-    /// An ``OptionalAgent`` runs only if `isGiven` holds of its setting.
+    /// Each agent decides by `isGiven` whether it runs.
     init(
         state: UpState, directory: UpDirectory, applications: Set<String>, balancer: Balancer? = nil,
         isGiven: (SettingDefinition) -> Bool = { _ in false }
@@ -64,8 +64,7 @@ struct UpPlan: Sendable {
                     ]))
         }
         for application in Applications.all where applications.contains(application.name) {
-            for agent in application.agents {
-                if let optional = agent as? any OptionalAgent.Type, !isGiven(optional.enablingSetting) { continue }
+            for agent in application.agents where agent.isStartedByUp(isGiven: isGiven) {
                 // With a name that stays, one that is started again need not wait for what it held before.
                 children.append(
                     Child(

@@ -37,6 +37,11 @@ enum DSMRPayload {
         var message = MeterMessage(.dsmr, name: name)
         (message.phaseCount, message.registerCount) = (Reading.phasesMax, 2)
         let entries = entries(in: payload)
+        if let text = payload.text, entries.contains(where: { fields[$0.name] != nil }), !TelegramChecksum.isValid(text)
+        {
+            message.problem = TelegramChecksum.problem
+            return [message]
+        }
         for (name, value) in entries {
             if timeNames.contains(name) { message.time = time(value) }
             guard let field = fields[name] else { continue }

@@ -29,6 +29,7 @@ enum Zigbee2MQTTPayload {
         // Sensors report their battery as `voltage`, and some devices their switch as `power`.
         return messages.filter { $0.values.contains { $0.quantity.isRegister || $0.quantity == .power } }.map {
             var message = $0
+            message.dropImplausibleCurrents()
             (message.time, message.isWhole) = (MeterMessage.Time(state["last_seen"]), true)
             return message
         }

@@ -23,7 +23,9 @@ struct MeterFeed: Sendable {
     /// Returns nil unless the line shows that the input is a feed that can be read line by line.
     init?(recognizing line: [UInt8], options: MeterFileOptions, nowMs: Int64) throws(MeterFileRefusal) {
         let isUsage = options.column(.usage) != nil
-        guard !isUsage || options.everyMs != nil, options.column(.meanPower) == nil else { return nil }
+        guard !isUsage || options.everyMs != nil, options.column(.meanPower) == nil, options[.netPhases] == nil else {
+            return nil
+        }
         guard isUsage || options.everyMs == nil && options.stamps == nil else { return nil }
         let members = Self.members(of: line)
         let namesValues = [.energy, .usage, .power].contains { options.column($0) != nil }

@@ -9,22 +9,35 @@ struct CaptureRecorder {
     private var formats: Set<String> = []
     private var untimed: [String: Int] = [:]
 
-    /// Whether one of the first lines is a message of a known device.
-    static func recognizes(_ lines: TextLines) -> Bool {
+    /// Whether one of the first lines is a message of a known device, or with `orScript` of any Tasmota script.
+    static func recognizes(_ lines: TextLines, orScript: Bool) -> Bool {
         var isKnown = false
         try? lines.scan(progress: { _ in }) { line in
-            isKnown = MeterCapture.recognizes(line.bytes)
+            isKnown =
+                MeterCapture.recognizes(line.bytes)
+                || orScript && !MeterCapture.unknownScriptFields(in: line.bytes).isEmpty
             return !isKnown && line.number < 50
         }
         return isKnown
     }
 
     /// Returns nil if a device has several readings without a time, which cannot all be of this moment.
-    static func record(_ lines: TextLines, floor: Int, zone: CivilZone, nowMs: Int64, progress: ByteSource.Progress)
+    static func record(
+        _ lines: TextLines, floor: Int, options: MeterFileOptions, nowMs: Int64, progress: ByteSource.Progress
+    )
         throws -> Recording?
     {
         var recorder = Self()
-        var capture = MeterCapture(zone: zone, nowMs: nowMs)
+        var capture = MeterCapture(zone: options.zone, nowMs: nowMs)
+        let fields = try unknownFields(in: lines)
+        let guessed = options.namesColumns ? nil : FieldMapping(guessingFrom: fields)
+        capture.mapping = FieldMapping(options) ?? guessed
+        if let paths = guessed?.paths {
+            let pairs = paths.sorted { $0.key < $1.key }.map { "\($1.cited) as \($0)" }.joined(separator: ", ")
+            recorder.recording.findings.warnings.append(
+                "The script's fields are taken by their names: \(pairs). Without a unit they are in kWh and W; --energy, --export and --power say otherwise."
+            )
+        }
         var last = 0
         try lines.scan(progress: progress) { line in
             last = line.number
@@ -41,14 +54,46 @@ struct CaptureRecorder {
             return true
         }
         for reading in capture.finish() { try recorder.add(reading, floor: floor, line: last) }
+        guard !recorder.channels.isEmpty || fields.isEmpty else {
+            throw MeterFileRefusal(
+                "the file has messages of a Tasmota script, and nothing shows which field is the register",
+                fields.map { .init(.energy, $0, "") })
+        }
+        guard
+            !options.namesColumns
+                || capture.mapping != nil && recorder.formats.isSubset(of: [DeviceFormat.tasmota.title])
+        else {
+            throw MeterFileRefusal("the file's format defines its fields: leave out the flags that name columns")
+        }
         guard recorder.untimed.values.allSatisfy({ $0 == 1 }) else { return nil }
         recorder.recording.findings.understood.append(
             "The file has messages of \(recorder.formats.sorted().joined(separator: " and ")).")
         if !recorder.untimed.isEmpty {
             recorder.recording.findings.warnings.append("The messages have no time, and count as one reading now.")
         }
+        for (index, channel) in recorder.recording.channels.enumerated() {
+            let isExport = channel.meaning.direction == .exported
+            let target = FieldMapping.targets.first {
+                $0.unit.quantity == channel.meaning.quantity && ($0.flag == .export) == isExport
+            }
+            if let flag = target?.flag, options.column(flag) != nil {
+                recorder.recording.channels[index].flag = (flag, nil)
+            }
+        }
         recorder.recording.finish()
         return recorder.recording
+    }
+
+    /// The fields of a script, if the capture begins with its messages and none of them has a known register.
+    private static func unknownFields(in lines: TextLines) throws -> [String] {
+        var (fields, isKnown) = (Set<String>(), false)
+        try lines.scan(progress: { _ in }) { line in
+            let unknown = MeterCapture.unknownScriptFields(in: line.bytes)
+            isKnown = unknown.isEmpty && MeterCapture.recognizes(line.bytes)
+            fields.formUnion(unknown)
+            return !isKnown && line.number < 50
+        }
+        return isKnown ? [] : fields.sorted()
     }
 
     private mutating func add(_ decoded: DeviceReading, floor: Int, line: Int) throws {

@@ -12,8 +12,9 @@ struct GreenButtonRecorder {
     }
 
     private static let typeFields: Set = [
-        "uom", "powerOfTenMultiplier", "flowDirection", "accumulationBehaviour", "commodity",
+        "uom", "powerOfTenMultiplier", "flowDirection", "accumulationBehaviour", "commodity", "intervalLength",
     ]
+    private static let bothDirections = 20
     private static let entriesMax = 200_000
 
     private var types: [Entry] = []
@@ -30,28 +31,44 @@ struct GreenButtonRecorder {
         var recording = Recording()
         var known: [[String]: Int] = [:]
         var (block, channel, fields): (Int, Int, [String: String]) = (0, 0, [:])
+        // A reading without a `timePeriod` follows the one before it, from the start of its block. Both are in seconds.
+        var (nextStart, usualLength): (Int64?, Int64?)
+        func seconds(_ name: String) -> Int64? { fields[name].flatMap { UInt32($0) }.map(Int64.init) }
         try XMLReader.read(source, progress: { try progress(0.5 + $0 / 2) }) { event, line in
             switch event {
             case .start("IntervalBlock", _) where block < recorder.blocks.count:
-                let found = try recorder.channel(ofBlock: block)
+                let (found, type) = try recorder.channel(ofBlock: block)
+                (nextStart, usualLength, fields) = (
+                    nil, type["intervalLength"].flatMap { UInt32(exactly: $0) }.map(Int64.init), [:]
+                )
                 channel = try known[found.labels + [found.meter]] ?? recording.add(found)
                 (known[found.labels + [found.meter]], block) = (channel, block + 1)
+            case .end("interval", _): nextStart = seconds("start")
             case .start("IntervalReading", _): fields = [:]
             case .end("IntervalReading", _) where block > 0:
-                guard let start = fields["start"].flatMap({ UInt32($0) }),
+                let length = seconds("duration") ?? usualLength
+                let start = fields["start"] == nil && length != nil ? nextStart : seconds("start")
+                nextStart = start.map { min($0 + (length ?? 0), Int64(UInt32.max)) }
+                guard let start,
                     let value = fields["value"].flatMap({ Double($0) }), value.isFinite
                 else {
                     recording.findings.skip(line: line, "an IntervalReading needs a start and a value")
                     break
                 }
-                let lengthMs = fields["duration"].flatMap { UInt32($0) }.map { Int64($0) * 1_000 }
+                let lengthMs = length.map { $0 * 1_000 }
                 try recording.append(
-                    value, channel: channel, floor: floor, ms: Int64(start) * 1_000, lengthMs: lengthMs, line: line)
+                    value, channel: channel, floor: floor, ms: start * 1_000, lengthMs: lengthMs, line: line)
             case .end(let name, let text) where ["start", "duration", "value"].contains(name):
                 fields[name] = text.filter { !$0.isWhitespace }
             default: break
             }
             return true
+        }
+        if recorder.types.contains(where: { $0.type?["flowDirection"] == Self.bothDirections }),
+            !recording.channels.contains(where: \.meaning.mayBeLoad)
+        {
+            throw MeterFileRefusal(
+                "the Green Button file has flow direction 20, which adds import and export: ask for them separately")
         }
         recording.stamps = .start
         recording.findings.understood.append("The file is Green Button XML. Its times are in UTC.")
@@ -90,7 +107,7 @@ struct GreenButtonRecorder {
     }
 
     /// A block belongs to the `MeterReading` whose address begins its own. Without links, it follows its reading type.
-    private func channel(ofBlock index: Int) throws -> Channel {
+    private func channel(ofBlock index: Int) throws -> (Channel, type: [String: Int]) {
         let (address, typesBefore) = blocks[index]
         let owner = meterReadings.first { reading in
             ([reading.own] + reading.related).contains { !$0.isEmpty && (address == $0 || address.hasPrefix($0 + "/")) }
@@ -112,11 +129,11 @@ struct GreenButtonRecorder {
             direction: [19: .exported, 4: .net][type["flowDirection"] ?? 1] ?? .imported,
             form: unit?.quantity == .power ? .meanPower : .usage,
             isFormDefined: type["accumulationBehaviour"] ?? 4 == 4,
-            isForeign: unit == nil || type["commodity"] ?? 0 > 2)
+            isForeign: unit == nil || type["commodity"] ?? 0 > 2 || type["flowDirection"] == Self.bothDirections)
         let path = address.split(separator: "/")
         let meter = path.firstIndex(of: "UsagePoint").flatMap { path.dropFirst($0 + 1).first }.map {
             "UsagePoint \($0)"
         }
-        return Channel(labels: ["ReadingType \(number + 1)"], meter: meter ?? "", meaning: meaning)
+        return (Channel(labels: ["ReadingType \(number + 1)"], meter: meter ?? "", meaning: meaning), type)
     }
 }

@@ -4,13 +4,28 @@ import Wire
 
 /// Reads NEM12, the Australian market's format of interval data. A record 200 opens a channel, and each record 300 is a day of it.
 struct NEM12Recorder {
+    private struct Day {
+        let channel: Int
+        let startMs: Int64
+        let intervalMs: Int64
+        let line: Int
+        var values: [Double?]
+        var isEstimated: Bool
+    }
+
+    private static let daysMax = 1_000_000
     /// The market's clock is UTC+10 all year and in every state.
     private static let offsetMs: Int64 = 10 * 3_600_000
 
     private var recording = Recording()
     private var channels: [[String]: Int] = [:]
-    private var current: (channel: Int, intervalMs: Int64)?
+    private var current: (channel: Int, intervalMs: Int64, serial: String)?
     private var estimatedDays = 0
+    /// The newest update time of each day, by channel, serial number and date. On the day of a swap, both meters have a record.
+    private var newest: [[String]: String] = [:]
+    private var revisedDays = 0
+    /// The day that records 400 may still qualify.
+    private var day: Day?
 
     /// Retailers often leave out the record 100.
     static func recognizes(_ head: [TableRow]) -> Bool {
@@ -22,17 +37,30 @@ struct NEM12Recorder {
     static func record(_ rows: some RowSource, floor: Int, progress: ByteSource.Progress) throws -> Recording {
         var recorder = Self()
         var isOpen = false
-        try rows.scan(progress: progress) { row in
+        try rows.scan(progress: { try progress($0 / 2) }) { row in
+            if row[0] == "200" { try recorder.openChannel(row) }
+            if row[0] == "300" { try recorder.recordVersion(row) }
+            return true
+        }
+        recorder.current = nil
+        try rows.scan(progress: { try progress((1 + $0) / 2) }) { row in
+            if row[0] != "400" { try recorder.closeDay(floor: floor) }
             switch row[0] {
             case "100", "900": isOpen = row[0] == "100"
             case "200": try recorder.openChannel(row)
-            case "300": try recorder.addDay(row, floor: floor)
+            case "300": try recorder.openDay(row)
+            case "400": try recorder.qualifyIntervals(row)
             default: break
             }
             return true
         }
+        try recorder.closeDay(floor: floor)
         guard !isOpen else { throw FileProblem.truncated("the record 900 that ends a NEM12 file is missing") }
         recorder.recording.findings.understood.append("The file is NEM12. Its days are in market time, UTC+10.")
+        if recorder.revisedDays > 0 {
+            recorder.recording.findings.understood.append(
+                "\(recorder.revisedDays) days are replaced by a later version.")
+        }
         if recorder.estimatedDays > 0 {
             recorder.recording.findings.warnings.append(
                 "\(recorder.estimatedDays) days have estimated or substituted values. They count like the others.")
@@ -57,10 +85,26 @@ struct NEM12Recorder {
             isFormDefined: true, tariff: suffix, isForeign: unit == nil || direction == nil)
         let key = [meter, suffix, symbol.lowercased()]
         let channel = try channels[key] ?? recording.add(Channel(labels: [suffix], meter: meter, meaning: meaning))
-        (channels[key], current) = (channel, (channel, minutes * 60_000))
+        (channels[key], current) = (channel, (channel, minutes * 60_000, row[6]))
     }
 
-    private mutating func addDay(_ row: TableRow, floor: Int) throws {
+    /// The update time follows a day's values, its quality, and a reason's code and text.
+    private func version(of row: TableRow) -> (key: [String], updated: String)? {
+        current.map {
+            (["\($0.channel)", $0.serial, row[1]], String(row[5 + Int(CivilTime.dayMs / $0.intervalMs)].prefix(14)))
+        }
+    }
+
+    private mutating func recordVersion(_ row: TableRow) throws {
+        guard let (key, updated) = version(of: row) else { return }
+        if newest[key] ?? updated != updated { revisedDays += 1 }
+        newest[key] = max(updated, newest[key] ?? "")
+        guard newest.count <= Self.daysMax else {
+            throw MeterFileRefusal("the file has more than \(Self.daysMax) days of channels: split it")
+        }
+    }
+
+    private mutating func openDay(_ row: TableRow) throws {
         let line = row.record.line
         guard let current, let midnightMs = DateText(row[1])?.start.localMs(.dayFirst) else {
             throw MeterFileRefusal("line \(line): a record 300 needs a date, and a record 200 before it")
@@ -75,12 +119,30 @@ struct NEM12Recorder {
             throw MeterFileRefusal("line \(line): expected \(count) values and then a quality flag")
         }
         // N marks a day without data.
-        guard quality != "N" else { return }
-        if quality != "A" { estimatedDays += 1 }
-        for (index, value) in values.enumerated() {
-            let ms = midnightMs - Self.offsetMs + Int64(index) * current.intervalMs
+        guard quality != "N", let (key, updated) = version(of: row), newest[key] == updated else { return }
+        day = Day(
+            channel: current.channel, startMs: midnightMs - Self.offsetMs, intervalMs: current.intervalMs, line: line,
+            values: values, isEstimated: quality != "A" && quality != "V")
+    }
+
+    /// A record 400 gives the quality of a range of the day's intervals, counted from 1.
+    private mutating func qualifyIntervals(_ row: TableRow) throws {
+        if !["A", "N"].contains(row[3].prefix(1)) { day?.isEstimated = true }
+        guard let count = day?.values.count, row[3].first == "N" else { return }
+        guard let first = Int(row[1]), let last = Int(row[2]), 1 <= first, first <= last, last <= count else {
+            throw MeterFileRefusal(
+                "line \(row.record.line): a record 400 needs a range of intervals from 1 to \(count)")
+        }
+        for index in first...last { day?.values[index - 1] = nil }
+    }
+
+    private mutating func closeDay(floor: Int) throws {
+        guard let day = day.take() else { return }
+        if day.isEstimated { estimatedDays += 1 }
+        for case (let index, let value?) in day.values.enumerated() {
             try recording.append(
-                value, channel: current.channel, floor: floor, ms: ms, lengthMs: current.intervalMs, line: line)
+                value, channel: day.channel, floor: floor, ms: day.startMs + Int64(index) * day.intervalMs,
+                lengthMs: day.intervalMs, line: day.line)
         }
     }
 }

@@ -20,14 +20,16 @@ struct TableRecorder {
     private var recording = Recording()
     private var groups: [Group] = []
     private var groupsByLabels: [[String]: Int] = [:]
+    private var groupsByCells: [[String]: Int] = [:]
     private var dayAbove: DateText.Day?
     /// Lines without a digit where the time is. They are a footer unless data follows.
     private var footer: [(line: Int, text: String)] = []
     private var selected = 0
+    private var blocks: TableBlocks?
 
     static func record(_ table: Table, options: MeterFileOptions, progress: ByteSource.Progress) throws -> Recording {
         var recorder = try Self(table, options: options)
-        try table.scan(progress: progress) { try recorder.add($0) }
+        try table.scan(keepsRepeatedHeaders: true, progress: progress) { try recorder.add($0) }
         return try recorder.finish()
     }
 
@@ -53,12 +55,15 @@ struct TableRecorder {
                 "no column holds electrical energy or power; the columns are \(table.columns.map(\.name).cited): name one with --energy, --usage or --power"
             )
         }
-        conditions = options.selections.map { condition in
+        blocks = options.separatesBlocks ? TableBlocks(table) : nil
+        conditions = options.selections.filter { !TableBlocks.isName($0) }.map { condition in
             let parts = condition.split(separator: "=", maxSplits: 1).map(String.init)
             return parts.count == 2
                 ? table.column(named: parts[0]).map { ($0.index, parts[1]) } ?? (nil, condition) : (nil, condition)
         }
         recording.findings = findings
+        recording.titles = table.preamble.joined().map(Words.init)
+        recording.ignoredColumns = layout.ignored.map(table.uniqueName)
         recording.stamps = times.end == nil ? times.start.role : nil
         recording.selectors = layout.others.flatMap { column in
             column.values.prefix(4).map { options.choice(selecting: "\(column.name)=\($0)") }
@@ -67,27 +72,37 @@ struct TableRecorder {
 
     private mutating func add(_ row: TableRow) throws {
         let line = row.record.line
+        guard !table.isHeader(row) else {
+            recording.hasBlocks = true
+            blocks?.add(heading: row)
+            // The lines above a header are its titles.
+            return footer.removeAll()
+        }
         let surplus = times.slots?.columns.last?.index == table.columns.count - 1 ? 12 : 0
         if let problem = table.problem(in: row, extraCells: surplus) {
             return recording.findings.skip(line: line, problem)
         }
         guard
             conditions.allSatisfy({ column, value in
-                column.map { row[$0] == value } ?? row.record.fields.contains(value)
+                column.map { row[$0].lowercased() == value.lowercased() }
+                    ?? row.record.fields.contains { $0.lowercased() == value.lowercased() }
             })
         else { return }
         selected += 1
         guard let time = times.read(row, dayAbove: dayAbove) else { return try addWithoutTime(row) }
         if recording.span == nil { recording.isInUTC = time.offsetSeconds.map { $0 == 0 } ?? (times.zone == .utc) }
         dayAbove = time.day
-        for (line, text) in footer { recording.findings.skip(line: line, Self.notATime(text)) }
+        if !footer.isEmpty { recording.hasBlocks = true }
+        let block = try blocks?.series(atLocalMs: time.localMs)
+        for (line, text) in footer where block == nil { recording.findings.skip(line: line, Self.notATime(text)) }
         footer = []
         let number = layout.floor.map { $0.measurement(in: row).flatMap { Int(exactly: $0.value) } } ?? options.floor
         guard let floor = number else {
             return recording.findings.skip(
                 line: line, "the floor is not a whole number: \(row[layout.floor?.index ?? 0].cited)")
         }
-        let group = try group(of: row)
+        if let block, options.selections.contains(where: { TableBlocks.isName($0) && $0 != block.name }) { return }
+        let group = try group(of: row, in: block)
         if let slots = times.slots {
             try addDay(row, slots, time, channel: groups[group].channels[0], floor: floor)
         } else {
@@ -102,6 +117,7 @@ struct TableRecorder {
                 || text.first?.isNumber == true
         else { return }
         guard text.first?.isNumber == true || footer.count >= TableLimits.headRows else {
+            blocks?.add(heading: row)
             return footer.append((row.record.line, text))
         }
         guard row.record.isTerminated else {
@@ -176,8 +192,7 @@ struct TableRecorder {
     }
 
     private mutating func place(_ time: RowTime, group: Int, floor: Int, hasValues: Bool) -> Int64? {
-        if let offset = time.offsetSeconds { return time.localMs - Int64(offset) * 1_000 }
-        if let slot = time.slot { return times.zone.moments(localMs: time.localMs).first.map { $0 + slot.elapsedMs } }
+        if time.offsetSeconds != nil || time.slot != nil { return times.fixedMoment(of: time) }
         // Exports with a fixed number of rows a day fill the skipped hour with zeros.
         guard hasValues || !times.zone.moments(localMs: time.localMs).isEmpty else { return nil }
         let unused = WallClock(isNewestFirst: times.isNewestFirst)
@@ -209,22 +224,34 @@ struct TableRecorder {
         )
     }
 
-    private mutating func group(of row: TableRow) throws -> Int {
-        if layout.labels.isEmpty, layout.meters.isEmpty, !groups.isEmpty { return 0 }
-        let key = (layout.labels + layout.meters).map { row[$0.index] }
+    private mutating func group(of row: TableRow, in block: TableBlocks.Series?) throws -> Int {
+        if layout.labels.isEmpty, layout.meters.isEmpty, block == nil, !groups.isEmpty { return 0 }
+        let cells = (layout.labels + layout.meters).map { row[$0.index] } + [block?.name ?? ""]
+        if let known = groupsByCells[cells] { return known }
+        // Neither the case of a label, nor a dash or a repetition among them, makes another series.
+        var seen: Set<String> = ["", "-"]
+        let labels = cells.prefix(layout.labels.count).filter { seen.insert($0.lowercased()).inserted }
+        let key = labels.map { $0.lowercased() } + cells.dropFirst(layout.labels.count)
+        if groupsByCells.count < Recording.channelsMax { groupsByCells[cells] = groupsByLabels[key] ?? groups.count }
         if let known = groupsByLabels[key] { return known }
-        let labels = Array(key.prefix(layout.labels.count))
-        let names = zip(layout.meters, key.dropFirst(labels.count))
+        let names = zip(layout.meters, cells.dropFirst(layout.labels.count))
         // A name that all rows share tells no meters apart, but may still say what is measured.
         let meter = names.first { $0.0.values.count > 1 }?.1 ?? ""
         let description =
             names.map(\.1).first { $0.contains(where: \.isLetter) && $0.count(where: \.isNumber) <= 2 } ?? ""
         let channels = try layout.values.map { values in
-            try recording.add(
+            var values = values
+            if let header = block?.headers[values.column.index], header != values.column.name, times.slots == nil {
+                values.texts = [header]
+            }
+            var meaning = layout.meaning(of: values, labels: labels, meter: description)
+            meaning.direction = block?.direction ?? meaning.direction
+            meaning.isForeign = meaning.isForeign || block?.isForeign == true
+            return try recording.add(
                 Channel(
-                    column: times.slots == nil ? values.column.name : nil, labels: labels.filter { !$0.isEmpty },
-                    meter: meter,
-                    meaning: layout.meaning(of: values, labels: labels, meter: description), flag: values.flag,
+                    column: times.slots == nil ? table.uniqueName(of: values.column) : nil,
+                    labels: labels + [block?.name].compactMap(\.self),
+                    meter: meter, meaning: meaning, flag: values.flag,
                     unclearNumber: unclearNumber(in: values.column)))
         }
         groupsByLabels[key] = groups.count

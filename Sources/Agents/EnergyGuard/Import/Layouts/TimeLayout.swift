@@ -61,6 +61,12 @@ struct TimeLayout {
         return time
     }
 
+    /// The moment of a time that does not depend on the order of the rows: one with an offset, or a numbered interval.
+    func fixedMoment(of time: RowTime) -> Int64? {
+        if let offset = time.offsetSeconds { return time.localMs - Int64(offset) * 1_000 }
+        return time.slot.flatMap { slot in zone.moments(localMs: time.localMs).first.map { $0 + slot.elapsedMs } }
+    }
+
     /// The length of a row's interval that begins at `startMs`; nil if the row states none.
     func lengthMs(of time: RowTime, startMs: Int64) -> Int64? {
         guard let end = time.end else { return nil }

@@ -21,6 +21,8 @@ struct ValueLayout {
     private(set) var floor: TableColumn?
     /// Other columns of text with a few different values.
     private(set) var others: [TableColumn] = []
+    /// Columns of changing numbers that are not known to be anything.
+    private(set) var ignored: [TableColumn] = []
     private let preamble: [String]
     /// Whether a title above the table is just a word such as `Gas`.
     private let isOfOtherMedium: Bool
@@ -51,6 +53,9 @@ struct ValueLayout {
                 meters.append(column)
             } else if 10 * column.numbers >= column.filled, !Self.isOBIS(column) {
                 numeric.append(column)
+                if (2...4).contains(column.values.count), Words(column.name).has(Vocabulary.resolution) {
+                    others.append(column)
+                }
             } else if Self.holdsLabels(column) {
                 labels.append(column)
             } else if (2..<TableLimits.distinctValues).contains(column.values.count) {
@@ -65,6 +70,10 @@ struct ValueLayout {
             ]
         } else {
             values += measurements(among: numeric)
+            let used = Set(values.map(\.column.index))
+            ignored = numeric.filter {
+                $0.changes > 0 && !used.contains($0.index) && !ChannelMeaning([$0.name]).isForeign
+            }
         }
     }
 
@@ -92,7 +101,16 @@ struct ValueLayout {
 
     /// Columns without any telling word count only where no other column holds energy or power.
     private func measurements(among numeric: [TableColumn]) -> [Values] {
-        let described = numeric.map { column in
+        let hasValues = numeric.contains { !Self.holdsCodes($0) && Words($0.name).has(Vocabulary.value) }
+        let hasLoad = numeric.contains {
+            let meaning = ChannelMeaning(Self.texts(of: $0))
+            return $0.changes > 0 && meaning.quantity != nil && meaning.mayBeLoad
+                && [nil, .imported].contains(meaning.direction)
+        }
+        let described = numeric.filter {
+            let isIdle = hasLoad && $0.wholeRange == 0...0 && !Words($0.name).has(Vocabulary.consumed)
+            return !(hasValues || isIdle) || !Self.holdsCodes($0)
+        }.map { column in
             (
                 values: Values(column: column, texts: Self.texts(of: column)),
                 meaning: ChannelMeaning(Self.texts(of: column))
@@ -155,6 +173,13 @@ struct ValueLayout {
             && !(isText && column.values.allSatisfy { ChannelMeaning.isLabel($0) && !$0.contains("_") })
     }
 
+    /// A few whole numbers without a unit or a direction are codes, whatever their header suggests.
+    private static func holdsCodes(_ column: TableColumn) -> Bool {
+        let meaning = ChannelMeaning(texts(of: column))
+        return column.wholeRange != nil && column.values.count <= min(4, column.filled / 3) && meaning.unit == nil
+            && meaning.direction == nil && meaning.mayBeLoad
+    }
+
     private static func isOBIS(_ column: TableColumn) -> Bool { column.values.allSatisfy { OBISCode(in: $0) != nil } }
 
     private static func holdsLabels(_ column: TableColumn) -> Bool {
@@ -167,13 +192,19 @@ struct ValueLayout {
 }
 
 extension Table {
+    /// The name by which a flag finds a column: its number if an earlier column has the same header.
+    func uniqueName(of column: TableColumn) -> String {
+        self.column(named: column.name)?.index == column.index ? column.name : "column \(column.index + 1)"
+    }
+
     /// The columns that a flag names. The name of a JSON array stands for its elements.
     func columns(of flag: MeterFileOptions.Name, _ text: String) throws(MeterFileRefusal) -> [TableColumn] {
         if let whole = column(named: text) { return [whole] }
         let choice = ColumnChoice(text)
         let quantity = MeterFileOptions.quantities.first { $0.key == flag }?.value
         let terms = choice.terms { name in
-            column(named: name).map { [$0] } ?? (0..<3).compactMap { column(named: "\(name).\($0)") }
+            (column(named: name) ?? columns.first { name == "column \($0.index + 1)" }).map { [$0] }
+                ?? (0..<3).compactMap { column(named: "\(name).\($0)") }
         }
         if let terms,
             choice.unit == nil || choice.unit?.quantity == quantity

@@ -30,7 +30,7 @@ enum MeterVocabulary {
         neutral
         """
     static let value: List =
-        "value* *wert *werte valeur* valore valor* *waarde* varde verdi vaerdi volum* state quantit* *menge maara maengde kvantum amount"
+        "value* *wert *werte valeur* valore valor* *waarde* varde verdi vaerdi volum* state quantit* qty *menge maara maengde kvantum amount"
 
     // In which direction.
     static let imported: List = """
@@ -39,7 +39,7 @@ enum MeterVocabulary {
         """
     static let exported: List = """
         export* return* ret injec* inyec* injekt* *einspeis* eingespeist* *lieferung terug* feed_in feedin fed_in immess* \
-        immission* vertid* excedent* received to_grid sold surplus uberschuss* inmat* innmat* invoed* reverse as_kwh
+        immission* vertid* excedent* received to_grid sold surplus *uberschuss* overskud* overskott* oddan* myynti inmat* innmat* invoed* reverse as_kwh
         """
     static let generated: List = """
         produc* produz* produk* prodott* generat* generac* gerac* *erzeug* opwek* opgewekt pv solar* yield tuotanto \
@@ -94,6 +94,7 @@ enum MeterVocabulary {
     static let slot: List = """
         hour* hr h he hh hora* ora ore heure* stunde* uur time timme tunti period* interval* quarter* quarto slot settlement
         """
+    static let resolution: List = "interval* resolu* auflosung granularit* duration dauer pas pt hourly daily"
     static let zone: List = "zone timezone tz zeitzone fuseau tijdzone"
     static let year: List = "year jahr annee anno ano jaar ar"
     static let month: List = "month monat mois mese mes maand manad"

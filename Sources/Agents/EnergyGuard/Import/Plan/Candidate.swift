@@ -1,7 +1,9 @@
+import Tables
+
 /// A channel that has values, with what they show.
 struct Candidate {
     let index: Int
-    let channel: Channel
+    var channel: Channel
     let traits: SeriesTraits
 
     var meaning: ChannelMeaning { channel.meaning }
@@ -25,6 +27,23 @@ struct Candidate {
             let barelyMoves = traits.relativeChange > 0 && traits.relativeChange < 0.001
             return (meaning.form == .usage || !traits.lengthsMs.isEmpty) && !barelyMoves ? .usage : nil
         }
+    }
+
+    /// Whether the values amount to any energy: they are not all zero, nor a register that stands still.
+    var hasEnergy: Bool {
+        traits.positives + traits.negatives > 0
+            && (meaning.quantity == .power || energyForm != .register || traits.relativeChange > 0)
+    }
+
+    /// Whether the values look like generation, and neither a word nor a flag says that they are consumption.
+    var seemsGenerated: Bool {
+        traits.followsTheSun && channel.flag == nil && meaning.direction == nil && !meaning.isPart
+            && !Words(channel.name).has(MeterVocabulary.consumed)
+    }
+
+    /// The flag that makes it the consumption.
+    var consumptionFlag: MeterFileOptions.Name {
+        meaning.quantity == .power ? .power : energyForm == .usage ? .usage : .energy
     }
 
     /// The mean power in the unit of the values.

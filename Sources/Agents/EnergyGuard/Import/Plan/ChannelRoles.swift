@@ -12,6 +12,8 @@ struct ChannelRoles {
     /// The phases of the power, where `power` is their total.
     private(set) var phasePower: [Candidate] = []
 
+    /// Whether the file has no consumption, so that `energy` or `power` is its export.
+    private(set) var isExportOnly = false
     private let options: MeterFileOptions
     private let candidates: [Candidate]
     private let hasStamps: Bool
@@ -26,8 +28,10 @@ struct ChannelRoles {
 
     init(_ candidates: [Candidate], hasStamps: Bool, options: MeterFileOptions) throws(MeterFileRefusal) {
         (self.candidates, self.hasStamps, self.options) = (candidates, hasStamps, options)
+        let hasExport = candidates.contains { $0.meaning.direction == .exported || $0.channel.flag?.name == .export }
         let drawn = candidates.filter {
             $0.channel.flag == nil && $0.meaning.mayBeLoad && ![.exported, .generated].contains($0.meaning.direction)
+                && !(hasExport && $0.seemsGenerated)
         }
         let selection = ChannelSelection(options: options)
         power = try flagged([.power, .meanPower], as: .power)
@@ -56,6 +60,10 @@ struct ChannelRoles {
         }
         try checkIsElectricity()
         try chooseExport()
+        if main.isEmpty, !(exportedEnergy + exportedPower).isEmpty {
+            (energy, power, isExportOnly) = (exportedEnergy, exportedEnergy.isEmpty ? exportedPower : [], true)
+            (exportedEnergy, exportedPower) = ([], [])
+        }
         (current, voltage) = (try electrical(.current, .current), try electrical(.voltage, .voltage))
         guard main.isEmpty, current.isEmpty && voltage.isEmpty || candidates.contains(where: \.meaning.mayBeLoad) else {
             return
@@ -67,7 +75,7 @@ struct ChannelRoles {
                 : "the file has no consumption of electricity, only \(candidates.map(\.channel.name).cited)",
             others.map {
                 .init(
-                    $0.meaning.quantity == .power ? .power : $0.energyForm == .usage ? .usage : .energy,
+                    $0.consumptionFlag,
                     $0.channel.column ?? "", "to count it all the same")
             })
     }
@@ -114,9 +122,13 @@ struct ChannelRoles {
 
     private mutating func chooseExport() throws(MeterFileRefusal) {
         guard !options.excludes(.export) else { return }
-        let named = try flagged([.export], as: energy.isEmpty ? .power : .energy)
+        let named = try flagged([.export], as: energy.isEmpty && !power.isEmpty ? .power : .energy)
         guard named.isEmpty else {
-            if energy.isEmpty { exportedPower = named } else { exportedEnergy = named }
+            if main.isEmpty ? named[0].meaning.quantity == .power : energy.isEmpty {
+                exportedPower = named
+            } else {
+                exportedEnergy = named
+            }
             return
         }
         let taken = Set(used.map(\.index))
@@ -125,18 +137,33 @@ struct ChannelRoles {
             $0.meaning.direction == .exported && $0.meaning.mayBeLoad && !taken.contains($0.index)
                 && (isOfMainMeter($0) || ChannelMeaning([$0.channel.meter]).direction == .exported)
         }
-        let selection = ChannelSelection(options: options)
-        if let form = energy.first?.energyForm ?? energy.first.map({ _ in .register }) {
-            let fitting = exported.filter {
-                $0.meaning.quantity != .power
-                    && ($0.traits.shape == .unclear || ($0.energyForm == .usage) == (form == .usage))
-            }
-            exportedEnergy = (try? selection.choose(fitting, hasStamps: hasStamps)) ?? []
+        if power.isEmpty || !energy.isEmpty {
+            let isUsage = energy.first.map { $0.channel.flag?.name == .usage || $0.energyForm == .usage }
+            exportedEnergy = try export(
+                among: exported.filter {
+                    $0.meaning.quantity != .power
+                        && (isUsage == nil || $0.traits.shape == .unclear || ($0.energyForm == .usage) == isUsage)
+                })
         }
-        if !power.isEmpty {
-            exportedPower =
-                (try? selection.choose(exported.filter { $0.meaning.quantity == .power }, hasStamps: hasStamps)) ?? []
+        guard !power.isEmpty || energy.isEmpty else { return }
+        // Beside the energy, a doubtful power is only left out.
+        do { exportedPower = try export(among: exported.filter { $0.meaning.quantity == .power }) } catch {
+            if energy.isEmpty, exportedEnergy.isEmpty { throw error }
         }
+    }
+
+    /// Chooses the export. Of several columns, it is the one that is named like the consumption.
+    private func export(among pool: [Candidate]) throws(MeterFileRefusal) -> [Candidate] {
+        for some in [pool, pool.filter { $0.meaning.stem == main.first?.meaning.stem }, pool.filter(\.hasEnergy)]
+        where !some.isEmpty {
+            if let chosen = try? ChannelSelection(options: options).choose(some, hasStamps: hasStamps) { return chosen }
+        }
+        // Calls that name their columns worked without an export before, and get a warning.
+        guard pool.contains(where: \.hasEnergy), !options.namesColumns else { return [] }
+        let columns = Set(pool.compactMap(\.channel.column)).sorted()
+        throw MeterFileRefusal(
+            "the file has several series that could be the export, \(pool.map(\.channel.name).cited)",
+            ((columns.count > 1 ? columns : []) + (main.isEmpty ? [] : ["none"])).map { .init(.export, $0, "") })
     }
 
     private func electrical(_ flag: MeterFileOptions.Name, _ quantity: MeterUnit.Quantity) throws(MeterFileRefusal)

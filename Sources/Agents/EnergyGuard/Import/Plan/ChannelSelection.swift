@@ -19,6 +19,7 @@ struct ChannelSelection {
         prefer { $0.meaning.isMain }
         prefer { $0.meaning.direction != .net }
         prefer { $0.meaning.unit != nil }
+        prefer { $0.meaning.quantity != nil }
         if pool.first?.meaning.quantity != .power {
             // Of a register and its differences, the one whose times are certain.
             prefer { $0.energyForm == (hasStamps ? .usage : .register) }
@@ -39,12 +40,16 @@ struct ChannelSelection {
         {
             return totals
         }
-        // The same values twice, perhaps in two units.
+        // The same values twice, perhaps in two units, or rounded at two resolutions.
         let rates = pool.map { $0.meanRate / ($0.meaning.unit?.divisor ?? 1) }
-        if parts.isEmpty, rates.allSatisfy({ abs($0 - rates[0]) <= 1e-6 * rates[0] }),
-            Set(pool.map(\.meaning.stem.first)).count == 1
+        let differInStep = Set(pool.map(\.traits.stepMs)).count == pool.count
+        let isSameEnergy = differInStep && pool.allSatisfy { Self.areClose($0.traits.sum, pool[0].traits.sum) }
+        if parts.isEmpty,
+            isSameEnergy
+                || rates.allSatisfy({ abs($0 - rates[0]) <= 1e-6 * rates[0] })
+                    && Set(pool.map(\.meaning.stem.first)).count == 1
         {
-            return [pool[0]]
+            return [pool.max { $0.traits.count < $1.traits.count } ?? pool[0]]
         }
         throw ambiguity(pool)
     }
@@ -99,9 +104,7 @@ struct ChannelSelection {
         return MeterFileRefusal(
             reason,
             groups.map { group in
-                let flag: MeterFileOptions.Name =
-                    group[0].meaning.quantity == .power ? .power : group[0].energyForm == .usage ? .usage : .energy
-                return .init(flag, group.flagValue ?? "", group.count > 1 ? "their sum" : "")
+                .init(group[0].consumptionFlag, group.flagValue ?? "", group.count > 1 ? "their sum" : "")
             })
     }
 }

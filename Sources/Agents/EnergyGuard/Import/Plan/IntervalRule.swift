@@ -34,8 +34,9 @@ struct IntervalRule {
                 recording.selectors + [.init(.usage, main.flagValue ?? "", "each row is the energy of one interval")])
         }
         if let given = options.stamps, let written = recording.stamps, given != written {
-            throw MeterFileRefusal(
-                "the header says that times are the \(written.rawValue) of their interval: leave out --stamps")
+            findings.warnings.append(
+                "Times are the \(given.rawValue) of their interval as --stamps says, although the header says \(written.rawValue)."
+            )
         }
         if let period = calendarPeriod(stepMs: stepMs) {
             findings.understood.append("Each row is one \(period.rawValue).")
@@ -80,7 +81,7 @@ struct IntervalRule {
     }
 
     private var span: ClosedRange<Int64>? {
-        (recording.span ?? traits.span).map {
+        (traits.overlaps.totals > 0 ? traits.span : recording.span ?? traits.span).map {
             traits.stampsLastMoments
                 ? SeriesTraits.roundedUp($0.lowerBound)...SeriesTraits.roundedUp($0.upperBound) : $0
         }

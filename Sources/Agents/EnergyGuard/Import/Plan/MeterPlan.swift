@@ -26,13 +26,22 @@ struct MeterPlan: Sendable {
     init(_ recording: Recording, options: MeterFileOptions, findings: inout Findings, progress: ByteSource.Progress)
         throws
     {
-        let candidates = try Self.candidates(in: recording, options: options, progress: progress)
+        var candidates = try Self.candidates(in: recording, options: options, progress: progress)
+        UnitRule.overruleHeaders(of: &candidates, options: options, findings: &findings)
+        Self.inferDirections(of: &candidates)
+        // In a title, the word "export" may mean the file.
+        let isFeedIn = recording.titles.contains { $0.has(MeterVocabulary.exported) && !$0.has("export*") }
+        for index in candidates.indices where isFeedIn && candidates[index].seemsGenerated {
+            candidates[index].channel.meaning.direction = .exported
+        }
         if candidates.isEmpty, let first = findings.firstSkipped {
             throw MeterFileRefusal("no row can be read, such as \(first)")
         }
         let hasStamps =
             recording.stamps ?? options.stamps != nil || candidates.contains { !$0.traits.lengthsMs.isEmpty }
         let roles = try ChannelRoles(candidates, hasStamps: hasStamps, options: options)
+        let review = PlanReview(roles: roles, recording: recording, options: options)
+        try review.checkHasEnergy(&findings)
         let rule = IntervalRule(main: roles.main, recording: recording, options: options)
         try Self.checkTimesAreUnique(roles.main, isExact: false, recording, options)
         let form =
@@ -41,29 +50,50 @@ struct MeterPlan: Sendable {
             : try Self.energyForm(of: roles.energy)
         let units = try UnitRule(roles: roles, form: form, options: options).defaults(findings: &findings)
         conversion = ReadingBuilder.Conversion(form: form, nominalVoltage: options.nominalVoltage, zone: options.zone)
-        findings.understood.append(Self.sentence(roles.main, form: form, unit: units.energy ?? units.power))
+        (conversion.isExportOnly, conversion.netsPhases) = (roles.isExportOnly, options[.netPhases] != nil)
+        findings.understood.append(Self.sentence(roles, form: form, unit: units.energy ?? units.power))
         if form == .usage || form == .meanPower {
             try Self.checkTimesAreUnique(roles.main, isExact: true, recording, options)
             try Self.checkLengthsAgree(roles.main + roles.exportedEnergy + roles.exportedPower)
             conversion.intervals = try rule.intervals(findings: &findings)
-            conversion.isSigned = roles.main.contains { $0.traits.isSigned }
+            conversion.isSigned = !roles.isExportOnly && roles.main.contains { $0.traits.isSigned }
         } else if options.everyMs != nil || options.stamps != nil {
             throw MeterFileRefusal.usage(
                 "--every and --stamps describe intervals, but \(roles.main.names) is a register")
         }
-        if let first = roles.main.first, first.channel.flag == nil, first.traits.positives == 0, first.traits.isSigned {
+        if let first = roles.main.first, !roles.isExportOnly, first.channel.flag == nil, first.traits.positives == 0,
+            first.traits.isSigned
+        {
             throw MeterFileRefusal(
-                "all values of \(first.name) are negative, so they may be either consumption or export")
+                "all values of \(first.name) are negative, so they may be either consumption or export",
+                first.channel.column.map { [.init(.export, $0, "")] } ?? [])
         }
         conversion.exports =
             !(roles.energy.isEmpty ? roles.exportedPower : roles.exportedEnergy).isEmpty || conversion.isSigned
+            || roles.isExportOnly
         roundsTimesUp =
             roles.main.first?.traits.stampsLastMoments == true && (conversion.intervals != nil || form == .dailyCounter)
         expectsRegister =
-            form == .register
+            form == .register && !roles.isExportOnly
             && (roles.energy[0].channel.flag != nil || roles.energy[0].channel.column == "sensore1_kwh")
         try addInputs(roles, units: units)
         Self.describe(roles, hasPower: units.power != nil, isSigned: conversion.isSigned, findings: &findings)
+        try review.checkResult(&findings)
+    }
+
+    /// Beside a block that is never negative, one that is never positive is the export, and one with both signs is net.
+    private static func inferDirections(of candidates: inout [Candidate]) {
+        let drawn = Set(
+            candidates.filter { $0.meaning.mayBeLoad && $0.traits.negatives == 0 && $0.hasEnergy }.map {
+                [$0.channel.column, $0.channel.meter]
+            })
+        for (index, one) in candidates.enumerated()
+        where one.meaning.direction == nil && !one.meaning.isPart && one.traits.isSigned
+            && one.channel.labels.contains(where: TableBlocks.isName)
+            && drawn.contains([one.channel.column, one.channel.meter])
+        {
+            candidates[index].channel.meaning.direction = one.traits.positives == 0 ? .exported : .net
+        }
     }
 
     private static func candidates(in recording: Recording, options: MeterFileOptions, progress: ByteSource.Progress)
@@ -132,6 +162,8 @@ struct MeterPlan: Sendable {
             guard conflicts.count > 0, isExact || !isTolerated else { continue }
             let reason =
                 "lines \(conflicts.lines[0]) and \(conflicts.lines[1]) have the same time and different values of \(candidate.name)"
+            let resolutions = recording.selectors.filter { Words($0.value).has(MeterVocabulary.resolution) }
+            guard resolutions.isEmpty else { throw MeterFileRefusal(reason, resolutions) }
             guard recording.selectors.isEmpty || conflicts.count <= 12 && 10 * conflicts.count <= candidate.traits.count
             else {
                 throw MeterFileRefusal(reason, recording.selectors)
@@ -166,9 +198,9 @@ struct MeterPlan: Sendable {
                 Input(channel: $1.index, target: target, divisor: ($1.statedUnit ?? unit).divisor, phase: phase($0, $1))
             }
         }
-        add(roles.energy, .energy, units.energy)
+        add(roles.energy, roles.isExportOnly ? .exportedEnergy : .energy, units.energy)
         add(roles.exportedEnergy, .exportedEnergy, units.energy)
-        add(roles.power, .power, units.power)
+        add(roles.power, roles.isExportOnly ? .exportedPower : .power, units.power)
         add(roles.exportedPower, .exportedPower, units.power)
         let isPowerByPhase =
             roles.power.count > 1 && Set(roles.power.compactMap(\.meaning.phase)).count == roles.power.count
@@ -187,7 +219,7 @@ struct MeterPlan: Sendable {
         }
     }
 
-    private static func sentence(_ main: [Candidate], form: ChannelMeaning.Form?, unit: MeterUnit?) -> String {
+    private static func sentence(_ roles: ChannelRoles, form: ChannelMeaning.Form?, unit: MeterUnit?) -> String {
         guard let form, let unit else { return "The file has neither energy nor power, so it adds no consumption." }
         let kind =
             switch form {
@@ -197,7 +229,8 @@ struct MeterPlan: Sendable {
             case .meanPower: "the mean power of each interval"
             case .instantPower: "samples of the power"
             }
-        return "Consumption is from \(main.names): \(kind), in \(unit.symbol)."
+        return
+            "\(roles.isExportOnly ? "Export" : "Consumption") is from \(roles.main.names): \(kind), in \(unit.symbol)."
     }
 
     private static func describe(_ roles: ChannelRoles, hasPower: Bool, isSigned: Bool, findings: inout Findings) {

@@ -32,6 +32,10 @@ struct SeriesTraits {
     private(set) var conflicts: (count: Int, lines: [Int]) = (0, [])
     /// Points that repeat the one before.
     private(set) var repeats = 0
+    /// What ``FinestCursor`` found.
+    private(set) var overlaps: (totals: Int, unexplainedLine: Int?, shortenedLine: Int?) = (0, nil, nil)
+    /// The points from 23:00 to 03:00, and how many of them are not zero. Counting stops at the first that is not.
+    private var night = (points: 0, active: 0)
     /// Points that are stamped with the last second of a minute, or the last minute of a quarter of an hour.
     private var lastMoments = 0
     private var steps: [Int64: Int] = [:]
@@ -56,10 +60,17 @@ struct SeriesTraits {
                     continue
                 }
                 add(point, stepMs: previous.map { point.ms - $0.ms })
+                if night.active == 0, !(3..<23).contains(zone.localMs(atMs: point.ms) / 3_600_000 % 24) {
+                    night = (night.points + 1, point.value == 0 ? 0 : 1)
+                }
                 guard point.value > 0 else { continue }
                 if let previousPositive { addChange(from: previousPositive, to: point, zone: zone) }
                 previousPositive = point
             }
+            overlaps = (
+                overlaps.totals + cursor.totals, overlaps.unexplainedLine ?? cursor.unexplainedLine,
+                overlaps.shortenedLine ?? cursor.shortenedLine
+            )
         }
     }
 
@@ -81,6 +92,12 @@ struct SeriesTraits {
 
     /// The mean change from point to point as a share of the mean value. A register that has run for a while has very little.
     var relativeChange: Double { positiveSum > 0 ? movement / positiveSum : 0 }
+    /// Whether the values are zero in every night and not by day, as those of solar panels are.
+    var followsTheSun: Bool { night.points >= 4 && night.active == 0 && positives >= 3 }
+
+    /// Whether a row stands for a day or more.
+    var isDaily: Bool { lengthsMs.min() ?? stepMs ?? 0 >= 23 * 3_600_000 }
+
     var neverFalls: Bool { falls == 0 && rises > 0 }
 
     var shape: Shape {

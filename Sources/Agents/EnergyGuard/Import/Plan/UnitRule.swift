@@ -9,6 +9,36 @@ struct UnitRule {
     let form: ChannelMeaning.Form?
     let options: MeterFileOptions
 
+    /// Replaces the unit in a header by the one that a flag gives. `--unit` does so if the file has only one unit of load.
+    static func overruleHeaders(of candidates: inout [Candidate], options: MeterFileOptions, findings: inout Findings) {
+        let hasOneUnit = Set(candidates.filter(\.meaning.mayBeLoad).map(\.meaning.unit)).count == 1
+        for (index, candidate) in candidates.enumerated() {
+            guard let written = candidate.meaning.unit, candidate.channel.flag != nil || options.unit != nil else {
+                continue
+            }
+            let flag = candidate.channel.flag
+            // Labels may give the rows of one column several units, and the flag then chooses among the rows.
+            guard
+                !candidates.contains(where: {
+                    $0.channel.column == candidate.channel.column && $0.meaning.unit ?? written != written
+                })
+            else { continue }
+            let general =
+                candidate.meaning.mayBeLoad && (hasOneUnit || flag?.name == .usage || flag?.name == .energy)
+                ? options.unit : nil
+            let implied =
+                flag?.name == .usage && candidate.traits.isDaily ? MeterUnit(symbol: written.symbol + "h") : nil
+            guard let given = flag?.unit ?? general ?? implied, given != written else { continue }
+            var meaning = candidate.meaning
+            if given.quantity != written.quantity { meaning.form = given.quantity == .energy ? .usage : .meanPower }
+            (meaning.unit, meaning.quantity) = (given, given.quantity)
+            candidates[index].channel.meaning = meaning
+            findings.warnings.append(
+                "\(candidate.name) is read in \(given.symbol) as the flag says, although the file says \(written.symbol)."
+            )
+        }
+    }
+
     /// The units of the channels that state none. `power` is nil where it cannot be told, and the energy makes it unnecessary.
     func defaults(findings: inout Findings) throws(MeterFileRefusal) -> (energy: MeterUnit?, power: MeterUnit?) {
         for candidate in roles.used { try check(candidate, findings: &findings) }
@@ -46,7 +76,7 @@ struct UnitRule {
             guard
                 roles.main.contains(where: { $0.channel.flag?.unit != nil }) || roles.power[0].channel.flag?.unit != nil
             else {
-                findings.warnings.append(reason + ".")
+                findings.warnings.append(reason + ". A flag such as --energy NAME:Wh gives the right unit.")
                 return (energy, power)
             }
             throw MeterFileRefusal(reason + ": correct the unit after the colon")
@@ -121,11 +151,16 @@ struct UnitRule {
         }
         let quantity = MeterFileOptions.quantities.first { $0.key == flag.name }?.value
         guard written.quantity == quantity else {
+            let column = candidate.channel.column ?? ""
             let right: MeterFileOptions.Name =
                 written.quantity == .power ? .meanPower : candidate.energyForm == .usage ? .usage : .energy
             throw MeterFileRefusal(
                 "\(candidate.name) is in \(written.symbol), but --\(flag.name.rawValue) names \(quantity?.rawValue ?? "")",
-                written.quantity.isLoad ? [.init(right, candidate.channel.column ?? "", "in its place")] : [])
+                written.quantity.isLoad
+                    ? [
+                        .init(right, column, "in its place"),
+                        .init(flag.name, "\(column):\(quantity?.baseUnit.symbol ?? "")", "the header is wrong"),
+                    ] : [])
         }
         // A unit a thousand times larger is the released way to say that a mark separates thousands.
         guard let given = flag.unit, given != written, candidate.channel.unclearNumber == nil else { return }

@@ -39,7 +39,9 @@ package struct MeterReadings: Sendable {
             rows = try MeterRows(floor: floor, of: recording, plan: plan)
             builder = ReadingBuilder(plan.conversion)
             let hasPower = plan.inputs.contains { $0.target == .power }
-            meanPower = !hasPower && plan.conversion.form != nil && plan.conversion.intervals == nil ? MeanPower() : nil
+            meanPower =
+                !hasPower && !plan.conversion.isExportOnly && plan.conversion.form != nil
+                    && plan.conversion.intervals == nil ? MeanPower() : nil
         }
         var output = ReadingBuilder.Output()
         while rows != nil, output.readings.count + output.problems.count < Self.batchMax {

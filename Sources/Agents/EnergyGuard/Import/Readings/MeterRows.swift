@@ -17,7 +17,7 @@ struct MeterRow: Sendable {
 struct MeterRows: Sendable {
     private struct Source: Sendable {
         let input: MeterPlan.Input
-        var cursor: SeriesCursor
+        var cursor: FinestCursor
         var head: SeriesPoint?
         var lastValue: Double?
     }

@@ -15,6 +15,10 @@ struct ReadingBuilder: Sendable {
         var isSigned = false
         /// Whether summed readings have a register of exported energy.
         var exports = false
+        /// Whether the rows say nothing about drawn energy.
+        var isExportOnly = false
+        /// Whether import and export of the same time cancel out.
+        var netsPhases = false
 
         /// Whether the builder makes the register.
         var isSummed: Bool { form != nil && form != .register }
@@ -41,6 +45,7 @@ struct ReadingBuilder: Sendable {
     private var kwh: Double
     private var exportedKwh: Double
     private var last: Reading?
+    private var netting = PhaseNetting()
     /// The reading that is continued may be of a file, whose register is stored apart, so the first step repeats it.
     private var hasEmitted = false
     /// The last values of the counters that start again each day.
@@ -163,6 +168,8 @@ struct ReadingBuilder: Sendable {
         reading.volt = reading.volt ?? conversion.nominalVoltage
         if let kw = reading.kw { reading.fill(kw: kw) }
         (last, hasEmitted) = (reading, true)
+        if conversion.netsPhases { netting.apply(to: &reading) }
+        if conversion.isExportOnly { reading.kwh = nil }
         output.readings.append(reading)
     }
 }

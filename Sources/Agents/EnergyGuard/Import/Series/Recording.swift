@@ -27,7 +27,7 @@ struct Recording: Sendable {
         var floor: Int
     }
 
-    private static let channelsMax = 4_000
+    static let channelsMax = 4_000
     /// Four values each of 100,000 floors.
     private static let seriesMax = 400_000
 
@@ -41,6 +41,12 @@ struct Recording: Sendable {
     var isInUTC = false
     /// Ways to select rows, should several have the same time.
     var selectors: [MeterFileRefusal.Choice] = []
+    /// Whether titles or headers stand between the rows.
+    var hasBlocks = false
+    /// The cells above the table.
+    var titles: [Words] = []
+    /// See ``ValueLayout/ignored``.
+    var ignoredColumns: [String] = []
     private var spool = SeriesSpool()
     private var numbers: [Key: Int] = [:]
     /// The series that each channel was last added to.
@@ -109,7 +115,7 @@ struct Recording: Sendable {
         return min(1, max(0, Double(reading.timestampMs - span.lowerBound) / Double(span.count)))
     }
 
-    func cursor(channel: Int, floor: Int) -> SeriesCursor? {
-        numbers[Key(channel: channel, floor: floor)].map(spool.cursor)
+    func cursor(channel: Int, floor: Int) -> FinestCursor? {
+        numbers[Key(channel: channel, floor: floor)].map { FinestCursor(spool.cursor($0)) }
     }
 }

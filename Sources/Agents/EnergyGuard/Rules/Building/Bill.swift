@@ -1,5 +1,15 @@
 /// What a load costs under a tariff. As on an invoice, each line is rounded to hundredths and the total is the sum of the lines.
 package struct Bill: Equatable, Sendable {
+    /// Whose bill it is.
+    enum Payer {
+        /// The grid connection, which also pays the standing and demand charges.
+        case supply
+        /// A part of a site without a main meter, whose export reaches the grid.
+        case part
+        /// A node downstream of a meter. Its export flows into the building, and earns no credit.
+        case subMeter
+    }
+
     /// One charge or credit.
     package struct Line: Equatable, Sendable {
         /// What a line charges for. The raw values are the API's words.
@@ -14,11 +24,23 @@ package struct Bill: Equatable, Sendable {
             case standingPerMonth = "standing_per_month"
             /// One month's highest quarter; the quantity is in kW.
             case demand
+            /// Drawn energy at market prices; the quantity is in kWh, and the price is their weighted mean.
+            case market
+            /// A tax on drawn energy; the quantity is in kWh.
+            case levy
+            /// A tax on the charges; the quantity is their sum, and the price the tax's share of it.
+            case tax
+            /// Drawn energy for which there is no tariff or no market price; the quantity is in kWh.
+            case unpriced
         }
 
         package var kind: Kind
         /// The name of the time band; nil at the base price and for other kinds.
         package var band: String?
+        /// The name of a tax or levy.
+        package var name: String?
+        /// In a bill of several tariffs, the time in which this line's applies.
+        package var period: Range<Int64>?
         package var quantity: Double
         /// Per unit of the quantity; negative for a credit.
         package var price: Double
@@ -31,7 +53,7 @@ package struct Bill: Equatable, Sendable {
         package var amount: Double { rounded(quantity * price * share, 100) }
     }
 
-    /// Energy first, by band.
+    /// Tariff by tariff, and within each the energy first.
     package private(set) var lines: [Line]
     /// False if energy is missing, or if the readings are too far apart to tell its band or the highest quarter.
     package private(set) var isComplete: Bool
@@ -41,22 +63,74 @@ package struct Bill: Equatable, Sendable {
 
     /// Prices the energy of a range; nil if nothing is known of it.
     ///
-    /// Standing and demand charges belong to the grid connection (`isSupply`). The standing charge accrues over `elapsed`, and
-    /// completeness is judged up to `dueMs`.
+    /// The standing charge accrues over `elapsed`, and completeness is judged up to `dueMs`.
     init?(
-        _ profile: LoadProfile, tariff: Tariff, in range: Range<Int64>, elapsed: Range<Int64>, dueMs: Int64,
-        zone: CivilZone, isSupply: Bool
+        _ profile: LoadProfile, tariffs: TariffSchedule, in range: Range<Int64>, elapsed: Range<Int64>, dueMs: Int64,
+        zone: CivilZone, payer: Payer
     ) {
         let total = profile.total(in: range, dueMs: dueMs)
         guard total.kwh != nil || total.exportedKwh != nil else { return nil }
         (lines, isComplete) = ([], total.isComplete)
-        addEnergy(profile.drawn.within(range), tariff: tariff, zone: zone)
-        if let kwh = total.exportedKwh, tariff.exportPrice != 0 {
-            lines.append(Line(kind: .export, quantity: kwh, price: -tariff.exportPrice))
-            let due = (.min..<dueMs).clamped(to: range)
-            if profile.exported.within(due).count < profile.drawn.within(due).count { isComplete = false }
+        let periods = tariffs.periods.filter { $0.range.overlaps(range) }
+        var all: [Line] = []
+        var unpricedKwh = total.kwh ?? 0
+        for (tariff, whole) in periods {
+            let part = whole.clamped(to: range)
+            let quarters = profile.drawn.within(part)
+            // A long gap matters if the tariff changes within it.
+            if let first = quarters.first, first.start == .estimated, first.kwh > 0 { isComplete = false }
+            addEnergy(quarters, tariff: tariff, zone: zone)
+            let kwh = quarters.reduce(0) { $0 + $1.kwh }
+            unpricedKwh -= tariff.isDynamic ? addMarketEnergy(quarters, prices: tariffs.marketPrices) : kwh
+            if payer != .subMeter { addExport(profile, tariff: tariff, in: part, dueMs: dueMs) }
+            if payer == .supply {
+                addSupplyCharges(
+                    profile, tariff: tariff, in: part, of: range, elapsed: elapsed.clamped(to: part), dueMs: dueMs,
+                    zone: zone)
+            }
+            addTaxes(tariff.taxes, kwh: kwh)
+            for index in lines.indices where periods.count > 1 { lines[index].period = part }
+            all += exchange(&lines, with: [])
         }
-        guard isSupply else { return }
+        lines = all
+        guard unpricedKwh >= 0.000_5 else { return }
+        lines.append(Line(kind: .unpriced, quantity: unpricedKwh, price: 0))
+        isComplete = false
+    }
+
+    /// Returns the energy that has a market price.
+    private mutating func addMarketEnergy(_ quarters: ArraySlice<QuarterEnergy>, prices: [Int64: Double]) -> Double {
+        var (kwh, cost) = (0.0, 0.0)
+        for quarter in quarters {
+            guard let price = prices[quarter.startMs] else { continue }
+            (kwh, cost) = (kwh + quarter.kwh, cost + quarter.kwh * price)
+            if quarter.start == .estimated, quarter.kwh > 0 { isComplete = false }
+        }
+        if kwh > 0 { lines.append(Line(kind: .market, quantity: kwh, price: rounded(cost / kwh, 1e12))) }
+        return kwh
+    }
+
+    private mutating func addExport(_ profile: LoadProfile, tariff: Tariff, in range: Range<Int64>, dueMs: Int64) {
+        guard tariff.exportPrice != 0, let kwh = profile.total(in: range, dueMs: dueMs).exportedKwh else { return }
+        lines.append(Line(kind: .export, quantity: kwh, price: -tariff.exportPrice))
+        let due = (.min..<dueMs).clamped(to: range)
+        if profile.exported.within(due).count < profile.drawn.within(due).count { isComplete = false }
+    }
+
+    /// The credit for export is not taxed.
+    private mutating func addTaxes(_ taxes: [Tariff.Tax], kwh: Double) {
+        lines += taxes.filter { !$0.isPercent }.map { Line(kind: .levy, name: $0.name, quantity: kwh, price: $0.rate) }
+        let charges = lines.filter { $0.kind != .export }.reduce(0) { $0 + $1.amount }
+        lines += taxes.filter(\.isPercent).map {
+            Line(kind: .tax, name: $0.name, quantity: charges, price: $0.rate / 100)
+        }
+    }
+
+    /// A month has one peak, also if its tariff changes. Each tariff charges for its own `part` of the range.
+    private mutating func addSupplyCharges(
+        _ profile: LoadProfile, tariff: Tariff, in part: Range<Int64>, of range: Range<Int64>, elapsed: Range<Int64>,
+        dueMs: Int64, zone: CivilZone
+    ) {
         let standing: [(Line.Kind, ConsumptionPeriod, Double)] = [
             (.standingPerDay, .day, tariff.standingPerDay), (.standingPerMonth, .month, tariff.standingPerMonth),
         ]
@@ -74,7 +148,7 @@ package struct Bill: Equatable, Sendable {
             lines.append(
                 Line(
                     kind: .demand, quantity: peak.kw, price: tariff.demandPrice,
-                    share: Self.share(of: month, in: range, zone: zone), atMs: peak.atMs))
+                    share: Self.share(of: month, in: part, zone: zone), atMs: peak.atMs))
         }
     }
 

@@ -15,6 +15,22 @@ package struct BuildingReport: Sendable {
         package var rest: LoadProfile.Total?
         /// The meters without any data that make `total` or `rest` incomplete.
         package var missingFloors: [Int]
+        /// Nil unless the node is a generator, or has one under it.
+        package var solar: Solar?
+    }
+
+    /// What became of generated energy. All but the generation need a meter upstream that measures its export.
+    package struct Solar: Equatable, Sendable {
+        /// Nil if no generator has data.
+        package var generatedKwh: Double?
+        /// Generated and not exported.
+        package var selfConsumedKwh: Double?
+        /// Drawn and self-consumed energy.
+        package var consumptionKwh: Double?
+        /// What the self-consumed energy would have cost at the prices of its time, with taxes.
+        package var saving: Double?
+        /// False if a meter lacks some of the time, or the saving lacks a price.
+        package var isComplete: Bool
     }
 
     /// The result for one node.
@@ -35,10 +51,12 @@ package struct BuildingReport: Sendable {
         var previous = LoadProfile()
         /// Whether any meter in or under the sum has exported energy.
         var generates = false
+        /// The output of the generators in or under the sum; nil if there is none.
+        var output: (current: LoadProfile, previous: LoadProfile)?
     }
 
     private let range: ReportRange
-    private let tariff: Tariff?
+    private let tariffs: TariffSchedule?
     private let supply: MeterTree.Node
     private let periods: [Range<Int64>]
     private let periodsDepth: Int
@@ -47,9 +65,9 @@ package struct BuildingReport: Sendable {
 
     /// `supply` is the node that pays standing and demand charges. Nodes down to `periodsDepth` get their energy in each of `periods`.
     package init(
-        range: ReportRange, tariff: Tariff?, supply: MeterTree.Node, periods: [Range<Int64>], periodsDepth: Int
+        range: ReportRange, tariffs: TariffSchedule?, supply: MeterTree.Node, periods: [Range<Int64>], periodsDepth: Int
     ) {
-        (self.range, self.tariff, self.supply) = (range, tariff, supply)
+        (self.range, self.tariffs, self.supply) = (range, tariffs, supply)
         (self.periods, self.periodsDepth) = (periods, periodsDepth)
     }
 
@@ -63,33 +81,51 @@ package struct BuildingReport: Sendable {
             own.current = LoadProfile(floor: floor, drawn: drawn, exported: exported, in: range.current)
             own.previous = LoadProfile(floor: floor, drawn: drawn, exported: exported, in: range.previous)
             own.generates = own.generates || exported.contains { $0.kwh > 0 }
+            if visit.isReversed
+                || below == nil && visit.isBehindMeter && (own.current.isOfGenerator || own.previous.isOfGenerator)
+            {
+                own.output = (own.current.output, own.previous.output)
+            }
         }
         var sum = sums.removeValue(forKey: visit.depth) ?? Sum()
         sum.current.add(own.current)
         sum.previous.add(own.previous)
         sum.generates = sum.generates || own.generates
+        if let output = own.output {
+            sum.output = sum.output ?? (LoadProfile(), LoadProfile())
+            sum.output?.current.add(output.current)
+            sum.output?.previous.add(output.previous)
+        }
         sums[visit.depth] = sum
 
         let parts = visit.node.floor == nil ? nil : below
         let rest = parts.map { own.current.rest(after: $0.current) }
         let previousRest = parts.map { own.previous.rest(after: $0.previous) }
-        func figures(_ profile: LoadProfile, rest: LoadProfile?, in period: Range<Int64>, elapsed: Range<Int64>)
+        func figures(
+            _ profile: LoadProfile, rest: LoadProfile?, output: LoadProfile?, in period: Range<Int64>,
+            elapsed: Range<Int64>
+        )
             -> Figures
         {
             let dueMs = range.due.upperBound
             return Figures(
                 total: profile.total(in: period, dueMs: dueMs), peak: profile.peak(in: period, dueMs: dueMs),
                 baseLoadKw: profile.baseLoadKw(atNight: own.generates, zone: range.zone),
-                bill: tariff.flatMap {
+                bill: tariffs.flatMap {
                     Bill(
-                        profile, tariff: $0, in: period, elapsed: elapsed, dueMs: dueMs, zone: range.zone,
-                        isSupply: visit.node == supply)
+                        profile, tariffs: $0, in: period, elapsed: elapsed, dueMs: dueMs, zone: range.zone,
+                        payer: visit.node == supply ? .supply : visit.isBehindMeter ? .subMeter : .part)
                 }, rest: rest?.total(in: period, dueMs: dueMs),
-                missingFloors: (profile.missingFloors + (rest?.missingFloors ?? [])).sorted())
+                missingFloors: (profile.missingFloors + (rest?.missingFloors ?? [])).sorted(),
+                solar: output.map { solar($0, behind: parts == nil || visit.isReversed ? nil : profile, in: period) })
         }
         var row = Row(
-            visit: visit, current: figures(own.current, rest: rest, in: range.current, elapsed: range.elapsed),
-            previous: figures(own.previous, rest: previousRest, in: range.previous, elapsed: range.previous),
+            visit: visit,
+            current: figures(
+                own.current, rest: rest, output: own.output?.current, in: range.current, elapsed: range.elapsed),
+            previous: figures(
+                own.previous, rest: previousRest, output: own.output?.previous, in: range.previous,
+                elapsed: range.previous),
             change: change(of: own))
         if visit.depth <= periodsDepth {
             // A period that has not ended is incomplete, so nothing is excused as late here.
@@ -97,6 +133,23 @@ package struct BuildingReport: Sendable {
             row.restPeriods = rest.map { rest in periods.map { rest.total(in: $0, dueMs: .max) } } ?? []
         }
         return row
+    }
+
+    private func solar(_ output: LoadProfile, behind meter: LoadProfile?, in period: Range<Int64>) -> Solar {
+        let dueMs = range.due.upperBound
+        let generated = output.total(in: period, dueMs: dueMs)
+        var solar = Solar(generatedKwh: generated.kwh, isComplete: generated.isComplete)
+        guard let meter else { return solar }
+        let retained = meter.retained(of: output)
+        let (used, drawn) = (retained.total(in: period, dueMs: dueMs), meter.total(in: period, dueMs: dueMs))
+        // More export than generation means that a generator has no meter.
+        guard let kwh = used.kwh, kwh > -0.001 else { return solar }
+        let bill = tariffs.flatMap {
+            Bill(retained, tariffs: $0, in: period, elapsed: period, dueMs: dueMs, zone: range.zone, payer: .subMeter)
+        }
+        (solar.selfConsumedKwh, solar.consumptionKwh, solar.saving) = (kwh, drawn.kwh.map { $0 + kwh }, bill?.total)
+        solar.isComplete = used.isComplete && drawn.isComplete && bill?.isComplete != false
+        return solar
     }
 
     private func change(of sum: Sum) -> Double? {

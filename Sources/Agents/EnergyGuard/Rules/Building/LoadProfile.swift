@@ -63,6 +63,25 @@ package struct LoadProfile: Equatable, Sendable {
         return rest
     }
 
+    /// Whether the meter mostly feeds in, as that of an inverter does.
+    var isOfGenerator: Bool { exported.reduce(0) { $0 + $1.kwh } > 10 * drawn.reduce(0) { $0 + $1.kwh } }
+
+    /// A generator's output, as the drawn energy of a profile.
+    var output: LoadProfile {
+        var output = LoadProfile()
+        (output.drawn, output.missingFloors) = (exported, missingFloors)
+        return output
+    }
+
+    /// Returns the part of the generators' output that this meter did not export, for the quarters that both know.
+    func retained(of output: LoadProfile) -> LoadProfile {
+        var retained = output
+        retained.drawn =
+            exported.isEmpty || output.drawn.isEmpty
+            ? [] : output.drawn.adding(exported, sign: -1).filter { !$0.isPartial }
+        return retained
+    }
+
     /// Sums up a range. Completeness is judged up to `dueMs`, after which readings may still be on their way.
     func total(in range: Range<Int64>, dueMs: Int64) -> Total {
         func sum(_ quarters: [QuarterEnergy], _ range: Range<Int64>) -> Consumption {

@@ -53,6 +53,8 @@ package struct MeterTree: Equatable, Sendable {
         package let depth: Int
         /// See ``Entry/isReversed``.
         package let isReversed: Bool
+        /// Whether a meter is upstream of it, within the walk or not.
+        package let isBehindMeter: Bool
     }
 
     /// The name of the site or building.
@@ -123,8 +125,16 @@ package struct MeterTree: Equatable, Sendable {
         let named = entries.flatMap { [$0.node.floor, $0.parent?.floor] }.compactMap(\.self)
         let nodes = entries.map(\.node).filter { $0.floor == nil } + Set(floors + named).sorted().map(Node.meter)
         let children = Dictionary(grouping: nodes.filter { $0 != root }) { byNode[$0]?.parent ?? root }
+        func isBehindMeter(_ node: Node) -> Bool {
+            let parent = byNode[node]?.parent ?? root
+            return node != root && (parent.floor != nil || isBehindMeter(parent))
+        }
         func visit(_ node: Node, parent: Node?, depth: Int) -> [Visit] {
-            [Visit(node: node, parent: parent, depth: depth, isReversed: byNode[node]?.isReversed ?? false)]
+            [
+                Visit(
+                    node: node, parent: parent, depth: depth, isReversed: byNode[node]?.isReversed ?? false,
+                    isBehindMeter: isBehindMeter(node))
+            ]
                 + (children[node] ?? []).flatMap { visit($0, parent: node, depth: depth + 1) }
         }
         return visit(start, parent: nil, depth: 0)

@@ -38,6 +38,27 @@ package struct Tariff: Equatable, Sendable {
         }
     }
 
+    /// A tax or levy.
+    package struct Tax: Equatable, Sendable {
+        package var name: String
+        /// A price per kWh drawn, or a percentage of all charges including the taxes per kWh.
+        package var rate: Double
+        /// Whether the rate is a percentage.
+        package var isPercent: Bool
+
+        /// Creates a tax without checking its rate.
+        package init(name: String, rate: Double, isPercent: Bool) {
+            (self.name, self.rate, self.isPercent) = (name, rate, isPercent)
+        }
+    }
+
+    /// The first local day on which it applies, counted from 1970; nil for the beginning of time.
+    package var fromDay: Int64?
+    /// The first day on which it no longer applies; nil if it lasts until the next tariff.
+    package var toDay: Int64?
+    package var taxes: [Tax] = []
+    /// Whether the market price of each quarter of an hour is added to the price per kWh.
+    package var isDynamic = false
     /// A code of ISO 4217.
     package var currency: String
     /// Per kWh drawn outside all bands.

@@ -55,7 +55,7 @@ package enum ConsumptionPeriod: String, CaseIterable, Sendable {
     }
 
     /// The first moment of a day, also where clocks skip midnight.
-    private static func begin(ofDay day: Int64, zone: CivilZone) -> Int64 {
+    package static func begin(ofDay day: Int64, zone: CivilZone) -> Int64 {
         let localMs = day * CivilTime.dayMs
         return zone.moments(localMs: localMs).first ?? localMs - Int64(zone.offsetSeconds(atMs: localMs)) * 1_000
     }

@@ -9,6 +9,8 @@ package struct EnergyCurve: Sendable {
         var shownKwh: Double
         /// False if the energy since the previous point is unknown.
         var isJoined = true
+        /// The power that the meter showed, without its sign; 0 if it showed none.
+        var kw = 0.0
     }
 
     /// A border between samples that are further apart is an estimate.
@@ -43,6 +45,69 @@ package struct EnergyCurve: Sendable {
             }
             append(sample, usedKwh: follower.usedKwh, peakKw: peakKw)
         }
+        if peakKw > 0 { removeJumps(of: register.samples) }
+    }
+
+    /// Takes a step that contradicts the meter's own power for a change of meter, and counts what the power shows instead.
+    ///
+    /// Within a week of another fall, a large step may settle a fault of the register or of its clock, and stays.
+    private mutating func removeJumps(of samples: [RegisterSamples.Sample]) {
+        let shown = points
+        let fallsMs = zip(samples, samples.dropFirst()).filter { $1.kwh < $0.kwh }.map(\.1.atMs)
+        func settlesFault(_ index: Int) -> Bool {
+            let point = shown[index]
+            let isRestart = abs(point.usedKwh - shown[index - 1].usedKwh - point.shownKwh) < 1e-3
+            return fallsMs.contains { abs($0 - point.atMs) <= 7 * CivilTime.dayMs && !(isRestart && $0 == point.atMs) }
+        }
+        func hours(_ index: Int) -> Double { Double(shown[index].atMs - shown[index - 1].atMs) / 3_600_000 }
+        func kwh(_ index: Int) -> Double { shown[index].usedKwh - shown[index - 1].usedKwh }
+        var stalledKwh = 0.0
+        var jumps: [(index: Int, kwh: Double)] = []
+        for index in shown.indices.dropFirst() {
+            let byPowerKwh = (shown[index - 1].kw + shown[index].kw) / 2 * hours(index)
+            // A frozen register catches up with the power that has flowed, and a coarse one moves by a whole kWh.
+            let excessKwh = kwh(index) - 3 * stalledKwh - 1
+            stalledKwh = kwh(index) == 0 ? stalledKwh + byPowerKwh : 0
+            if excessKwh > 1e-6, hours(index) <= 24 {
+                // The further apart the samples of power are, the more they can miss.
+                let leastKw = excessKwh / max(hours(index), 1 / 120) / (hours(index) <= 0.27 ? 4 : Self.peakFactor)
+                let besideKw = [index - 1, index + 1].filter { $0 > 0 && $0 < shown.count && hours($0) > 0 }.map {
+                    kwh($0) / hours($0)
+                }.max()
+                if let besideKw, besideKw < leastKw, powerStays(below: leastKw, around: index), !settlesFault(index) {
+                    jumps.append((index, kwh(index) - min(byPowerKwh, besideKw * hours(index))))
+                }
+            }
+        }
+        subtractRare(jumps)
+    }
+
+    /// Three jumps within a week are a load that runs between the samples of power, and stay. The indices ascend.
+    private mutating func subtractRare(_ jumps: [(index: Int, kwh: Double)]) {
+        var rare = Dictionary(uniqueKeysWithValues: jumps.map { ($0.index, $0.kwh) })
+        for first in jumps.indices.dropLast(2)
+        where points[jumps[first + 2].index].atMs - points[jumps[first].index].atMs <= 7 * CivilTime.dayMs {
+            for jump in jumps[first...first + 2] { rare[jump.index] = nil }
+        }
+        guard !rare.isEmpty else { return }
+        var removedKwh = 0.0
+        for index in points.indices.dropFirst() {
+            removedKwh += rare[index] ?? 0
+            points[index].usedKwh = max(points[index - 1].usedKwh, points[index].usedKwh - removedKwh)
+        }
+    }
+
+    /// Whether the meter shows a power within a week of a point, and never one as high as `limitKw`.
+    private func powerStays(below limitKw: Double, around index: Int) -> Bool {
+        var hasPower = false
+        for side in [stride(from: index, to: points.count, by: 1), stride(from: index, to: -1, by: -1)] {
+            for other in side {
+                guard abs(points[other].atMs - points[index].atMs) <= 7 * CivilTime.dayMs else { break }
+                guard points[other].kw < limitKw else { return false }
+                hasPower = hasPower || points[other].kw > 0
+            }
+        }
+        return hasPower
     }
 
     /// Takes values that are cumulative already.
@@ -77,7 +142,7 @@ package struct EnergyCurve: Sendable {
     private mutating func append(_ sample: RegisterSamples.Sample, usedKwh: Double, peakKw: Double) {
         // A lower total shows that the values above it were wrong.
         while let last = points.last, last.usedKwh > usedKwh { points.removeLast() }
-        var point = Point(atMs: sample.atMs, usedKwh: usedKwh, shownKwh: sample.kwh)
+        var point = Point(atMs: sample.atMs, usedKwh: usedKwh, shownKwh: sample.kwh, kw: sample.kw)
         if let last = points.last, sample.atMs - last.atMs > Self.sameMeterGapMs {
             let meanKw = (usedKwh - last.usedKwh) * 3_600_000 / Double(sample.atMs - last.atMs)
             let isReplaced = meanKw < 1e-6 && abs(sample.kwh - last.shownKwh) > 1

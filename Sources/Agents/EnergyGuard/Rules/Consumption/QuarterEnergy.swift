@@ -51,6 +51,9 @@ extension [QuarterEnergy] {
         merging(others) { $0.isPartial && !$1.isPartial }
     }
 
+    /// Adds the quarters of a correction, and returns all in order. A partial one replaces no known quarter.
+    func overridden(by others: [QuarterEnergy]) -> [QuarterEnergy] { merging(others) { !$1.isPartial } }
+
     private func merging(
         _ others: [QuarterEnergy], replaces: (_ known: QuarterEnergy, _ other: QuarterEnergy) -> Bool
     ) -> [QuarterEnergy] {

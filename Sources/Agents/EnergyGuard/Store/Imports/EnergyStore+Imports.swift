@@ -17,6 +17,43 @@ extension EnergyStore {
         }.compactMap(listing)
     }
 
+    /// The floors of a file whose effect is checked.
+    private static let checkedFloorsMax = 20
+
+    /// Says where other sources keep an import from counting.
+    func warnings(about result: ImportResult) async -> [String] {
+        guard let revision = result.document.current else { return [] }
+        let advice =
+            revision.overrides == true ? "" : " To replace them, import the file with --override (override=true)."
+        var warnings: [String] = []
+        for part in revision.parts.prefix(Self.checkedFloorsMax) {
+            let quarter = ConsumptionPeriod.quarter
+            let range =
+                quarter.start(
+                    of: part.span.lowerBound, zone: .utc)..<quarter.start(
+                    of: part.span.upperBound + QuarterEnergy.lengthMs - 1, zone: .utc)
+            do {
+                let before = try await quarters(floor: part.floor, in: range, without: revision.id)
+                guard before != MeterQuarters() else { continue }
+                let after = try await quarters(floor: part.floor, in: range)
+                let factor = try await corrections(floor: part.floor).inForce.factor(atMs: range.lowerBound)
+                let fileKwh = part.isSummed || revision.overrides == true ? part.kwh : part.kwh * factor
+                let kwh = after.drawn.reduce(0) { $0 + $1.kwh }
+                let figures =
+                    "other values for this time count, \(kwh.thousandths) kWh in all, where the file has \(fileKwh.thousandths) kWh."
+                if before == after {
+                    warnings.append(
+                        "The import had no effect on the consumption of floor \(part.floor): \(figures)\(advice)")
+                } else if fileKwh > 0, abs(kwh - fileKwh) > 0.01 * fileKwh, !before.drawn.isEmpty {
+                    warnings.append("On floor \(part.floor), some \(figures)\(advice)")
+                }
+            } catch {
+                return warnings + ["The file is imported, but its effect could not be checked: \(error)"]
+            }
+        }
+        return warnings
+    }
+
     func listing(of document: ImportDocument) -> ImportListing? {
         ImportListing(document, zone: settings.rules.baseline.zone, nowMs: EnergyTime.nowMs())
     }

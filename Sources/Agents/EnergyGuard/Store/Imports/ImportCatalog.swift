@@ -97,12 +97,15 @@ struct ImportCatalog: Sendable {
     private struct LoadedMonth: Sendable {
         let name: ImportMonth.Name
         let isSummed: Bool
+        let overrides: Bool
         let samples: MeterSamples
     }
 
     /// Returns the imported samples that decide a floor's consumption within `range`, by file, the newest import first.
-    func files(floor: Int, around range: Range<Int64>) async throws(ClientError) -> [MeterSources.File] {
-        let all = try await names(floor: floor)
+    func files(floor: Int, around range: Range<Int64>, without revision: String? = nil) async throws(ClientError)
+        -> [MeterSources.File]
+    {
+        let all = try await names(floor: floor).filter { $0.revision != revision }
         let (first, last) = (
             ImportMonth.Name.month(atMs: range.lowerBound), ImportMonth.Name.month(atMs: range.upperBound)
         )
@@ -127,21 +130,28 @@ struct ImportCatalog: Sendable {
         }
         loaded += try await load(reaching.filter { !requested.contains($0) })
         return Dictionary(grouping: loaded, by: \.name.revision).sorted { $0.key > $1.key }.map { _, months in
-            MeterSources.File(MeterSamples(merging: months.map(\.samples)), isSummed: months[0].isSummed)
+            MeterSources.File(
+                MeterSamples(merging: months.map(\.samples)), isSummed: months[0].isSummed,
+                overrides: months[0].overrides)
         }
     }
 
     /// Reads those of one floor's months that count.
     private func load(_ names: [ImportMonth.Name]) async throws(ClientError) -> [LoadedMonth] {
         var parts: [String: ImportPart] = [:]
-        for revision in try await documents(committing: names).compactMap(\.current) {
+        let revisions = try await documents(committing: names).compactMap(\.current)
+        let overriding = Set(revisions.filter { $0.overrides == true }.map(\.id))
+        for revision in revisions {
             parts[revision.id] = revision.parts.first { $0.floor == names.first?.floor }
         }
         let committed = names.compactMap { name in parts[name.revision].map { (name, $0.isSummed) } }
         return try await pipelined(committed, inFlightMax: Self.inFlightMax) {
             name, isSummed throws(ClientError) -> LoadedMonth? in
             let month = try await documentStore.read(ImportMonth.self, at: name.key)
-            return month.map { LoadedMonth(name: name, isSummed: isSummed, samples: $0.samples) }
+            return month.map {
+                LoadedMonth(
+                    name: name, isSummed: isSummed, overrides: overriding.contains(name.revision), samples: $0.samples)
+            }
         }.compactMap { $0 }
     }
 }

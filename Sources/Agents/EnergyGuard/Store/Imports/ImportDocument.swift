@@ -80,6 +80,8 @@ struct ImportRevision: Equatable, Sendable, Codable {
     var digest: String?
     /// When it became the current revision, in milliseconds since 1970.
     var committedMs: Int64?
+    /// True if its energy replaces that of all other sources.
+    var overrides: Bool?
     private var floors: ImportPart.List
 
     init(id: String, fileName: String, digest: String, parts: [ImportPart]) {

@@ -9,13 +9,15 @@ struct ImportFile: Sendable {
     let parts: [ImportPart]
     /// Whether its registers were integrated from instantaneous power.
     var isFromPower = false
+    /// See ``ImportRevision/overrides``.
+    var overrides = false
     /// Starts a pass over the readings. The function that it returns yields batches, floor by floor and in the order of time, and
     /// then nil.
     let readings: @Sendable () -> () throws -> [Reading]?
 }
 
 extension ImportFile {
-    init(_ file: MeterFile, name: String) {
+    init(_ file: MeterFile, name: String, overrides: Bool = false) {
         func rounded(_ kwh: Double) -> Double { (kwh * 1_000).rounded() / 1_000 }
         let floors = file.summary.floors.filter { $0.readings > 0 }
         let parts = floors.map {
@@ -25,7 +27,7 @@ extension ImportFile {
         }
         self.init(
             name: String(String.UnicodeScalarView(name.unicodeScalars.prefix(Self.nameLengthMax))), parts: parts,
-            isFromPower: floors.contains(where: \.isFromPower)
+            isFromPower: floors.contains(where: \.isFromPower), overrides: overrides
         ) {
             var readings = file.readings()
             return { try readings.next() }

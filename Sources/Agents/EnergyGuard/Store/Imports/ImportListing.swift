@@ -27,7 +27,7 @@ struct ImportListing: Equatable, Sendable, Encodable {
     }
 
     private enum CodingKeys: String, CodingKey {
-        case id, name, state, readings, published, floors, repeated, warnings
+        case id, name, state, readings, published, floors, repeated, warnings, override
         case importedAt = "imported_at"
     }
 
@@ -41,6 +41,7 @@ struct ImportListing: Equatable, Sendable, Encodable {
     let readings: Int
     let published: Int
     let floors: [Floor]
+    let override: Bool?
     /// Only the response to an upload has these.
     var repeated: Bool?
     var warnings: [String]?
@@ -51,6 +52,7 @@ struct ImportListing: Equatable, Sendable, Encodable {
             let committedMs = revision.committedMs
         else { return nil }
         (id, name, importedAt) = (document.id, revision.fileName, EnergyTime.text(committedMs, zone: zone))
+        self.override = revision.overrides
         (readings, published) = (revision.readings, document.published)
         state =
             if document.current == nil {

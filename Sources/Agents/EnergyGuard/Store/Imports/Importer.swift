@@ -80,6 +80,7 @@ struct Importer: Sendable {
     {
         guard let first = file.parts.first else { throw ImportError.noReadings }
         guard file.parts.count <= Self.floorsMax else { throw ImportError.tooManyFloors(file.parts.count) }
+        if file.overrides { try await catalog.cluster.require(.corrections) }
         let digest = try await Self.digest(of: file)
         let candidates: [ImportDocument]
         if let id {
@@ -118,7 +119,7 @@ struct Importer: Sendable {
     // MARK: Before the commit
 
     private static func digest(of file: ImportFile) async throws -> String {
-        var hash = XXH64.hash(file.parts.map { $0.isSummed ? 1 : 0 })
+        var hash = XXH64.hash(file.parts.map { ($0.isSummed ? 1 : 0) + (file.overrides ? 2 : 0) })
         let next = file.readings()
         while let readings = try next() {
             for reading in readings { hash = XXH64.hash(ReadingDocument(reading).encoded(), seed: hash) }
@@ -157,8 +158,9 @@ struct Importer: Sendable {
     /// Stores a file's months under a new revision, which does not count yet.
     private func stage(_ file: ImportFile, digest: String, replacing replaced: String?) async throws -> ImportRevision {
         let parts = try await pipelined(file.parts, inFlightMax: Self.floorsInFlightMax) { try await continuing($0) }
-        let revision = ImportRevision(
+        var revision = ImportRevision(
             id: ImportID.make(nowMs: EnergyTime.nowMs()), fileName: file.name, digest: digest, parts: parts)
+        if file.overrides { revision.overrides = true }
         let id = replaced ?? revision.id
         try await retrying { try await catalog.change(id: id) { $0.stage(revision) } }
         var builder = ImportMonthBuilder(file, importID: id, revision: revision.id)

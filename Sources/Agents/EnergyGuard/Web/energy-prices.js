@@ -1,0 +1,47 @@
+// The market prices of a dynamic tariff: the times that have some, and the upload of more.
+
+import { el } from "./dom.js";
+import { get, send, session } from "./api.js";
+import { rangeName } from "./energy-dates.js";
+import { labelled, statusLine } from "./energy-editor.js";
+import { number } from "./format.js";
+
+const units = { "": "as the file says", mwh: "per MWh", cent: "cents per kWh", kwh: "per kWh" };
+const orders = { "": "as the file shows", "day-first": "day first", "month-first": "month first" };
+
+export function mount(element) {
+    const select = (options) => el("select", {}, ...Object.entries(options).map(([value, text]) => el("option", { value }, text)));
+    const [file, column] = [el("input", { type: "file", required: true }), el("input", { placeholder: "found by its name" })];
+    const [unit, order] = [select(units), select(orders)];
+    const [message, run] = statusLine();
+    const list = el("ul", { class: "history" });
+    const fields = el(
+        "fieldset", {}, labelled("CSV, Excel or JSON with a price for each hour or quarter of an hour", file),
+        el("div", { class: "fields" }, labelled("Column", column), labelled("Unit", unit), labelled("Dates", order)),
+        el("div", { class: "actions" }, message, el("button", { type: "submit", class: "primary" }, "Add the prices")));
+
+    function show({ spans, notes }) {
+        const lines = spans.map((span) => `${rangeName(span)}: ${number(span.mean_price, 4)} per kWh on average`);
+        list.replaceChildren(...(lines.length > 0 ? lines : ["There are no prices. Only a dynamic tariff needs them."]).map((line) => el("li", {}, line)));
+        return notes.join(" ");
+    }
+
+    async function upload() {
+        const query = new URLSearchParams([["column", column.value], ["unit", unit.value], [order.value, "true"]].filter((pair) => pair.every(Boolean)));
+        const response = await send(`/admin/prices?${query}`, { method: "PUT", headers: { "Content-Type": "application/octet-stream" }, body: file.files[0] });
+        document.dispatchEvent(new CustomEvent("energy-data-changed", { detail: {} }));
+        return show(await response.json());
+    }
+
+    function refresh() {
+        fields.disabled = session.role !== "admin";
+        run(async () => show(await get("/admin/prices")));
+    }
+
+    element.appendChild(el("form", { class: "editor" }, list, fields)).addEventListener("submit", (event) => {
+        event.preventDefault();
+        run(upload);
+    });
+    session.addEventListener("change", refresh);
+    refresh();
+}
