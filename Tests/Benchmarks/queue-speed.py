@@ -5,7 +5,8 @@
 
 The script starts both clusters on loopback, each with three replicas; it needs `nats-server` (Debian's package has that name). One
 event loop generates both loads in the same way: a worker asks for a batch, finds the receipts with one regular expression,
-acknowledges every message, and waits for the confirmation. JetStream is also measured without that wait, as its clients usually run."""
+acknowledges every message, and waits for the confirmation. JetStream is also measured without that wait, as its clients usually run.
+Stormo is also measured with the receipts in the next receive."""
 
 import argparse
 import asyncio
@@ -55,19 +56,23 @@ class Stormo:
                 if status != 200:
                     raise RuntimeError(f"publish: {status} {body.decode()}")
 
-    async def consume(self, messages, workers):
+    async def consume(self, messages, workers, folds=False):
         """Receives and acknowledges the whole topic through a new queue."""
         queue, received, finished = f"/queues/{next(self.names)}", 0, []
 
         async def work():
             nonlocal received
             with self.connect() as http:
-                while received < messages:
-                    status, body = await http.send("POST", f"{queue}/receive", b'{"max":%d,"wait_ms":200}' % BATCH)
-                    if status == 200 and (receipts := RECEIPT.findall(body)):
-                        received += len(receipts)
-                        status, body = await http.send("POST", f"{queue}/ack", b'{"receipts":[%b]}' % b",".join(receipts))
+                receipts = []
+                while received < messages or receipts:
+                    done = b",".join(receipts)
+                    if done and not (folds and received < messages - workers * BATCH):
+                        status, body = await http.send("POST", f"{queue}/ack", b'{"receipts":[%b]}' % done)
                         finished.append(time.monotonic())
+                    else:
+                        status, body = await http.send("POST", f"{queue}/receive", b'{"max":%d,"wait_ms":200,"ack":[%b]}' % (BATCH, done))
+                    receipts = RECEIPT.findall(body)
+                    received += len(receipts)
                     if status != 200 or b'"stale":["' in body:
                         raise RuntimeError(f"{queue}: {status} {body.decode()}")
 
@@ -216,23 +221,23 @@ async def compare(stormo, jetstream, options):
     await stormo.fill(messages, options.partitions)
     await jetstream.fill(messages)
     systems = {
-        "Stormo over HTTP": lambda workers: stormo.consume(messages, workers),
+        "Stormo, ack in the next receive": lambda workers: stormo.consume(messages, workers, folds=True),
+        "Stormo, separate ack": lambda workers: stormo.consume(messages, workers),
         "JetStream, confirmed": lambda workers: jetstream.consume(messages, workers, confirms=True),
         "JetStream, unconfirmed": lambda workers: jetstream.consume(messages, workers, confirms=False),
     }
-    rows, best = [], dict.fromkeys(systems, 0)
+    rows = []
     for workers in options.workers:
         results = {system: [] for system in systems}
         # The systems take turns, so that a busy host affects them alike.
         for _, (system, consume) in itertools.product(range(options.runs), systems.items()):
             results[system].append(await asyncio.wait_for(consume(workers), RUN_SECONDS_MAX))
+        peer = min(statistics.median_low(runs)[0] for system, runs in results.items() if system.startswith("JetStream"))
         for system, runs in results.items():
             seconds, own, servers = statistics.median_low(runs)
-            best[system] = max(best[system], messages / seconds)
-            rows.append([system, workers, f"{messages / seconds:,.0f}", f"{servers / messages * 1e6:.1f}", f"{own / seconds:.0%}"])
-    print_table(["system", "workers", "messages per second", "server CPU µs per message", "generator CPU"], rows)
-    ours, *peers = best.values()
-    print(f"Stormo's best rate is {ours / max(peers):.2f} times JetStream's best.\n", flush=True)
+            rates = [f"{messages / seconds:,.0f}", f"{peer / seconds:.2f}"]
+            rows.append([system, workers, *rates, f"{servers / messages * 1e6:.1f}", f"{own / seconds:.0%}"])
+    print_table(["system", "workers", "messages per second", "÷ faster JetStream", "server CPU µs per message", "generator CPU"], rows)
 
 
 async def measure_waiting(stormo, options):

@@ -115,7 +115,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Queue {{ $labels.queue }} has sent messages to its dead-letter topic.
-          action: Read their reasons (`stormo topic consume`), fix the cause, and run `stormo topic replay`.
+          action: Read their reasons (`stormo queue peek`), fix the cause, and run `stormo queue redrive`.
 
       - alert: StormoGatewayErrors
         expr: >-

@@ -37,7 +37,7 @@ struct QueueLane {
     private var lastChore: UInt64 = 0
     /// The chore of `QueueUpkeep` that is under way.
     private var upkeep: UInt64?
-    /// Whether a plan was made since the last search for such a chore.
+    /// Whether a plan or a setting has come since the last search for such a chore.
     private var needsUpkeep = false
     private var upkeepResumeMs: UInt64 = 0
 
@@ -49,7 +49,7 @@ struct QueueLane {
     // MARK: Inputs
 
     mutating func configure(cacheBytesMax: Int) {
-        cache.bytesMax = cacheBytesMax
+        (cache.bytesMax, needsUpkeep) = (cacheBytesMax, true)
         cache.invalidate()
     }
 

@@ -56,7 +56,7 @@ extension Scenario {
         plan.pauseMaxMs = dice.pick(5...100)
         let isImpatient = kinds.contains(.impatience)
         plan.patienceMs = isImpatient ? dice.pick(5...limits.operationTimeoutMs) : limits.operationTimeoutMs * 2
-        plan.spanMs = dice.pick(isDense ? 500...3_000 : 1_000...6_000)
+        plan.spanMs = dice.pick(isDense ? 500...4_000 : 2_000...9_000)
         plan.crashes = dice.chance(0.6) ? dice.pick(0...0.1) : 0
         plan.mishaps = dice.pick(0.05...0.7)
         plan.policy.shelveAfterMs = dice.pick(0...100)

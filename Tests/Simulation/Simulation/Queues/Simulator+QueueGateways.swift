@@ -44,7 +44,7 @@ extension Simulator {
         return false
     }
 
-    private func restartGateway(_ index: Int, _ plan: QueuePlan) {
+    func restartGateway(_ index: Int, _ plan: QueuePlan) {
         let (old, scheduler) = (queues.gateways[index], newScheduler(plan))
         queues.gateways[index] = SimulatedGateway(skewMs: old.skewMs, run: old.run + 1, scheduler: scheduler)
     }

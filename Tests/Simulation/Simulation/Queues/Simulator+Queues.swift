@@ -91,7 +91,7 @@ extension Simulator {
     }
 
     private func misbehave(_ worker: Int, _ delivery: QueueDelivery, _ gateway: Int, _ plan: QueuePlan) {
-        let extend = QueueVerdict.extend(ackWaitMs: plan.ackWaitMs)
+        let extend = QueueVerdict.extend(ackWaitMs: plan.ackWaitMs * queues.dice.pick(1...2))
         let nack = QueueVerdict.nack(delayMs: queues.dice.chance(0.5) ? nil : queues.dice.pick(0...800), reason: "nack")
         let anyVerdict = [.ack, nack, extend, .reject(reason: "late")][queues.dice.pick(0...3)]
         switch queues.dice.pick(0...9) {
@@ -135,7 +135,7 @@ extension Simulator {
         for failure in queues.history.failures(plan, log: queues.log, skewMs: skewMs, limitedEnd: end) {
             fail(failure.check, failure.detail)
         }
-        if failures.isEmpty { checkNothingVanished(plan, before: end) }
+        if failures.isEmpty { checkNothingVanished(plan, before: end + 1) }
         comeToRest()
     }
 
@@ -150,6 +150,13 @@ extension Simulator {
             queues.log.append(key: [key])
         }
         append(key: 1, .nack(delayMs: 1_500, reason: nil))
+        let delayedOffset = queues.log.end - 1
+        if plan.cleanup == .retention,
+            cluster.run(forMs: 2_000, until: { queues.history.delayed.contains(delayedOffset) })
+        {
+            queues.log.retain(from: queues.log.end, at: stamp())
+            for index in queues.gateways.indices { restartGateway(index, plan) }
+        }
         guard drain(plan, but: 0, "wake-ups") else { return }
         append(key: .max, .extend(ackWaitMs: Self.slowMs))
         // More than a small window holds. In an ordered queue each also blocks a later record.
@@ -159,7 +166,16 @@ extension Simulator {
         let unsettled = UInt64(1 + delayed.count * (plan.policy.isOrdered ? 2 : 1))
         guard drain(plan, but: unsettled, "progress") else { return }
         append(key: 1)
-        _ = drain(plan, but: unsettled, "progress")
+        guard drain(plan, but: unsettled, "progress"),
+            let nacked = queues.history.deliveries.last(where: { $0.id.offset == delayedOffset + 2 })
+        else { return }
+        // The message may be on a shelf by now. Its late ack must then be stale.
+        let place = queues.history.settlements.count
+        send(.ack, nacked.id, through: 0, plan)
+        _ = cluster.run(forMs: 5_000) { queues.history.settlements[place].answer != nil }
+        if queues.history.settlements[place].answer?.isStale == false {
+            _ = drain(plan, but: unsettled - 1, "acknowledgements")
+        }
     }
 
     private func backlog(_ plan: QueuePlan) -> QueueBacklog {
