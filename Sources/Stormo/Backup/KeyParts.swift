@@ -7,7 +7,7 @@ import Wire
 struct KeyParts {
     /// The system's keys that are saved unchanged, like those of users.
     static let systemPrefixes = [
-        Transact.outcomePrefix, Key.system("queue-data/").bytes, TimerID.prefix, TimerKey.prefix,
+        Transact.outcomePrefix, QueueAttachment.prefix.bytes, TimerID.prefix, TimerKey.prefix,
     ]
 
     private let writer: PartWriter

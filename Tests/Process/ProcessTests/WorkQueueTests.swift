@@ -116,13 +116,19 @@ extension ProcessTests {
                 try await client.createQueue("orphan", QueueConfiguration(topic: "gone"))
                 try await client.deleteTopic("gone")
                 _ = try await client.topic("gone", creating: TopicConfiguration(partitions: 1))
-                try await publish(["held", "done", "dead", "delayed", "new"], by: client)
-                let taken = try await client.receive(from: "q", max: 4, ackWaitMs: 1_000).map(\.receipt)
-                try #require(taken.count == 4)
+                try await publish(["held", "done", "dead", "delayed", "redriven", "new"], by: client)
+                let taken = try await client.receive(from: "q", max: 5, ackWaitMs: 1_000).map(\.receipt)
+                try #require(taken.count == 5)
                 try await client.ack([taken[1]], in: "q")
-                try await client.reject([taken[2]], in: "q", reason: "bad")
+                try await client.reject([taken[2], taken[4]], in: "q", reason: "bad")
+                try await client.redrive("q", ids: ["0@4"])
                 try await client.nack([taken[3]], in: "q", delayMs: 3_600_000)
                 #expect(try await cluster.command("backup save \(directory.path)/saved").code == 0)
+                #expect(
+                    try await cluster.command("backup restore \(directory.path)/saved --queue q --as copy").code == 0)
+                try await eventually("the copy of the queue has the redriven message") {
+                    try await client.receive(from: "copy", max: 10).contains { $0.id == "0@4" }
+                }
                 try await cluster[0].killNow()
                 let salvaged = try await runStormo(
                     ["backup", "salvage", cluster.data(0), "--to", "\(directory.path)/salvaged"], in: directory)
@@ -137,12 +143,13 @@ extension ProcessTests {
                         for message in try await client.receive(from: "q", max: 10, waitMs: 500) {
                             attempts[String(decoding: message.record.value, as: UTF8.self)] = message.attempt
                         }
-                        return attempts.count >= 2
+                        return attempts.count >= 3
                     }
-                    #expect(attempts == ["held": 2, "new": 1])
+                    #expect(attempts == ["held": 2, "redriven": 1, "new": 1])
                     let queue = try #require(try await client.queue("q"))
-                    #expect(queue.configuration == settings && [queue.ready, queue.delayed, queue.dead] == [0, 1, 1])
-                    #expect(try await client.topic("failed")?.records == 1)
+                    #expect(queue.configuration == settings && [queue.ready, queue.delayed, queue.dead] == [0, 1, 2])
+                    #expect(try await client.topic("failed")?.records == 2)
+                    #expect(try await client.peek("q", .dead).items.map(\.id) == ["0@2"])
                     #expect(try await client.queue("orphan")?.isTopicDeleted == true)
                 }
             }

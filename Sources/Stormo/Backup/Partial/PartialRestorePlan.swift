@@ -86,7 +86,7 @@ struct PartialRestorePlan: Sendable {
     private func queueRegisters() throws(BackupError) -> [Key: [UInt8]] {
         var registers: [Key: [UInt8]] = [:]
         for part in entry.manifest.keys {
-            for item in try entry.keys(part) where item.key.starts(with: QueueBackup.keyPrefix.bytes) {
+            for item in try entry.keys(part) {
                 let key = Key(item.key)
                 if let name = SavedQueue.name(of: key), selection.queues.contains(name) { registers[key] = item.value }
             }
