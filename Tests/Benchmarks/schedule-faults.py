@@ -21,9 +21,6 @@ from fault_kit import DRAIN_SECONDS_MAX, GATEWAYS, QUEUE, Client, FaultRun, run_
 from queue_kit import Cluster, prepare_process
 
 PARTITIONS = 4
-BATCH = 100
-# A request whose gateway was killed waits some seconds for its idempotency key, so the others have to keep the rate.
-PUBLISHERS = 8
 # Seconds before and after the kill of a node.
 FAILOVER = (1, 10)
 QUEUE_WORKERS = 16
@@ -52,22 +49,22 @@ class Run(FaultRun):
 
     async def schedule(self, seconds, delays):
         """Stores all records, evenly over `seconds`."""
-        total, began = self.options.records, time.monotonic()
-        batches = iter(range(0, total, BATCH))
+        total, size, began = self.options.records, self.options.batch, time.monotonic()
+        batches = iter(range(0, total, size))
 
         async def publish(client):
             for first in batches:
                 await asyncio.sleep(began + seconds * first / total - time.monotonic())
-                numbers = range(first, min(first + BATCH, total))
+                numbers = range(first, min(first + size, total))
                 records = [{"key": str(number), "value": number, "delay_sec": round(random.uniform(*delays), 3)} for number in numbers]
                 key = f"Idempotency-Key: {uuid.uuid4()}\r\n"
                 while "offsets" not in (response := await client.call("POST", "/topics/jobs/records", {"records": records}, key, [409])):
                     await asyncio.sleep(0.2)
                 self.due.update(zip(numbers, (seconds_of(entry["deliver_at"]) for entry in response["offsets"]), strict=True))
-                if first // BATCH % max(1, total // BATCH // 10) == 0:
+                if first // size % max(1, total // size // 10) == 0:
                     print(f"{len(self.due):,} stored, {len(self.seen):,} appended, {self.kills.total()} kills", flush=True)
 
-        await asyncio.gather(*(publish(self.connect()) for _ in range(PUBLISHERS)))
+        await asyncio.gather(*(publish(self.connect()) for _ in range(self.options.publishers)))
         print(f"stored {total:,} records in {time.monotonic() - began:.0f} s", flush=True)
 
     async def follow(self, partition):
@@ -158,6 +155,8 @@ def main():
     parser.add_argument("program")
     parser.add_argument("--records", type=int, default=1_000_000)
     parser.add_argument("--seconds", type=float, default=600, help="how long to publish and to kill")
+    parser.add_argument("--batch", type=int, default=100, help="records per request")
+    parser.add_argument("--publishers", type=int, default=8, help="requests at a time")
     parser.add_argument("--delay", type=float, default=30, help="the longest delay in seconds")
     parser.add_argument("--kill-every", type=float, default=45, help="mean seconds per node killed; half of that per gateway")
     parser.add_argument("--queue-seconds", type=float, default=5, help="the length of one measurement of the queue")

@@ -71,6 +71,10 @@ struct TimerLane {
     private var isTakingOver = false
     private var hasBacklog = false
     private var failures: UInt64 = 0
+    /// Each failure halves the rounds and each success doubles them, so that an overloaded cluster still commits some.
+    private var halvings = 0
+    /// Grows while takeovers only meet a slow node's work, which they would slow further.
+    private var extraPatienceMs: UInt64 = 0
     /// The time of the oldest due timer at the last read.
     private(set) var oldestDueMs: UInt64?
     /// Why the last round failed.
@@ -131,22 +135,32 @@ struct TimerLane {
         let isCut = laterMs == nil && page.hasMore
         oldestDueMs = entries.first?.dueMs
         dueMs = oldestDueMs ?? (isCut ? TimerKey.dueMs(of: Key(position)) ?? 0 : laterMs)
-        if entries.isEmpty { (failure, failures) = (nil, 0) }
+        if entries.isEmpty { (failure, failures, extraPatienceMs) = (nil, 0, 0) }
         let chosen = choose(among: entries, context)
-        hasBacklog = isCut || chosen.count > limits.roundTimersMax
-        pausedUntilMs = isCut && entries.isEmpty ? 0 : context.nowMs + limits.pauseMs
-        return (chosen.prefix(limits.roundTimersMax).compactMap { DueTimer($0.key, $0.accepted.cell) }, unreadable)
+        let countMax = max(1, limits.roundTimersMax >> halvings)
+        hasBacklog = isCut || chosen.count > countMax
+        // Watching another node's backlog reads at most four keys per millisecond.
+        let watchMs = chosen.isEmpty ? UInt64(entries.count { $0.patienceMs > 0 } / 4) : 0
+        pausedUntilMs = isCut && entries.isEmpty ? 0 : context.nowMs + max(limits.pauseMs, watchMs)
+        return (chosen.prefix(countMax).compactMap { DueTimer($0.key, $0.accepted.cell) }, unreadable)
     }
 
     mutating func endRound(failure: ErrorMessage?, hadConflict: Bool, _ context: NodeContext) {
         self.failure = failure
-        if hadConflict || failure != nil { (isTakingOver, free, held) = (false, Stall(), Stall()) }
+        let limits = context.limits.timers
+        halvings = failure == nil ? max(halvings - 1, 0) : min(halvings + 1, 6)
+        if hadConflict || failure != nil {
+            (isTakingOver, free, held) = (false, Stall(), Stall())
+            extraPatienceMs = min(2 * extraPatienceMs + limits.pauseMs, 2 * context.limits.operationTimeoutMs)
+        } else {
+            extraPatienceMs = 0
+        }
         guard failure != nil else {
             failures = 0
             if hasBacklog { pausedUntilMs = 0 }
             return
         }
-        let pauses = context.limits.timers.retryPauseMs
+        let pauses = limits.retryPauseMs
         pausedUntilMs = context.nowMs + min(pauses.lowerBound << min(failures, 16), pauses.upperBound)
         (pageKeys, failures) = (0, failures + 1)
     }
@@ -154,13 +168,14 @@ struct TimerLane {
     private mutating func choose(among entries: [Entry], _ context: NodeContext) -> [Entry] {
         // A transaction is at work on a held key. If its node has died, the next hold removes the intent.
         let busy = entries.filter { $0.accepted.cell.intent != nil }
-        if held.exceedsPatience(busy.first, plusMs: context.limits.transactions.overdueMs, nowMs: context.nowMs) {
+        let heldMsMax = context.limits.transactions.overdueMs + extraPatienceMs
+        if held.exceedsPatience(busy.first, plusMs: heldMsMax, nowMs: context.nowMs) {
             return busy
         }
         let idle = entries.filter { $0.accepted.cell.intent == nil }
         let oldest = idle.first { $0.patienceMs > 0 }
         func isLate(_ entry: Entry) -> Bool { entry.dueMs + entry.patienceMs <= context.wallMs }
-        let isStalled = free.exceedsPatience(oldest, plusMs: 0, nowMs: context.nowMs)
+        let isStalled = free.exceedsPatience(oldest, plusMs: extraPatienceMs, nowMs: context.nowMs)
         isTakingOver = (isStalled || isTakingOver) && oldest.map(isLate) == true && !TimerMutation.noTimerTakeover.isOn
         return idle.filter { $0.patienceMs == 0 || isTakingOver && isLate($0) }
     }
