@@ -135,7 +135,8 @@ struct TimerLane {
         let isCut = laterMs == nil && page.hasMore
         oldestDueMs = entries.first?.dueMs
         dueMs = oldestDueMs ?? (isCut ? TimerKey.dueMs(of: Key(position)) ?? 0 : laterMs)
-        if entries.isEmpty { (failure, failures, extraPatienceMs) = (nil, 0, 0) }
+        if entries.isEmpty { (failure, failures) = (nil, 0) }
+        if (oldestDueMs ?? context.wallMs) + limits.patienceMs > context.wallMs { extraPatienceMs = 0 }
         let chosen = choose(among: entries, context)
         let countMax = max(1, limits.roundTimersMax >> halvings)
         hasBacklog = isCut || chosen.count > countMax
