@@ -3,6 +3,7 @@ extension CoreLimits {
     package struct Timers: Sendable {
         /// Keys of a lane that are read at once. The number grows with the backlog, and falls after a failure.
         package var pageKeys = 32...1_024
+        /// About the most bytes of such a page.
         package var pageBytes = 2 << 20
         /// Pages that one step reads from memory before other work has its turn.
         package var pagesPerStep = 8

@@ -122,5 +122,6 @@ package struct ScheduleFault: Error, Hashable, Sendable {
     package let field: String
     package let detail: String
 
+    /// `detail` says what was expected.
     package init(_ field: String, _ detail: String) { (self.field, self.detail) = (field, detail) }
 }

@@ -12,6 +12,7 @@ package struct StoredSchedule: Sendable {
 
     /// The header with the time for which a record was published.
     package static let header = "scheduled-for"
+    /// The files of tzdata have up to 4 KiB.
     package static let zoneBytesMax = 64 << 10
     private static let version: UInt8 = 1
     /// A time counts as missed once it is this late, in milliseconds.
@@ -40,11 +41,13 @@ package struct StoredSchedule: Sendable {
         (self.missed, self.record, self.doneMs) = (missed, record, doneMs)
     }
 
+    /// As in `Europe/Rome`.
     package var zoneName: String { zone.name }
 
     /// The times that have not fired yet, in order.
     package var times: some Sequence<UInt64> { times(after: doneMs) }
 
+    /// The first of `times`.
     package var nextMs: UInt64? { cron.next(after: doneMs, in: zone) }
 
     /// Takes the place of an earlier definition. With the same times, none is lost; in any case, none fires again.

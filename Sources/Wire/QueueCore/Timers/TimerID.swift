@@ -11,6 +11,7 @@ package struct TimerID: Hashable, Sendable {
     package let topic: String
     package let text: String
 
+    /// Ids of different topics are independent.
     package init(topic: String, _ text: String) { (self.topic, self.text) = (topic, text) }
 
     /// Generates an id. No other record of this topic and time may have the same `nonce`.
@@ -26,8 +27,10 @@ package struct TimerID: Hashable, Sendable {
         return UInt64(text.prefix(12), radix: 16).map(key)
     }
 
+    /// The record's key if it waits for this time.
     package func key(dueMs: UInt64) -> Key { TimerKey.record(topic: topic, dueMs: dueMs, id: text).key }
 
+    /// A version byte and the time.
     package static func pointerValue(dueMs: UInt64) -> [UInt8] {
         var writer = ByteWriter(capacity: 9)
         writer.integer(version)

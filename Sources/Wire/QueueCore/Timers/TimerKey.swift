@@ -10,7 +10,9 @@ package enum TimerKey: Hashable, Sendable {
     case schedule(String)
 
     package static let prefix = Key.system("timer/").bytes
+    /// What the lanes of all topics begin with.
     package static let recordPrefix = Key.system("timer/at/").bytes
+    /// What the keys of all schedules begin with.
     package static let schedulePrefix = Key.system("timer/cron/").bytes
     /// While this key exists, a backup is being restored and no timer fires.
     package static let restore = Key.system("restore")
@@ -20,8 +22,10 @@ package enum TimerKey: Hashable, Sendable {
     /// While this key exists, a topic is being restored and its timers do not fire.
     package static func pause(of topic: String) -> Key { .system("timer-pause/\(topic)") }
 
+    /// The prefix of a topic's delayed records.
     package static func lane(ofTopic topic: String) -> [UInt8] { recordPrefix + topic.utf8 + [separator] }
 
+    /// The prefix that a timer shares with the others of its lane.
     package static func lane(of key: Key) -> [UInt8] { key.bytes.prefix { $0 != separator } + [separator] }
 
     /// Whether a transaction may check and write this system key.

@@ -14,8 +14,10 @@ package enum TimerMutation: String, CaseIterable, Sendable {
         /// The rule that is broken in this task and those that it starts; nil for none.
         @TaskLocal package static var broken: TimerMutation?
 
+        /// Whether this rule is broken.
         package var isOn: Bool { Self.broken == self }
     #else
+        /// Whether this rule is broken.
         package var isOn: Bool { false }
     #endif
 }

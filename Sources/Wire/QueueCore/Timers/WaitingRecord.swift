@@ -10,6 +10,7 @@ package struct WaitingRecord: Hashable, Sendable {
     /// Whether the client chose the id; see `TimerID`.
     package let hasPointer: Bool
 
+    /// The record is validated when it is encoded.
     package init(_ record: Record, partition: UInt32? = nil, hasPointer: Bool) {
         (self.record, self.partition, self.hasPointer) = (record, partition, hasPointer)
     }

@@ -31,6 +31,7 @@ public struct CronSchedule: Hashable, Sendable {
     public var record: Record
     public var missed: Missed
 
+    /// ``StormoClient/putSchedule(_:_:)`` validates the values.
     public init(topic: String, cron: String, timeZone: String = "UTC", record: Record, missed: Missed = .one) {
         (self.topic, self.cron, self.timeZone, self.record, self.missed) = (topic, cron, timeZone, record, missed)
     }

@@ -21,6 +21,7 @@ public struct DelayedRecord: Hashable, Sendable {
     /// Replaces the topic's waiting record with this id. Nil generates an id.
     public var id: String?
 
+    /// The values are checked against ``ScheduleLimits`` when the record is published.
     public init(_ record: Record, due: DueTime, id: String? = nil) {
         (self.record, self.due, self.id) = (record, due, id)
     }
