@@ -7,7 +7,7 @@ final class TimerRun {
     private enum Kind: CaseIterable {
         /// Records must be punctual, although others wait for a topic that does not exist.
         case healthy
-        /// The same while one replica misses the writes of timers.
+        /// One replica misses the writes of timers. Another takes over, and waits anew after each race with a cancellation.
         case deafReplica
         /// Nodes crash and are cut off, messages get lost, and the ring may grow.
         case storm
@@ -50,6 +50,7 @@ final class TimerRun {
 
     private var cluster: VirtualCluster { scene.cluster }
     private var isStormy: Bool { kind == .storm || kind == .blackout }
+    private var latenessMsMax: UInt64? { [.healthy: 1_000, .deafReplica: 3_000][kind] }
 
     func run() -> RunResult {
         do { try play() } catch { failures.append(Failure(check: "encoding", detail: "\(error)")) }
@@ -77,7 +78,7 @@ final class TimerRun {
         endFaults()
         cluster.run(forMs: isStormy ? 20_000 : 5_000)
         collectResponses()
-        failures += history.failures(given: log(of: "jobs"), latenessMsMax: isStormy ? nil : 1_000).prefix(10)
+        failures += history.failures(given: log(of: "jobs"), latenessMsMax: latenessMsMax).prefix(10)
         require(isStormy || history.certainCount > 10, "progress", "only \(history.certainCount) records were stored")
         let times = log(of: "ticks").map(\.record.timestampMs).sorted()
         let expected = (1...4).map { (scheduledFromMs / Self.minuteMs + $0) * Self.minuteMs }
