@@ -42,6 +42,7 @@ package struct Page: Sendable, Hashable {
 
     /// The cluster's own page.
     package static let cluster = Page(path: "/dashboard/cluster", title: "Cluster", file: "cluster.html")
+    static let queues = Page(path: "/dashboard/queues", title: "Queues", file: "queues.html")
     /// The gateway's calls, the last page.
     static let api = Page(path: "/dashboard/api", title: "API", file: "api.html")
 }

@@ -71,7 +71,7 @@ final class GatewayServices: Sendable {
     var streams: [StreamFeed] { extensions.flatMap(\.streams) }
 
     /// All pages; the first one is where `/` leads.
-    var pages: [Page] { extensions.flatMap(\.pages) + [.cluster, .api] }
+    var pages: [Page] { extensions.flatMap(\.pages) + [.cluster, .queues, .api] }
 
     /// Whether the gateway is shutting down and takes no new work.
     var isDraining: Bool { context.isDraining }
@@ -90,6 +90,11 @@ final class GatewayServices: Sendable {
 
     /// All calls that this gateway answers.
     var routes: [Route] {
+        let others = routesWithoutTickets
+        return others + StreamTicketRoutes(authenticator: authenticator, among: others).routes
+    }
+
+    private var routesWithoutTickets: [Route] {
         ServiceRoutes(services: self).routes + SessionRoutes(services: self).routes + KeyRoutes(services: self).routes
             + KeyUpdateRoutes(services: self).routes + KeyBatchRoutes(services: self).routes
             + TransactionRoutes(services: self).routes

@@ -60,6 +60,8 @@ enum Credential: Sendable, Hashable {
     case none
     /// A bearer token that is not good (any more).
     case invalid
+    /// A stream ticket that has expired, was revoked, or belongs to another stream.
+    case invalidTicket
     /// A good one.
     case identity(Identity)
 }
@@ -98,6 +100,11 @@ enum AccessPolicy {
                 .unauthorized, "unauthorized", "A token is needed",
                 "get one from POST /login, or by stormo token, and send it as a bearer",
                 headers: [.wwwAuthenticate: "Bearer realm=\"stormo\""])
+        case .invalidTicket:
+            throw Problem(
+                .unauthorized, "invalid_token", "The ticket is not valid",
+                "it has expired, was revoked, or belongs to another stream; get a new one from POST /stream-tickets",
+                headers: [.wwwAuthenticate: "Bearer realm=\"stormo\", error=\"invalid_token\""])
         case .invalid:
             if required == .open { return .anonymous }
             throw Problem(

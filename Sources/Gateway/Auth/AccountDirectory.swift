@@ -36,6 +36,11 @@ final class AccountDirectory: Sendable {
         return try await stored.value().user(name)
     }
 
+    /// The program's token of a name; nil if there is none or it has expired.
+    func token(named name: String) async throws -> Accounts.Token? {
+        try await stored.value().tokens.first { $0.name == name && !$0.isExpired(nowMs: SystemClock.wallMs) }
+    }
+
     /// What a program's token shows, as far as nothing has to be asked for that; nil when it has.
     func knownCredential(ofToken text: String) -> Credential? {
         stored.known.map { accounts in

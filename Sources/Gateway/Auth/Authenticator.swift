@@ -51,7 +51,7 @@ struct Authenticator: Sendable {
         }
     }
 
-    private static let admin = Identity(name: "admin-token", role: .admin)
+    static let admin = Identity(name: "admin-token", role: .admin)
 
     private func isAdminToken(_ token: String) -> Bool { adminToken.map { ConstantTime.areEqual(token, $0) } ?? false }
 

@@ -29,6 +29,8 @@ package enum Resources: Sendable {
     case eachChecked(Access, ResourceKind)
     /// Entries of several kinds: the handler calls ``Identity/require(_:_:_:)`` for all of them before it does anything.
     case eachEntry
+    /// The response opens a stream, whose own declaration applies when the client uses it.
+    case ofStream
     /// A listing, watch or stream that the handler filters by ``Identity/may(_:_:_:)``. Its cursors and counts must not depend on
     /// other resources.
     case filtered(ResourceKind)
@@ -36,7 +38,7 @@ package enum Resources: Sendable {
     /// The access and the kind; nil for a declaration that names no kind.
     var subject: (access: Access, kind: ResourceKind)? {
         switch self {
-        case .closed, .everything, .eachEntry: nil
+        case .closed, .everything, .eachEntry, .ofStream: nil
         case .filtered(let kind): (.read, kind)
         case .all(let access, let kind), .eachChecked(let access, let kind), .path(let access, let kind, _),
             .query(let access, let kind, _), .queryPrefix(let access, let kind, _), .body(let access, let kind, _),
@@ -67,7 +69,7 @@ package enum Resources: Sendable {
             try identity.require(access, kind, value)
         case .queryPrefix(let access, let kind, let name):
             try identity.require(access, kind, prefix: call.query[name] ?? "")
-        case .eachEntry: break
+        case .eachEntry, .ofStream: break
         case .filtered(let kind): try requireAny(.read, kind, of: identity, grants)
         case .body(let access, let kind, _), .bodyNames(let access, let kind, _), .eachChecked(let access, let kind):
             try requireAny(access, kind, of: identity, grants)
@@ -84,7 +86,8 @@ package enum Resources: Sendable {
             try call.identity.require(access, kind, name)
         case .bodyNames(let access, let kind, let names):
             for name in names(call.json) { try call.identity.require(access, kind, name) }
-        case .closed, .everything, .all, .path, .query, .queryPrefix, .eachChecked, .eachEntry, .filtered: break
+        case .closed, .everything, .all, .path, .query, .queryPrefix, .eachChecked, .eachEntry, .ofStream, .filtered:
+            break
         }
     }
 

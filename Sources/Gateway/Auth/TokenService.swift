@@ -21,7 +21,7 @@ actor TokenService {
     /// Fetches the signing key, when that has not been done.
     func prepare() async throws(ClientError) { _ = try await signingKey() }
 
-    private func signingKey() async throws(ClientError) -> [UInt8] {
+    func signingKey() async throws(ClientError) -> [UInt8] {
         if let key { return key }
         let loaded = try await loadKey()
         key = loaded

@@ -153,10 +153,11 @@ extension Operation {
             "A key never returns to an earlier version, but intermediate versions may be skipped. An expired key produces a `delete` with its last version. After `reset` the position is lost and the full state is sent again. An event may cover several writes, so it has no `traceparent`.",
         parameters: [.query("prefix", .text(0...WireLimits.keyBytesMax), "Only keys with this prefix.")]
             + [
+                .query("key", .text(1...WireLimits.keyBytesMax), "Only this key. It cannot be combined with `prefix`."),
                 .query(
                     "synced", .flag,
                     "Adds the event `synced`: once after the initial state, even an empty one, and again after the state that follows each `reset`."
-                )
+                ),
             ] + Parameter.lastEventID,
         answers: [
             .events([
@@ -320,6 +321,10 @@ extension Operation {
                     "owner", .text(1...WireLimits.nameBytesMax), "The lock's owner, shown to clients that find it held."
                 ),
                 .optional("wait_ms", .whole(0...LockRoutes.waitMsMax), "How long to wait for a held lock. Default: 0."),
+                .optional(
+                    "place", .whole(0...(1 << 53) - 1),
+                    "The `place` in the error that ended the previous wait. The request then waits ahead of later arrivals, at any gateway."
+                ),
             ]
                 + leaseTime(default: "30")
         ).example(#"{"name":"report","owner":"worker-1","ttl_sec":30}"#), idempotencyKey: .resumes,

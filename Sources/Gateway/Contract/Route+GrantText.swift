@@ -16,6 +16,7 @@ extension Route {
         case .bodyNames(let access, let kind, _), .eachChecked(let access, let kind):
             "Grant: \(grant(access, kind, "NAME")) for each \(kind.name)."
         case .eachEntry: "Each entry needs the grant of its own route."
+        case .ofStream: "It needs the grant of the stream."
         case .filtered(let kind): "With grants, it shows only what \(grant(.read, kind, "NAME")) permits."
         }
     }

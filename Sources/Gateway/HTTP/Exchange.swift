@@ -30,6 +30,8 @@ final class Exchange {
     private var call: Call?
     /// The client's grants at admission. A stream ends when they change.
     private var grants: Grants?
+    /// The ticket in a stream's query, which overrides the credentials in the headers.
+    private var ticket: StreamTicket.Presented?
     private var allowance: BodyAllowance?
     /// The client whose share of memory the response counts against. Nil for pages and probes, which are never refused for it.
     private var client: String?
@@ -53,7 +55,10 @@ final class Exchange {
         if headers.method == .options { return .answered(try pipeline.options(record.path, headers)) }
         let (route, parameters) = try pipeline.route(headers.method, record.path)
         record.route = route
-        guard let caller = caller ?? pipeline.knownCaller(headers, of: route) else { return .needsLookup }
+        if route.takesTicket { ticket = StreamTicket.Presented(path: record.path, query: record.query) }
+        guard let caller = caller ?? (ticket == nil ? pipeline.knownCaller(headers, of: route) : nil) else {
+            return .needsLookup
+        }
         let identity: Identity
         do {
             identity = try caller.identity(for: route)
@@ -95,7 +100,7 @@ final class Exchange {
 
     /// Asks the cluster about the caller. `done` runs once, on any thread.
     func lookUpCaller(on executor: LoopExecutor, _ done: @escaping @Sendable (Result<Caller, any Error>) -> Void) {
-        startTask(on: executor, done) { [pipeline, head] in try await pipeline.caller(head.headers) }
+        startTask(on: executor, done) { [pipeline, head, ticket] in try await pipeline.caller(head.headers, ticket) }
     }
 
     // MARK: Handling
@@ -163,7 +168,7 @@ final class Exchange {
         if isInFlight { pipeline.endRequest(record, response.status) }
         pipeline.decorate(&response, head.headers, record)
         if let stream = response.stream, let route = record.route, route.role != .open {
-            response.stream = pipeline.authorizing(stream, head.headers, for: route, grants: grants)
+            response.stream = pipeline.authorizing(stream, head.headers, ticket, for: route, grants: grants)
         }
         return response
     }

@@ -137,8 +137,11 @@ final class Pipeline: Sendable {
     }
 
     /// The caller of a route that needs a role, asking the cluster where necessary.
-    func caller(_ headers: RequestHeaders) async throws -> Caller {
-        let credential = try await authenticator.credential(of: headers.fields)
+    func caller(_ headers: RequestHeaders, _ ticket: StreamTicket.Presented?) async throws -> Caller {
+        let credential =
+            if let ticket { try await authenticator.credential(of: ticket) } else {
+                try await authenticator.credential(of: headers.fields)
+            }
         if let isTrusted = isTrusted(credential, headers) {
             return Caller(credential: credential, isTrusted: isTrusted)
         }
@@ -154,10 +157,11 @@ final class Pipeline: Sendable {
     /// Makes a stream end when its client loses the rights with which it began. Every stream checks before it sends; that of a client
     /// with grants also checks while it is silent.
     func authorizing(
-        _ stream: @escaping Response.Stream, _ headers: RequestHeaders, for route: Route, grants: Grants?
+        _ stream: @escaping Response.Stream, _ headers: RequestHeaders, _ ticket: StreamTicket.Presented?,
+        for route: Route, grants: Grants?
     ) -> Response.Stream {
         let authorize: @Sendable () async throws -> Void = { [self] in
-            try await authorizeAgain(headers, for: route, grants: grants)
+            try await authorizeAgain(headers, ticket, for: route, grants: grants)
         }
         let pauseMs = configuration.limits.watchPauseMs
         return { plain in
@@ -179,8 +183,10 @@ final class Pipeline: Sendable {
 
     /// Throws if the token was revoked or has expired, its user was removed or has lost the role, or the grants are no longer `grants`.
     /// While the cluster cannot be asked, the stream goes on.
-    private func authorizeAgain(_ headers: RequestHeaders, for route: Route, grants: Grants?) async throws(Problem) {
-        guard let identity = try (try? await caller(headers))?.identity(for: route) else { return }
+    private func authorizeAgain(
+        _ headers: RequestHeaders, _ ticket: StreamTicket.Presented?, for route: Route, grants: Grants?
+    ) async throws(Problem) {
+        guard let identity = try (try? await caller(headers, ticket))?.identity(for: route) else { return }
         guard identity.grants == grants else { throw .forbidden("the grants of \(identity.name) have changed") }
     }
 

@@ -51,6 +51,9 @@ package final class Route: Sendable {
     let isAdministrative: Bool
     private let queryNames: [String]
 
+    /// Whether a ``StreamTicket`` can take the place of a token.
+    var takesTicket: Bool { isStream && queryNames.contains(StreamTicket.parameter) }
+
     /// See ``Operation/check(_:)``. A valid query allocates nothing.
     func check(_ query: Query) throws(Problem) {
         if !query.hasOnly(queryNames) || query.repeated != nil { try operation?.check(query) }
@@ -84,9 +87,11 @@ package final class Route: Sendable {
         self.path = path
         self.role = role
         self.resources = resources
-        self.operation = operation
+        var described = operation
+        if operation?.isStream == true, role != .open { described?.parameters.append(.ticket) }
+        self.operation = described
         isAdministrative = role >= .operator && method != .get && method != .head && operation?.group != .keys
-        queryNames = operation?.queryNames ?? []
+        queryNames = described?.queryNames ?? []
         self.body = operation?.fileBytesMax != nil ? .file : operation?.body == nil ? body : .json
         self.isStream = isStream || operation?.isStream == true
         guard let operation, operation.body != nil, !operation.isCheckedByHandler else {

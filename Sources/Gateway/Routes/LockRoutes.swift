@@ -2,6 +2,7 @@ import HTTPTypes
 import JSON
 import StormoClient
 import Wire
+import WireTransport
 
 /// Locks: leases with fencing tokens. The token releases a lock, so only the request that acquires it is told the token.
 struct LockRoutes {
@@ -35,10 +36,11 @@ struct LockRoutes {
         if services.audit != nil, name == AuditTrail.lock {
             throw Problem.forbidden("\(name) is the lock under which gateways write the audit topic")
         }
+        let sinceMs = body.given("place").map { UInt64($0.whole) } ?? SystemClock.wallMs
         let acquire: @Sendable () async throws -> LockOutcome = {
             try await client.acquire(
                 name, owner: owner, ttlMs: ttlMs, waitMs: UInt64(waitMs), request: call.idempotencyNumber,
-                isResumed: call.unfinishedSince != nil)
+                isResumed: call.unfinishedSince != nil, sinceMs: sinceMs)
         }
         let wait = LongWait()
         let outcome: LockOutcome
@@ -46,7 +48,8 @@ struct LockRoutes {
             outcome = waitMs > 0 ? try await wait.run(for: call, in: services.context, acquire) : try await acquire()
         } catch is CancellationError { throw wait.hasClientLeft ? Self.abandoned(name) : Problem(.closed) }
         switch outcome {
-        case .held(let holder): throw Self.conflict("lock_held", "the lock \(name) is held", holder)
+        case .held(let holder):
+            throw Self.conflict("lock_held", "the lock \(name) is held", holder, place: waitMs > 0 ? sinceMs : nil)
         case .acquired(let lock, let waitedMs):
             // The client holds the lock even if this fails, and the response to a renewal states the length that it got.
             try? await terms.record(ttlMs, of: name, token: lock.token, replacing: nil)
@@ -112,11 +115,13 @@ struct LockRoutes {
         conflict("lock_held", "the wait for the lock \(name) ended because the client closed the connection", nil)
     }
 
-    private static func conflict(_ code: String, _ detail: String, _ holder: HeldLock?) -> Problem {
+    private static func conflict(_ code: String, _ detail: String, _ holder: HeldLock?, place: UInt64? = nil) -> Problem
+    {
         var problem = Problem.conflict(code, detail)
         problem.members = { writer in
             writer.member("ok", false)
             write(holder, to: &writer)
+            if let place { writer.member("place", place) }
         }
         return problem
     }

@@ -9,13 +9,24 @@ struct WatchRoutes {
 
     var routes: [Route] { [Route(.get, "/watch", .client, .watchKeys, touches: .filtered(.key), watch)] }
 
-    private func watch(_ call: Call) async throws -> Response {
+    /// The keys that the query names and the client may read.
+    private static func patterns(of call: Call) throws(Problem) -> [NamePattern] {
+        if let name = call.query["key"] {
+            guard call.query["prefix"] == nil else { throw .invalidParameter("key", "cannot be combined with prefix") }
+            let key = try KeyName.key(name, field: "key")
+            try call.identity.require(.read, .key, name)
+            return [NamePattern(bytes: key.bytes, isPrefix: false)]
+        }
         let prefix = call.query["prefix"] ?? ""
         guard prefix.utf8.count <= WireLimits.keyBytesMax, prefix.utf8.first != 0 else {
             throw Problem.invalidParameter(
                 "prefix", "expected at most \(WireLimits.keyBytesMax) bytes that do not begin with byte 0")
         }
-        let patterns = try call.identity.readableKeys(under: Array(prefix.utf8))
+        return try call.identity.readableKeys(under: Array(prefix.utf8))
+    }
+
+    private func watch(_ call: Call) async throws -> Response {
+        let patterns = try Self.patterns(of: call)
         return try WatchStream(services.context, prefix: NamePattern.commonPrefix(of: patterns)) { change in
             switch change {
             case .put(let key, _), .delete(let key, _):
@@ -23,7 +34,7 @@ struct WatchRoutes {
             default: break
             }
             return Self.event(change)
-        }.response(to: call)
+        }.response(to: call, isOneKey: call.query["key"] != nil)
     }
 
     @Sendable private static func event(_ change: WatchEvent.Change) -> WatchStream.Event? {

@@ -24,7 +24,7 @@ package struct WatchStream: Sendable {
     private let prefix: [UInt8]
     /// Distinguishes positions in what this stream watches from those of other prefixes.
     private var prefixTag: String
-    /// Whether the client has grants, so that an id must not name any key but its event's.
+    /// Whether the client has grants or watches one key, so that an id must not name any key but its event's.
     private var hidesOtherKeys = false
     private let event: @Sendable (WatchEvent.Change) -> Event?
 
@@ -59,10 +59,12 @@ package struct WatchStream: Sendable {
     private static let beginning = "0"
 
     /// The stream for a caller; refused when too many are open.
-    package func response(to call: Call) throws -> Response {
+    /// - Parameter isOneKey: whether the events omit the longer keys under the prefix, so that a watch of those cannot resume here.
+    package func response(to call: Call, isOneKey: Bool = false) throws -> Response {
         let marksSync = try call.query.flag("synced") ?? false
         let slot = try context.watchers.acquire(for: call)
         var watch = self
+        if isOneKey { (watch.prefixTag, watch.hidesOtherKeys) = (prefixTag + "-key", true) }
         if let grants = call.identity.grants {
             // A client that resumes under other grants gets `reset`, and then every key that it may read now.
             watch.prefixTag += "-" + String(UInt32(truncatingIfNeeded: grants.digest), radix: 16)

@@ -52,6 +52,26 @@ import Wire
         }
     }
 
+    @Test func aWaiterThatRepeatsItsRequestKeepsItsPlaceAtAnyGateway() async throws {
+        try await RealGateway.with { first in
+            try await first.withSecondGateway { gateway, client in
+                var token: String? = try await acquire(first)
+                let ended = try await first.call("POST /lock/acquire", #"{"name":"l","owner":"a","wait_ms":20}"#)
+                let place = try #require(ended.text.firstMatch(of: /"place":\d+/)).output
+                let second = try await enqueue("b", at: gateway, client)
+                let third = try await enqueue("c", at: gateway, client)
+                let oldest = try gateway.begin(
+                    "POST /lock/acquire", #"{"name":"l","owner":"a","wait_ms":60000,\#(place)}"#)
+                await eventually("all three wait") { client.waiters(forLock: "l") == 3 }
+                for (owner, socket) in [("a", oldest), ("b", second), ("c", third)] {
+                    try await release(first, token)
+                    token = try HTTPExchange(await socket.receive()).word("token")
+                    try #require(try await first.call("GET /lock?name=l").word("owner") == owner)
+                }
+            }
+        }
+    }
+
     @Test func aWaitEndsWithTheHolderOrWithAnExpiredLease() async throws {
         try await RealGateway.with { gateway in
             _ = try await acquire(gateway)

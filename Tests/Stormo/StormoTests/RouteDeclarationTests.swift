@@ -25,7 +25,7 @@ import Testing
             case .path(_, _, let parameter): #expect(route.openPath.contains("{\(parameter)}"), name)
             case .query(_, _, let parameter), .queryPrefix(_, _, let parameter):
                 #expect(parameters.contains { $0.place == .query && $0.name == parameter }, name)
-            case .body, .bodyNames, .eachEntry: #expect(route.body == .json, name)
+            case .body, .bodyNames, .eachEntry, .ofStream: #expect(route.body == .json, name)
             case .everything, .filtered: #expect(route.method == .get, name)
             case .closed, .all, .eachChecked: break
             }

@@ -23,12 +23,14 @@ extension StormoClient {
     /// - Parameters:
     ///   - request: the number that all attempts share. Each of them takes over a lock that another has acquired.
     ///   - isResumed: whether an earlier attempt may hold the lock already.
+    ///   - sinceMs: when the wait began, in milliseconds since 1970, which orders the waiters. The default is after all others.
     package func acquire(
-        _ name: String, owner: String, ttlMs: UInt64, waitMs: UInt64, request: UInt64?, isResumed: Bool
+        _ name: String, owner: String, ttlMs: UInt64, waitMs: UInt64, request: UInt64?, isResumed: Bool,
+        sinceMs: UInt64 = .max
     ) async throws -> LockOutcome {
         let acquisition = LockAcquisition(
             client: self, name: name, owner: owner, ttlMs: ttlMs, waitMs: waitMs, request: request)
-        return try await acquisition.run(isResumed: isResumed)
+        return try await acquisition.run(isResumed: isResumed, sinceMs: sinceMs)
     }
 
     /// Releases a lock whose token nobody will use, unless another attempt at the same request has taken it over. A takeover renews
@@ -74,7 +76,7 @@ private struct LockAcquisition: Sendable {
     private var elapsedMs: UInt64 { SystemClock.monotonicMs - startMs }
     private var remainingMs: UInt64 { waitMs - min(waitMs, elapsedMs) }
 
-    func run(isResumed: Bool) async throws -> LockOutcome {
+    func run(isResumed: Bool, sinceMs: UInt64) async throws -> LockOutcome {
         guard waitMs > 0 else {
             let outcome = try await attempt()
             if case .held = outcome { try Task.checkCancellation() }
@@ -82,19 +84,20 @@ private struct LockAcquisition: Sendable {
         }
         // The queue may be waiting for the very lease that the earlier attempt acquired.
         if isResumed, let outcome = try await takeOver(client.get(key)) { return outcome }
-        let place = client.lockQueues.join(key)
+        let place = client.lockQueues.join(key, sinceMs: sinceMs)
         defer { client.lockQueues.leave(place) }
-        if !client.lockQueues.isFirst(place) { await waitForAny([{ await place.waitForTurn() }]) }
-        try Task.checkCancellation()
-        guard client.lockQueues.isFirst(place) else { return .held(by: try await client.holder(ofLock: name)) }
-        return try await attemptUntilDeadline()
+        return try await attemptUntilDeadline(from: place)
     }
 
-    private func attemptUntilDeadline() async throws -> LockOutcome {
+    private func attemptUntilDeadline(from place: LockQueues.Place) async throws -> LockOutcome {
         var backoff = Backoff(pauseMs: ClientLimits.roundPauseMs)
         // Set while an attempt with a lost response may have acquired the lock.
         var doubt: ClientError?
         repeat {
+            // A waiter that may hold the lock already must find out, even if an older one has returned to the queue.
+            if doubt == nil, try await !waitForTurn(of: place) {
+                return .held(by: try await client.holder(ofLock: name))
+            }
             do throws(ClientError) {
                 let outcome = try await attempt()
                 doubt = nil
@@ -162,6 +165,16 @@ private struct LockAcquisition: Sendable {
     }
 
     // MARK: Waiting
+
+    /// Returns false if the deadline comes first.
+    private func waitForTurn(of place: LockQueues.Place) async throws -> Bool {
+        let queues = client.lockQueues
+        while !queues.isFirst(place), remainingMs > 0, !Task.isCancelled {
+            await waitForAny([{ await queues.waitForTurn(of: place) }])
+        }
+        try Task.checkCancellation()
+        return queues.isFirst(place)
+    }
 
     /// Returns when an attempt is worthwhile, at the deadline, or when the task is cancelled.
     private func waitUntilFree() async { await waitForAny([{ await readUntilFree() }, { await watchUntilFree() }]) }
