@@ -18,6 +18,7 @@ export class HourChart {
     #nothing = el("p", { class: "nothing" }, "No data yet");
     #samples = [];
     #endMs = 0;
+    #spanMs = hourMs;
 
     constructor(place, series, format) {
         this.#place = place;
@@ -28,8 +29,9 @@ export class HourChart {
         new ResizeObserver(() => this.#draw()).observe(place);
     }
 
-    /** Shows samples, the oldest first, up to a moment (ms). */
-    show(samples, endMs) {
+    /** Shows samples, the oldest first, up to a moment (ms). `spanMs` is a multiple of four minutes. */
+    show(samples, endMs, spanMs = hourMs) {
+        this.#spanMs = spanMs;
         this.#samples = samples.map((sample) => ({ at: Date.parse(sample.time), sample }));
         this.#endMs = endMs;
         this.#draw();
@@ -40,19 +42,20 @@ export class HourChart {
         const height = this.#drawing.clientHeight;
         if (width < 60 || height < 60) return;
         this.#drawing.setAttribute("viewBox", `0 0 ${width} ${height}`);
-        const startMs = this.#endMs - hourMs;
+        const startMs = this.#endMs - this.#spanMs;
         const samples = this.#samples.filter(({ at }) => at >= startMs);
         this.#nothing.hidden = samples.length > 0;
         const values = samples.flatMap(({ sample }) => this.#series.map(({ value }) => value(sample) ?? 0));
         const top = niceTop(Math.max(...values, 0));
-        const x = (at) => margin.left + (at - startMs) / hourMs * (width - margin.left - margin.right);
+        const x = (at) => margin.left + (at - startMs) / this.#spanMs * (width - margin.left - margin.right);
         const y = (value) => height - margin.bottom - value / top * (height - margin.top - margin.bottom);
         const parts = [];
         for (const part of [0, 0.5, 1]) {
             parts.push(line(margin.left, y(part * top), width - margin.right, y(part * top)));
             parts.push(label(margin.left - 6, y(part * top) + 4, this.#format(part * top), "end"));
         }
-        for (let quarter = Math.ceil(startMs / 900_000) * 900_000; quarter <= this.#endMs; quarter += 900_000) {
+        const stepMs = this.#spanMs / 4;
+        for (let quarter = Math.ceil(startMs / stepMs) * stepMs; quarter <= this.#endMs; quarter += stepMs) {
             parts.push(label(Math.min(x(quarter), width - 18), height - 5, clock.format(quarter), "middle"));
         }
         for (const { color, value } of this.#series) parts.push(this.#line(samples, value, color, x, y));

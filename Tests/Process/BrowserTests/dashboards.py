@@ -53,6 +53,10 @@ PAGES = {
             ("change", lambda value: value == "none", "shows a change of the ring"),
         ],
     },
+    "queues": {
+        "path": "/dashboard/queues",
+        "conditions": [("connection", lambda value: value == "live", "is not live")],
+    },
     "api": {
         "path": "/dashboard/api",
         "conditions": [("operations", lambda value: int(value) >= 60, "shows too few calls")],

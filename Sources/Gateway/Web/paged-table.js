@@ -1,0 +1,106 @@
+// A table that shows one page of a list of the gateway, and updates it in place.
+
+import { el, setText } from "./dom.js";
+import { Problem, send } from "./api.js";
+
+const PAGE_ITEMS = 20;
+const TIMEOUT_MS = 10_000;
+
+/** Keeps the digits of an integer beyond 2^53, such as an id in a job, where the browser can. */
+function keepDigits(_name, value, context) {
+    return context?.source && Number.isInteger(value) && !Number.isSafeInteger(value) ? JSON.rawJSON(context.source) : value;
+}
+
+async function fetchPage(path, cursor) {
+    const url = new URL(path, location.href);
+    url.searchParams.set("limit", PAGE_ITEMS);
+    if (cursor) url.searchParams.set("cursor", cursor);
+    const response = await send(url, { signal: AbortSignal.timeout(TIMEOUT_MS) });
+    try {
+        return JSON.parse(await response.text(), keepDigits);
+    } catch {
+        throw Problem.unreachable("Its response was incomplete.");
+    }
+}
+
+export class PagedTable {
+    #section;
+    #columns;
+    #emptyText;
+    #table;
+    #rows = el("tbody");
+    #note = el("p", { class: "empty" }, "Loading…");
+    #previous = el("button", { type: "button" }, "Previous");
+    #next = el("button", { type: "button" }, "Next");
+    #pager = el("div", { class: "pager", hidden: true }, this.#previous, this.#next);
+    #path = null;
+    /** The cursors of the pages up to the shown one. Navigation replaces the array, which outdates the requests in flight. */
+    #cursors = [];
+    #nextCursor = null;
+    /** The markup with which each cell was created. A cell stays while that is the same, and so keeps its focus and selection. */
+    #markup = new WeakMap();
+
+    /** `columns` are `{ title, kind, show(item) }`, where `kind` is a class. `reload` must lead to a call of `load`. */
+    constructor(section, columns, emptyText, reload) {
+        this.#section = section;
+        this.#columns = columns;
+        this.#emptyText = emptyText;
+        const titles = columns.map(({ title, kind }) => el("th", { scope: "col", class: kind }, title));
+        this.#table = el("table", { hidden: true }, el("thead", {}, el("tr", {}, ...titles)), this.#rows);
+        section.append(this.#table, this.#note, this.#pager);
+        const turn = (cursors) => {
+            this.#cursors = cursors;
+            this.#next.disabled = true;
+            reload();
+        };
+        this.#previous.addEventListener("click", () => turn(this.#cursors.slice(0, -1)));
+        this.#next.addEventListener("click", () => turn([...this.#cursors, this.#nextCursor]));
+    }
+
+    /** Shows the list at `path` and returns the page's items. A null path hides the section. */
+    async load(path) {
+        this.#section.hidden = path === null;
+        if (path !== this.#path) {
+            [this.#path, this.#cursors] = [path, []];
+            this.#show([], null, "Loading…");
+        }
+        if (path === null) return [];
+        const cursors = this.#cursors;
+        const page = await fetchPage(path, cursors.at(-1));
+        if (cursors !== this.#cursors) return [];
+        const isWholeList = cursors.length === 0 && !page.next_cursor;
+        this.#show(page.items, page.next_cursor, isWholeList ? this.#emptyText : "This page is empty.");
+        return page.items;
+    }
+
+    #show(items, nextCursor, note) {
+        const known = new Map([...this.#rows.children].map((row) => [row.dataset.key, row]));
+        const rows = items.map((item) => {
+            const key = item.id ?? item.name;
+            const row = known.get(key) ?? el("tr", { data: { key } }, ...this.#columns.map(() => el("td")));
+            known.delete(key);
+            this.#fill(row, item);
+            return row;
+        });
+        rows.forEach((row, index) => {
+            while (known.has(this.#rows.children[index]?.dataset.key)) this.#rows.children[index].remove();
+            if (this.#rows.children[index] !== row) this.#rows.insertBefore(row, this.#rows.children[index] ?? null);
+        });
+        while (this.#rows.children.length > rows.length) this.#rows.lastChild.remove();
+        this.#table.hidden = items.length === 0;
+        this.#note.hidden = items.length > 0;
+        setText(this.#note, note);
+        this.#nextCursor = nextCursor;
+        this.#previous.disabled = this.#cursors.length === 0;
+        this.#next.disabled = !nextCursor;
+        this.#pager.hidden = this.#previous.disabled && this.#next.disabled;
+    }
+
+    #fill(row, item) {
+        this.#columns.forEach(({ title, kind, show }, index) => {
+            const cell = el("td", { class: kind, data: { label: title } }, ...[show(item)].flat());
+            this.#markup.set(cell, cell.innerHTML);
+            if (this.#markup.get(row.children[index]) !== this.#markup.get(cell)) row.children[index].replaceWith(cell);
+        });
+    }
+}
