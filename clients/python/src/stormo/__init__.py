@@ -14,9 +14,12 @@ from ._errors import (
     StormoError,
     Unavailable,
 )
+from ._jobs import Job
 from ._keys import Delete, Entry, Put, WriteResult
 from ._locks import Lock
-from ._queues import Job, Message
+from ._queues import Message, PeekedMessage
+from ._schedules import DelayedRecord, Scheduled, ScheduledRecord
+from ._streams import StreamTicket
 from ._sync import Client
 from ._topics import NewRecord, Page, Published, Record, StreamedRecord
 from ._transactions import Absent, Changes, Committed, HasValue, HasVersion, Increment, Publish, Written
@@ -30,6 +33,7 @@ __all__ = [
     "ClientClosed",
     "Committed",
     "Conflict",
+    "DelayedRecord",
     "Delete",
     "Denied",
     "Entry",
@@ -46,13 +50,17 @@ __all__ = [
     "NotFound",
     "OutcomeUnknown",
     "Page",
+    "PeekedMessage",
     "Publish",
     "Published",
     "Put",
     "Record",
     "RecordsLost",
     "Refused",
+    "Scheduled",
+    "ScheduledRecord",
     "StormoError",
+    "StreamTicket",
     "StreamedRecord",
     "Unavailable",
     "WriteResult",

@@ -1,6 +1,7 @@
 """The shell for asyncio. Background work runs in tasks."""
 
 import asyncio
+import ssl
 from collections.abc import AsyncGenerator, AsyncIterable, AsyncIterator, Callable, Coroutine, Sequence
 from contextlib import AbstractAsyncContextManager, asynccontextmanager, suppress
 from dataclasses import dataclass
@@ -8,8 +9,23 @@ from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, TypeVar
 
 import httpx
 
-from . import _http, _keys, _locks, _network, _queues, _topics, _transactions, _watches
-from ._effects import Abandoned, Close, Closing, Effect, Emit, Plan, Read, Send, Source, Wait
+from . import (
+    _consuming,
+    _http,
+    _keys,
+    _locks,
+    _network,
+    _process,
+    _queues,
+    _runners,
+    _schedules,
+    _streams,
+    _topics,
+    _transactions,
+    _watches,
+    _working,
+)
+from ._effects import Abandoned, Close, Closing, Effect, Emit, Plan, Read, Runner, Send, Source, Wait
 from ._errors import ClientClosed
 from ._http import AnyPlan, Authority, Done
 from ._session import Session
@@ -22,9 +38,11 @@ T = TypeVar("T")
 
 
 class _Shell:
-    def __init__(self, gateways: str | Sequence[str], token: str | None, ca: Authority, timeout: float) -> None:
+    stop_requests = staticmethod(_process.stop_requests)
+
+    def __init__(self, gateways: str | Sequence[str], token: str | None, tls: ssl.SSLContext, timeout: float) -> None:
         self.session = Session(gateways, token, timeout, self)
-        self._http = httpx.AsyncClient(**_http.client_options(ca, _network.AsyncTransport))
+        self._http = httpx.AsyncClient(**_http.client_options(tls, _network.AsyncTransport))
         self._loop: asyncio.AbstractEventLoop | None = None
         # The plans whose last item is with the application. Removing a plan grants the right to resume it.
         self._suspended: dict[AnyPlan, bool] = {}
@@ -37,6 +55,9 @@ class _Shell:
 
     def make_signal(self) -> asyncio.Event:
         return asyncio.Event()
+
+    def make_runner(self, handler: object) -> Runner:
+        return _runners.Tasks()
 
     def spawn(self, plan: Plan[None]) -> None:
         _start(self.advance(plan), self._background)
@@ -171,7 +192,12 @@ class AsyncClient:
     def __init__(
         self, gateways: str | Sequence[str], *, token: str | None = None, ca: Authority = None, timeout: float = 30
     ) -> None:
-        self._shell = _Shell(gateways, token, ca, timeout)
+        tls = _http.tls_context(ca)
+        self._shells = _process.PerProcess(lambda: _Shell(gateways, token, tls, timeout))
+
+    @property
+    def _shell(self) -> _Shell:
+        return self._shells.get()
 
     async def close(self) -> None:
         """Returns unfinished messages to their queues, stops renewing locks, and closes the connections."""
@@ -195,6 +221,7 @@ class AsyncClient:
     write_many = _call(_keys.write_many)
     scan = _iterator(_keys.scan)
     watch = _iterator(_watches.watch)
+    watch_key = _iterator(_watches.watch_key)
     snapshots = _iterator(_watches.snapshots)
 
     transact = _call(_transactions.transact)
@@ -211,11 +238,26 @@ class AsyncClient:
     publish_many = _call(_topics.publish_many)
     read = _call(_topics.read)
     follow = _iterator(_topics.follow)
+    stream_ticket = _call(_streams.stream_ticket)
+
+    publish_later = _call(_schedules.publish_later)
+    publish_many_later = _call(_schedules.publish_many_later)
+    scheduled = _iterator(_schedules.scheduled)
+    cancel_scheduled = _call(_schedules.cancel_scheduled)
+    put_schedule = _call(_schedules.put_schedule)
+    describe_schedule = _call(_schedules.describe_schedule)
+    delete_schedule = _call(_schedules.delete_schedule)
+    schedules = _iterator(_schedules.schedules)
 
     create_queue = _call(_queues.create_queue)
     describe_queue = _call(_queues.describe_queue)
     delete_queue = _call(_queues.delete_queue)
-    consume = _iterable(_queues.consume)
+    alter_queue = _call(_queues.alter_queue)
+    peek = _iterator(_queues.peek)
+    redrive = _call(_queues.redrive)
+    discard = _call(_queues.discard)
+    work = _call(_working.work)
+    consume = _iterable(_consuming.consume)
     receive = _call(_queues.receive)
     ack = _call(_queues.ack)
     nack = _call(_queues.nack)

@@ -74,8 +74,8 @@ def parse_time(text: str) -> datetime:
     return datetime.fromisoformat(text.replace("Z", "+00:00"))
 
 
-def expiry(document: Mapping[str, Any]) -> datetime | None:
-    text = document.get("expires_at")
+def optional_time(document: Mapping[str, Any], name: str) -> datetime | None:
+    text = document.get(name)
     return parse_time(text) if text else None
 
 

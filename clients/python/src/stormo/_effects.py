@@ -5,16 +5,22 @@ plan, or throws its exception there.
 """
 
 from collections.abc import Callable, Generator, Mapping
+from contextlib import AbstractContextManager
 from dataclasses import dataclass, field
 from typing import Any, Generic, Protocol, TypeAlias, TypeVar
 
 T = TypeVar("T")
+Y = TypeVar("Y")
+# Takes the exception of a handler, or None if it returned.
+Completion: TypeAlias = Callable[[BaseException | None], None]
 
 
 class Signal(Protocol):
     """A `threading.Event` or an `asyncio.Event`."""
 
     def set(self) -> None: ...
+
+    def clear(self) -> None: ...
 
     def is_set(self) -> bool: ...
 
@@ -76,6 +82,15 @@ Plan: TypeAlias = Generator[Effect, Any, T]
 Source: TypeAlias = Generator[Effect | Emit[T], Any, None]
 
 
+class Runner(Protocol):
+    """Runs the application's handlers in the background."""
+
+    def start(self, call: Callable[[], object], done: Completion) -> Callable[[], object]:
+        """Returns a function that cancels the call where that is possible."""
+
+    def close(self) -> None: ...
+
+
 class Runtime(Protocol):
     """The services of a shell that never block."""
 
@@ -83,6 +98,11 @@ class Runtime(Protocol):
         """Returns monotonic seconds."""
 
     def make_signal(self) -> Signal: ...
+
+    def make_runner(self, handler: object) -> Runner:
+        """Raises TypeError for a handler that this shell cannot run."""
+
+    def stop_requests(self, stop: Signal | None) -> AbstractContextManager[Callable[[], bool]]: ...
 
     def spawn(self, plan: Plan[None]) -> None:
         """Runs a plan in the background."""
@@ -110,7 +130,7 @@ class Closing(Abandoned):
     """Thrown at an `Emit` when the client closes. The application may still be working with the item."""
 
 
-def with_cleanup(body: Source[T], cleanup: Callable[[], Plan[None]]) -> Source[T]:
+def with_cleanup(body: Generator[Y, Any, None], cleanup: Callable[[], Plan[None]]) -> Generator[Y | Effect, Any, None]:
     """Works like try/finally, except that garbage collection skips the cleanup, because no shell would perform it."""
     try:
         yield from body

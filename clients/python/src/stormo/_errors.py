@@ -75,7 +75,7 @@ class RecordsLost(StormoError):
 
 
 class ClientClosed(StormoError):
-    """The client was used after `close()`, in a forked process, or in a second event loop."""
+    """The client was used after `close()` or in a second event loop, or a forked process continued its parent's loop."""
 
 
 _REFUSALS: dict[int, type[Refused]] = {401: Denied, 403: Denied, 404: NotFound, 409: Conflict, 412: Conflict}

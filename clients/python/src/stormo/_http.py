@@ -31,12 +31,15 @@ def now() -> float:
     return time.clock_gettime(time.CLOCK_BOOTTIME) if hasattr(time, "CLOCK_BOOTTIME") else time.monotonic()
 
 
-def client_options(ca: Authority, make_transport: Callable[[ssl.SSLContext], object]) -> dict[str, Any]:
-    """Returns httpx's options. They ignore proxy variables and .netrc, so that a token goes only to the gateways."""
+def tls_context(ca: Authority) -> ssl.SSLContext:
     try:
-        context = ca if isinstance(ca, ssl.SSLContext) else ssl.create_default_context(cafile=ca)
+        return ca if isinstance(ca, ssl.SSLContext) else ssl.create_default_context(cafile=ca)
     except OSError as error:
         raise ValueError(f"cannot read the certificate authority {ca}: {error}") from error
+
+
+def client_options(context: ssl.SSLContext, make_transport: Callable[[ssl.SSLContext], object]) -> dict[str, Any]:
+    """Returns httpx's options. They ignore proxy variables and .netrc, so that a token goes only to the gateways."""
     return {"transport": make_transport(context), "trust_env": False}
 
 

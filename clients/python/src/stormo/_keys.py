@@ -8,12 +8,11 @@ from datetime import datetime
 from functools import cached_property
 from typing import Any, Literal
 
-from ._documents import Document, decode_value, expiry, present, segment, stored_bytes, value_member
-from ._effects import Emit, Plan, Source, Wait
+from ._documents import Document, decode_value, optional_time, present, segment, stored_bytes, value_member
+from ._effects import Plan, Source, Wait
 from ._errors import Conflict, NotFound, StormoError, error_of
 from ._session import IdempotencyKey, Request, Safety, Session, check_header, pause
 
-PAGE_MAX = 1000
 # This many keys fit into a body of 1 MiB even if each has 512 bytes that all need escapes.
 KEYS_PER_READ = 300
 # The version of a write that another one replaced at once. It matches no key, whereas `if_version=None` would match all.
@@ -66,7 +65,7 @@ class WriteResult:
 
 
 def entry_of(document: Document) -> Entry:
-    return Entry(document["key"], stored_bytes(document), document["version"], expiry(document))
+    return Entry(document["key"], stored_bytes(document), document["version"], optional_time(document, "expires_at"))
 
 
 def _path(key: str) -> str:
@@ -184,14 +183,7 @@ def delete_prefix(session: Session, prefix: str) -> Plan[int]:
 
 def scan(session: Session, prefix: str = "") -> Source[Entry]:
     """Yields the entries under a prefix in the order of their keys. The pages are not one snapshot."""
-    cursor = None
-    while True:
-        query = {"prefix": prefix, "limit": PAGE_MAX, "cursor": cursor}
-        page = yield from session.call(Request("GET", "/kv", Safety.READ, query=query))
-        for item in page["items"]:
-            yield Emit(entry_of(item))
-        if (cursor := page["next_cursor"]) is None:
-            return
+    return session.items("/kv", entry_of, prefix=prefix)
 
 
 def get_many(session: Session, keys: Iterable[str]) -> Plan[dict[str, Entry]]:

@@ -6,9 +6,10 @@ import os
 import socket
 from collections.abc import Callable
 from contextlib import suppress
+from functools import partial
 from typing import Any, Generic, TypeVar
 
-from ._documents import Document
+from ._documents import Document, present
 from ._effects import Closing, Emit, Plan, Signal, Source, Wait
 from ._errors import ClientClosed, LockHeld, LockLost, StormoError, Unavailable
 from ._session import CLEANUP_MAX, PAUSE_MAX, POLL_MAX, Request, Safety, Session, log
@@ -138,14 +139,16 @@ class _Lease:
         return was_held
 
 
-def _acquire(session: Session, name: str, owner: str, ttl: float, until: float) -> Plan[_Lease]:
+def _acquire(session: Session, name: str, owner: str, ttl: float, until: float, place: Document) -> Plan[_Lease]:
+    """`place` carries the waiter's rank from each request to the next, also across outages."""
     while True:
         sent_at = session.runtime.now()
         wait = min(POLL_MAX, max(0, until - sent_at))
-        body = {"name": name, "owner": owner, "ttl_sec": ttl, "wait_ms": math.ceil(wait * 1000)}
+        body = {"name": name, "owner": owner, "ttl_sec": ttl, "wait_ms": math.ceil(wait * 1000), **place}
         try:
             document = yield from session.call(Request("POST", "/lock/acquire", Safety.KEYED, body, wait=wait))
-        except LockHeld:
+        except LockHeld as held:
+            place.update(present(place=held.problem.get("place")))
             if session.runtime.now() >= until:
                 raise
             yield Wait(max(0, min(until, sent_at + PAUSE_MAX) - session.runtime.now()))
@@ -177,7 +180,7 @@ def lock(
         raise TypeError("on_lost must be a plain function; a coroutine can await the lock's `lost.wait()`")
     until = math.inf if wait is None else session.runtime.now() + wait
     holder = f"{socket.gethostname()}:{os.getpid()}" if owner is None else owner
-    lease = yield from session.outlast(f"the lock {name!r}", lambda: _acquire(session, name, holder, ttl, until), until)
+    lease = yield from session.outlast(f"the lock {name!r}", partial(_acquire, session, name, holder, ttl, until, {}), until)
     session.runtime.spawn(lease.keep_renewing(on_lost))
     session.runtime.spawn(lease.watch_expiry(on_lost))
     try:

@@ -11,7 +11,7 @@ from typing import Literal, TypeAlias, TypeVar
 from urllib.parse import quote, urlencode, urlsplit
 
 from ._documents import Document, encode, parse
-from ._effects import Disconnected, Plan, Response, Runtime, Send, Wait
+from ._effects import Disconnected, Emit, Plan, Response, Runtime, Send, Source, Wait
 from ._errors import Denied, OutcomeUnknown, StormoError, Unavailable, error_of
 
 T = TypeVar("T")
@@ -34,6 +34,7 @@ CLEANUP_MAX = 5.0
 # A repetition usually settles a 504. A gateway that says so this often cannot find out.
 UNKNOWN_RESPONSES_MAX = 3
 FOREIGN_BODY_SHOWN_MAX = 200
+PAGE_MAX = 1000
 
 _HEADER_WORD = re.compile(r"[!-~]([ -~]*[!-~])?")
 
@@ -69,6 +70,7 @@ class Request:
 class Reply:
     document: Document
     stream: object
+    gateway: str
 
 
 def pause(failures: int) -> float:
@@ -102,12 +104,24 @@ class Session:
     def call(self, request: Request) -> Plan[Document]:
         return (yield from self.send(request)).document
 
+    def items(self, path: str, convert: Callable[[Document], T], **query: object) -> Source[T]:
+        """Emits the items of all pages of a list."""
+        cursor = None
+        while True:
+            page = yield from self.call(Request("GET", path, Safety.READ, query={**query, "limit": PAGE_MAX, "cursor": cursor}))
+            for item in page["items"]:
+                yield Emit(convert(item))
+            if (cursor := page["next_cursor"]) is None:
+                return
+
     def send(self, request: Request) -> Plan[Reply]:
         """Tries the gateways in turn, beginning with the last one that worked, until one settles the request."""
         headers = {**self._headers, **request.headers}
         key = None
         if request.safety is Safety.KEYED and request.idempotency_key is not False:
             key = uuid.uuid4().hex if request.idempotency_key is None else request.idempotency_key
+            if not isinstance(key, str):
+                raise TypeError(f"idempotency_key must be a string, False for no key, or None for a generated one; found {key!r}")
             headers["Idempotency-Key"] = check_header("idempotency_key", key)
             # A generated key is never used after a response, so the gateway may store that response later.
             if request.idempotency_key is None:
@@ -140,7 +154,7 @@ class Session:
                 self._has_connected |= is_success or "code" in document
                 if is_success:
                     self._preferred = index
-                    return Reply(document, response.stream)
+                    return Reply(document, response.stream, self._gateways[index])
                 attempts.record_problem(index, response, document, now())
             if self._preferred == index:
                 self._preferred = (index + 1) % len(self._gateways)

@@ -2,10 +2,11 @@
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
+from datetime import datetime
 from functools import partial
 from typing import Protocol, TypeVar
 
-from ._documents import Document, parse
+from ._documents import Document, parse, parse_time, present
 from ._effects import Close, Disconnected, Emit, Plan, Read, Source, Wait, with_cleanup
 from ._errors import StormoError
 from ._session import Request, Safety, Session, check_header, log, pause
@@ -23,6 +24,21 @@ class ServerEvent:
     name: str
     id: str | None
     document: Document
+
+
+@dataclass(frozen=True)
+class StreamTicket:
+    """`url` opens a stream at the gateway that issued it, and `path` does so at any other address of the cluster."""
+
+    url: str
+    path: str
+    expires_at: datetime
+
+
+def stream_ticket(session: Session, path: str, *, ttl: float | None = None) -> Plan[StreamTicket]:
+    """Lets a browser open one stream, such as `/watch?prefix=a/`, with this client's rights: for `ttl` seconds, or an hour."""
+    reply = yield from session.send(Request("POST", "/stream-tickets", Safety.READ, present(path=path, ttl_sec=ttl)))
+    return StreamTicket(reply.gateway + reply.document["url"], reply.document["url"], parse_time(reply.document["expires_at"]))
 
 
 class EventParser:

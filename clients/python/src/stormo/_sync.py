@@ -1,6 +1,7 @@
 """The shell that blocks. Background work runs in daemon threads."""
 
 import os
+import ssl
 import threading
 from collections.abc import Callable, Generator, Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager, suppress
@@ -9,8 +10,23 @@ from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, TypeVar
 
 import httpx
 
-from . import _http, _keys, _locks, _network, _queues, _topics, _transactions, _watches
-from ._effects import Abandoned, Close, Closing, Effect, Emit, Plan, Read, Send, Source, Wait
+from . import (
+    _consuming,
+    _http,
+    _keys,
+    _locks,
+    _network,
+    _process,
+    _queues,
+    _runners,
+    _schedules,
+    _streams,
+    _topics,
+    _transactions,
+    _watches,
+    _working,
+)
+from ._effects import Abandoned, Close, Closing, Effect, Emit, Plan, Read, Runner, Send, Source, Wait
 from ._errors import ClientClosed
 from ._http import AnyPlan, Authority, Done
 from ._session import Session
@@ -23,9 +39,11 @@ T = TypeVar("T")
 
 
 class _Shell:
-    def __init__(self, gateways: str | Sequence[str], token: str | None, ca: Authority, timeout: float) -> None:
+    stop_requests = staticmethod(_process.stop_requests)
+
+    def __init__(self, gateways: str | Sequence[str], token: str | None, tls: ssl.SSLContext, timeout: float) -> None:
         self.session = Session(gateways, token, timeout, self)
-        self._http = httpx.Client(**_http.client_options(ca, _network.Transport))
+        self._http = httpx.Client(**_http.client_options(tls, _network.Transport))
         self._pid = os.getpid()
         # The plans whose last item is with the application. Removing a plan grants the right to resume it.
         self._suspended: dict[AnyPlan, bool] = {}
@@ -35,6 +53,9 @@ class _Shell:
 
     def make_signal(self) -> threading.Event:
         return threading.Event()
+
+    def make_runner(self, handler: object) -> Runner:
+        return _runners.Threads(handler)
 
     def spawn(self, plan: Plan[None]) -> None:
         threading.Thread(target=self.advance, args=(plan,), name="stormo", daemon=True).start()
@@ -84,7 +105,7 @@ class _Shell:
                     raise _http.closed()
                 case _ if os.getpid() != self._pid:
                     # A child that leaves its parent's blocks would release the parent's locks and jobs.
-                    raise ClientClosed("the client belongs to the parent process: create one after the fork")
+                    raise ClientClosed("this lock, stream or loop belongs to the parent process: begin it after the fork")
                 case Send():
                     return self._send(effect)
                 case Read((_, chunks)):
@@ -144,7 +165,7 @@ def _context(
 
 
 class Client:
-    """A client of one cluster. Threads may share it; a forked process needs its own.
+    """A client of one cluster. Threads may share it, and a forked process opens connections of its own.
 
     `gateways` is one URL or several, in the order of preference. `ca` is the file of a private certificate authority,
     or an SSL context; the default is the system's authorities. `timeout` bounds each call with its retries, in seconds.
@@ -153,7 +174,12 @@ class Client:
     def __init__(
         self, gateways: str | Sequence[str], *, token: str | None = None, ca: Authority = None, timeout: float = 30
     ) -> None:
-        self._shell = _Shell(gateways, token, ca, timeout)
+        tls = _http.tls_context(ca)
+        self._shells = _process.PerProcess(lambda: _Shell(gateways, token, tls, timeout))
+
+    @property
+    def _shell(self) -> _Shell:
+        return self._shells.get()
 
     def close(self) -> None:
         """Returns unfinished messages to their queues, stops renewing locks, and closes the connections."""
@@ -177,6 +203,7 @@ class Client:
     write_many = _call(_keys.write_many)
     scan = _iterator(_keys.scan)
     watch = _iterator(_watches.watch)
+    watch_key = _iterator(_watches.watch_key)
     snapshots = _iterator(_watches.snapshots)
 
     transact = _call(_transactions.transact)
@@ -193,11 +220,26 @@ class Client:
     publish_many = _call(_topics.publish_many)
     read = _call(_topics.read)
     follow = _iterator(_topics.follow)
+    stream_ticket = _call(_streams.stream_ticket)
+
+    publish_later = _call(_schedules.publish_later)
+    publish_many_later = _call(_schedules.publish_many_later)
+    scheduled = _iterator(_schedules.scheduled)
+    cancel_scheduled = _call(_schedules.cancel_scheduled)
+    put_schedule = _call(_schedules.put_schedule)
+    describe_schedule = _call(_schedules.describe_schedule)
+    delete_schedule = _call(_schedules.delete_schedule)
+    schedules = _iterator(_schedules.schedules)
 
     create_queue = _call(_queues.create_queue)
     describe_queue = _call(_queues.describe_queue)
     delete_queue = _call(_queues.delete_queue)
-    consume = _iterable(_queues.consume)
+    alter_queue = _call(_queues.alter_queue)
+    peek = _iterator(_queues.peek)
+    redrive = _call(_queues.redrive)
+    discard = _call(_queues.discard)
+    work = _call(_working.work)
+    consume = _iterable(_consuming.consume)
     receive = _call(_queues.receive)
     ack = _call(_queues.ack)
     nack = _call(_queues.nack)

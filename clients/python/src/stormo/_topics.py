@@ -59,7 +59,7 @@ class Record:
     @cached_property
     def value(self) -> Any:
         """The decoded JSON value, or `data` if that is not JSON. It is None for a key without data: a deletion marker."""
-        return None if self.key is not None and not self.data else decode_value(self.data)
+        return record_value(self.key, self.data)
 
 
 @dataclass(frozen=True)
@@ -77,22 +77,25 @@ class Page:
     next_offset: int
 
 
+def record_value(key: str | bytes | None, data: bytes) -> Any:
+    return None if key is not None and not data else decode_value(data)
+
+
 def record_fields(document: Document) -> Document:
     """Returns the arguments of `Record`."""
+    place = {"partition": document["partition"], "offset": document["offset"], "timestamp": parse_time(document["timestamp"])}
+    return place | content_fields(document)
+
+
+def content_fields(document: Document) -> Document:
+    """Returns a record's `key`, `data` and `headers`."""
     key = base64.b64decode(document["key_base64"]) if "key_base64" in document else document.get("key")
     is_marker = key is not None and "value_base64" not in document and document["value"].strip() == "null"
     headers = dict(document.get("headers", {}))
     for name, encoded in document.get("headers_base64", {}).items():
         values = [text_or_bytes(base64.b64decode(text)) for text in ([encoded] if isinstance(encoded, str) else encoded)]
         headers[name] = values[0] if isinstance(encoded, str) else values
-    return {
-        "partition": document["partition"],
-        "offset": document["offset"],
-        "timestamp": parse_time(document["timestamp"]),
-        "key": key,
-        "data": b"" if is_marker else stored_bytes(document),
-        "headers": headers,
-    }
+    return {"key": key, "data": b"" if is_marker else stored_bytes(document), "headers": headers}
 
 
 def record_document(record: NewRecord) -> Document:
@@ -109,7 +112,7 @@ def record_document(record: NewRecord) -> Document:
     return document
 
 
-def _path(topic: str) -> str:
+def topic_path(topic: str) -> str:
     return f"/topics/{segment(topic)}"
 
 
@@ -136,17 +139,17 @@ def create_topic(
         retention_bytes=retention_bytes,
         cleanup=cleanup,
     )
-    yield from session.call(Request("PUT", _path(topic), Safety.REPEATABLE, body))
+    yield from session.call(Request("PUT", topic_path(topic), Safety.REPEATABLE, body))
 
 
 def describe_topic(session: Session, topic: str) -> Plan[dict[str, Any]]:
     """Returns a topic's configuration and partitions, as the gateway describes them."""
-    return session.call(Request("GET", _path(topic), Safety.READ))
+    return session.call(Request("GET", topic_path(topic), Safety.READ))
 
 
 def delete_topic(session: Session, topic: str) -> Plan[None]:
     """Deletes a topic with all its records. Needs the admin role."""
-    yield from session.call(Request("DELETE", _path(topic), Safety.KEYED))
+    yield from session.call(Request("DELETE", topic_path(topic), Safety.KEYED))
 
 
 def publish(
@@ -167,10 +170,13 @@ def publish_many(
     session: Session, topic: str, records: Iterable[NewRecord], *, idempotency_key: IdempotencyKey = None
 ) -> Plan[list[Published]]:
     """Durably appends records of up to 1 MiB in all. After OutcomeUnknown, some of them may be stored and others not."""
+    records = list(records)
+    if any(getattr(record, "delay", None) or getattr(record, "at", None) for record in records):
+        raise TypeError("publish_many would append a delayed record now: use publish_many_later")
     body = {"records": [record_document(record) for record in records]}
     if not body["records"]:
         return []
-    request = Request("POST", f"{_path(topic)}/records", Safety.KEYED, body, idempotency_key=idempotency_key)
+    request = Request("POST", f"{topic_path(topic)}/records", Safety.KEYED, body, idempotency_key=idempotency_key)
     return [Published(place["partition"], place["offset"]) for place in (yield from session.call(request))["offsets"]]
 
 
@@ -179,7 +185,7 @@ def read(
 ) -> Plan[Page]:
     """Returns records of a partition from `offset`, or from its first record. Waits up to `wait` (30 s at most) for one."""
     query = {"partition": partition, "offset": offset, "limit": limit, "wait_ms": round(wait * 1000)}
-    page = yield from session.call(Request("GET", f"{_path(topic)}/records", Safety.READ, query=query, wait=wait))
+    page = yield from session.call(Request("GET", f"{topic_path(topic)}/records", Safety.READ, query=query, wait=wait))
     return Page([Record(**record_fields(document)) for document in page["records"]], page["next_offset"])
 
 
@@ -219,4 +225,4 @@ def follow(
     It begins after the position `after`, or else at `start` as of the first iteration. A gap raises RecordsLost, unless
     `on_loss` takes the exception instead.
     """
-    return subscribe(session, f"{_path(topic)}/stream", {"from": start}, _Records(topic, after, on_loss))
+    return subscribe(session, f"{topic_path(topic)}/stream", {"from": start}, _Records(topic, after, on_loss))

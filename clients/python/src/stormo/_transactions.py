@@ -3,14 +3,17 @@
 import itertools
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import KW_ONLY, dataclass
+from datetime import datetime
 from typing import Any, TypeAlias
 
 from ._documents import Document, present, value_member
 from ._effects import Plan, Wait
 from ._errors import Conflict
+from ._jobs import acknowledged_by
 from ._keys import Delete, Entry, Put, entry_of
 from ._locks import Lock
-from ._queues import Message, acknowledged_by
+from ._queues import Message
+from ._schedules import timing_members
 from ._session import IdempotencyKey, Request, Safety, Session, pause
 from ._topics import Headers, NewRecord, record_document
 
@@ -51,7 +54,10 @@ class Increment:
 
 @dataclass(frozen=True)
 class Publish:
-    """A record with the arguments of `publish`. The new version of the written key `version_of` becomes its header `version`."""
+    """A record with the arguments of `publish` or `publish_later`.
+
+    The new version of the written key `version_of` becomes its header `version`.
+    """
 
     topic: str
     value: object
@@ -59,6 +65,9 @@ class Publish:
     key: str | bytes | None = None
     headers: Headers | None = None
     version_of: str | None = None
+    delay: float | None = None
+    at: datetime | None = None
+    id: str | None = None
 
 
 # A lock stands for the check that it is still held.
@@ -110,7 +119,7 @@ def transact(
     check, an increment or a receipt fails; `problem["failures"]` names each. The conditions of `Put` and `Delete` count
     as further checks, after those in `checks`.
 
-    `consume` never acknowledges a job in `acks`. Unless a transaction commits or the body rejects it, it is delivered again.
+    A worker never acknowledges a job in `acks`. Unless a transaction commits or the body rejects it, it is delivered again.
     """
     writes, acks = list(writes), list(acks)
 
@@ -206,4 +215,4 @@ def _publish_document(record: Publish) -> Document:
     if not isinstance(record, Publish):
         raise TypeError(f"a transaction's record must be Publish, not {type(record).__name__}")
     content = record_document(NewRecord(record.value, key=record.key, headers=record.headers))
-    return {**content, **present(topic=record.topic, version_of=record.version_of)}
+    return content | timing_members(record.delay, record.at, record.id) | present(topic=record.topic, version_of=record.version_of)

@@ -90,6 +90,11 @@ def watch(session: Session, prefix: str = "") -> Source[KeyEvent]:
     return subscribe(session, "/watch", {"prefix": prefix, "synced": "true"}, _Events())
 
 
+def watch_key(session: Session, key: str) -> Source[KeyEvent]:
+    """Works like `watch`, for exactly one key."""
+    return subscribe(session, "/watch", {"key": key, "synced": "true"}, _Events())
+
+
 def snapshots(session: Session, prefix: str = "") -> Source[dict[str, Any]]:
     """Yields a new dictionary of all values under a prefix: once they are complete, and after each change."""
     return subscribe(session, "/watch", {"prefix": prefix, "synced": "true"}, _Snapshots())
