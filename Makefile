@@ -86,7 +86,7 @@ help:
 	@echo "make bench-peers  measure Stormo beside NATS, Valkey, etcd and nginx, and write the result into docs/benchmarks"
 	@echo "make bench-peers ARGS=--large  compare the stores with ten million keys and with values of 64 KiB, in about an hour"
 	@echo "make measure how long clients wait when nodes are killed (REPETITIONS times each) or added to MEASURE_KEYS keys"
-	@echo "make lint    lint the Swift, Python, shell and JavaScript files added since the first release"
+	@echo "make lint    lint the Swift, Python, shell, JavaScript and TypeScript files added since the first release"
 	@echo "make verify  check format and rules; writes nothing"
 	@echo "make fix     renew what follows from the table of messages and the settings, format the sources"
 
@@ -169,12 +169,13 @@ test-tools: test-packages
 	@.ci/packages $(TOOL_PACKAGES)
 	$(MAKE) http-clients
 
-# The process tests' Python environment: an OpenAPI tester, a client generator, and the tools that build and test clients/python.
+# The process tests' Python environment: an OpenAPI tester, a client generator, and the tools that build and test the client packages.
 PYTHON_PACKAGES := schemathesis==4.32.5 openapi-python-client==0.29.1 httpx==0.28.1 pytest==9.2.0 flit_core==4.2.0 \
-  pymavlink==2.4.50 pyserial==3.5 shapely==2.2.0 mavsdk==4.1.0
+  pymavlink==2.4.50 pyserial==3.5 shapely==2.2.0 mavsdk==4.1.0 deno==2.9.8
 http-clients:
 	.build/python/bin/schemathesis --version > /dev/null 2>&1 || { rm -rf .build/python && python3 -m venv .build/python; }
 	.build/python/bin/pip install --quiet --disable-pip-version-check $(PYTHON_PACKAGES)
+	@.ci/node
 
 sim: stormo-sim-with-mutants
 	$(SIMULATOR) run --seeds $(SEEDS) $(ARGS)

@@ -9,7 +9,7 @@ extension ProcessTests {
         private static let hasPython = FileManager.default.isExecutableFile(atPath: python)
 
         @Test(.enabled(if: hasPython, "no Python environment: run `make http-clients`"))
-        func `the Python package, its examples and the guide's snippets work`() async throws {
+        func `the Python and TypeScript packages, the guide's snippets and the queues page work`() async throws {
             let directory = try TestDirectory()
             let ports = ProcessInfo.processInfo.environment["STORMO_TEST_PORTS"].map { ["STORMO_TEST_PORTS=\($0)"] }
             let command = [

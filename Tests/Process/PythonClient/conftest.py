@@ -2,6 +2,8 @@
 
 import contextlib
 import itertools
+import shutil
+from pathlib import Path
 
 import kit
 import pytest
@@ -69,3 +71,18 @@ def topic(other, name):
 def proxy(cluster):
     with contextlib.closing(kit.LossyProxy(cluster.gateways[1])) as proxy:
         yield proxy
+
+
+@pytest.fixture(scope="session")
+def node_project(tmp_path_factory):
+    """A project outside the checkout with the packed TypeScript package installed, and with the tests' JavaScript files."""
+    source, project = tmp_path_factory.mktemp("source"), tmp_path_factory.mktemp("project")
+    shutil.copytree(kit.PROJECT / "clients/typescript", source / "typescript")
+    (project / "package.json").write_text('{"type": "module"}')
+    npm = ["npm", "--offline", "--no-audit", "--no-update-notifier", "--cache", source / "cache"]
+    kit.run(*npm, "pack", source / "typescript", cwd=project)
+    kit.run(*npm, "install", *project.glob("stormo-*.tgz"), cwd=project)
+    shutil.rmtree(source)
+    for script in Path(__file__).parent.glob("*.mjs"):
+        shutil.copy(script, project)
+    return project

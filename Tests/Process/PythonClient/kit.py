@@ -11,6 +11,7 @@ import select
 import socket
 import ssl
 import subprocess
+import sys
 import threading
 import time
 from pathlib import Path
@@ -25,7 +26,14 @@ PORTS = range(*map(int, os.environ.get("STORMO_TEST_PORTS", "12000-31000").split
 TOKEN = "a-token-of-these-tests"
 PATIENCE_SECONDS = 60
 # The program refuses STORMO_ variables that it does not know.
-ENVIRONMENT = {"PATH": os.environ["PATH"], "PYTHONPATH": str(PACKAGE / "src"), "PYTHONDONTWRITEBYTECODE": "1"}
+ENVIRONMENT = {
+    # `make http-clients` puts Node and Deno beside this Python.
+    "PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}",
+    "PYTHONPATH": str(PACKAGE / "src"),
+    "PYTHONDONTWRITEBYTECODE": "1",
+    "DENO_NO_UPDATE_CHECK": "1",
+    "NO_COLOR": "1",
+}
 # A child dies with the tests, however they end.
 LAUNCHER = ["setpriv", "--pdeathsig", "KILL"]
 

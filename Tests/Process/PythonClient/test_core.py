@@ -5,7 +5,7 @@ import json
 
 import pytest
 import stormo
-from stormo import _keys, _topics, _watches
+from stormo import _keys, _locks, _queues, _topics, _watches
 from stormo._effects import Disconnected, Emit, Read, Response, Send, Wait
 from stormo._session import Session
 from stormo._streams import EVENT_BYTES_MAX, EventParser
@@ -177,3 +177,15 @@ def test_both_clients_have_the_same_methods():
 
     assert methods(stormo.Client) == methods(stormo.AsyncClient)
     assert list(methods(stormo.Client)["get"].parameters) == ["self", "key", "consistency"]
+
+
+def test_a_waiter_keeps_its_place():
+    script = Script(Response(409, None, b'{"code":"lock_held","place":17}'))
+    with pytest.raises(stormo.LockHeld):
+        next(script.items(_locks.lock(script.session, "l", wait=2)))
+    assert [json.loads(send.body).get("place") for _, send in script.sent] == [None, 17, 17]
+
+
+def test_a_redrive_is_repeated_while_there_is_more():
+    script = Script(Response(200, None, b'{"count":2,"more":true}'), Response(200, None, b'{"count":1,"more":false}'))
+    assert next(script.items(_queues.redrive(script.session, "q"))) == 3

@@ -14,11 +14,13 @@ GUIDE = kit.PROJECT / "docs/guide"
 STATUSES = {
     "configuration.md": "200 200 200 412 200 200 200 200 200 200",
     "locks.md": "200 409 200 200 200 200",
-    "queues.md": "201 201 200 200 200 200 200 200 200 200 200",
+    "queues.md": "201 201" + " 200" * 13,
+    "schedules.md": "201 200 200 204 201 204",
     "streams.md": "201 200 200 200 200",
     "transactions.md": "201 200 200 200 409 201 200 200 409",
     "unknown-outcomes.md": "201 200 200 200",
     "python.md": "",
+    "typescript.md": "200",
 }
 # Records each status, and lets --max-time end a stream.
 CURL = """curl() { command curl --silent --write-out '%{stderr}%{http_code} ' "$@" 2>> statuses || [ $? = 28 ]; }\n"""
@@ -102,9 +104,29 @@ def test_every_page_of_the_guide_is_run():
     assert {page.name for page in GUIDE.glob("*.md")} - {"README.md", "swift.md"} == set(STATUSES)
 
 
-@pytest.mark.parametrize("language", ["sh", "python"])
+@pytest.fixture(scope="module")
+def compiled(processes, node_project):
+    """The folder with each page's TypeScript as JavaScript, after a check against the installed package's declarations."""
+    # Node's own types would come from npm's registry, so the one function that the guide needs of them is declared here.
+    node_import = 'import { readFileSync } from "node:fs";'
+    declaration = "declare function readFileSync(path: string, encoding: string): string;"
+    for page in STATUSES:
+        script = (snippets("README.md", "ts") + snippets(page, "ts")).replace("http://127.0.0.1:8080", processes.urls[0])
+        (node_project / f"{page}.ts").write_text(script.replace(node_import, declaration))
+    # The check would also pass if the package had no types, unless it has to find an error.
+    misuse = 'import { Client } from "stormo";\n// @ts-expect-error\nnew Client("").put("key", 1, { ttl: "long" });\n'
+    (node_project / "misuse.ts").write_text(misuse)
+    files = [file.name for file in node_project.glob("*.ts")]
+    kit.run("deno", "check", "--no-remote", *files, cwd=node_project)
+    kit.run("deno", "transpile", "--outdir", "guide", *files, cwd=node_project)
+    for file in node_project.glob("guide/*.js"):
+        file.write_text(node_import + file.read_text())
+    return node_project / "guide"
+
+
+@pytest.mark.parametrize("language", ["sh", "python", "ts"])
 @pytest.mark.parametrize("page", STATUSES)
-def test_the_snippets_of_a_page_run(cluster, other, tmp_path, page, language):
+def test_the_snippets_of_a_page_run(request, cluster, other, tmp_path, page, language):
     (tmp_path / "stormo-data").mkdir()
     (tmp_path / "stormo-data/admin-token").write_text(f"{kit.TOKEN}\n")
     (tmp_path / "statuses").touch()
@@ -114,13 +136,14 @@ def test_the_snippets_of_a_page_run(cluster, other, tmp_path, page, language):
             kit.run("bash", "-euo", "pipefail", "-c", CURL + script, cwd=tmp_path)
             assert (tmp_path / "statuses").read_text().split() == STATUSES[page].split()
         else:
-            printed = kit.run(sys.executable, "-c", script, cwd=tmp_path).splitlines()
-            assert printed == re.findall(r"# prints (.*)", script)
+            is_python = language == "python"
+            command = [sys.executable, "-c", script] if is_python else ["node", request.getfixturevalue("compiled") / f"{page}.js"]
+            assert kit.run(*command, cwd=tmp_path).splitlines() == re.findall(r"(?:#|//) prints (.*)", script)
     finally:
-        # The other language's snippets use the same names.
-        for queue in set(re.findall(r'(?:/queues/|create_queue\(")(\w+)', script)):
+        # The other languages' snippets use the same names.
+        for queue in set(re.findall(r'(?:/queues/|create_?[qQ]ueue\(")(\w+)', script)):
             other.delete_queue(queue)
-        for topic in set(re.findall(r'(?:/topics/|create_topic\(")(\w+)', script)):
+        for topic in set(re.findall(r'(?:/topics/|create_?[tT]opic\(")(\w+)', script)):
             other.delete_topic(topic)
         for entry in [*other.scan("config/"), *other.scan("guide/")]:
             other.delete(entry.key)

@@ -1,0 +1,205 @@
+import { errorOf, isRefusal, type StormoError } from "./errors.ts";
+import { type Document, parse, type Value } from "./json.ts";
+import { checkHeader, type Connected, type Keyed } from "./session.ts";
+import { backoff, now } from "./time.ts";
+import { listOf, optionalTime, segment, type Stored, storedOf, valueMember } from "./values.ts";
+
+/** This many keys fit into a body of 1 MiB even if each has 512 bytes that all need escapes. */
+const KEYS_PER_READ = 300;
+/** The version of a write that another one replaced at once. As `ifVersion` it matches no key. */
+const SUPERSEDED = "superseded";
+
+export interface Entry<T = Value> extends Stored<T> {
+  key: string;
+  /** Versions are either equal or different; they have no order. */
+  version: string;
+  expiresAt: Date | null;
+}
+
+export interface PutOptions {
+  /** Seconds until the key expires. Without it the key never expires, even if it had an expiry. */
+  ttl?: number;
+  ifVersion?: string;
+  ifAbsent?: boolean;
+}
+
+/** A write of the key `put`, for `writeMany` or `transact`. */
+export interface Put extends PutOptions {
+  put: string;
+  value: unknown;
+}
+
+/** A deletion of the key `delete`, for `writeMany` or `transact`. */
+export interface Delete {
+  delete: string;
+  ifVersion?: string;
+}
+
+export interface WriteResult {
+  key: string;
+  version: string | null;
+  /** The error that the single call would have thrown. */
+  error: StormoError | null;
+}
+
+export function entryOf(document: Document): Entry {
+  return { key: document.key, ...storedOf(document), version: document.version, expiresAt: optionalTime(document.expires_at) };
+}
+
+/** Returns a write without its conditions. */
+export function writeDocument(write: Put | Delete): Document {
+  if ("put" in write) return { key: write.put, ...valueMember(write.value), ttl: write.ttl };
+  if ("delete" in write) return { key: write.delete, delete: true };
+  throw new TypeError("a write must name its key in `put` or `delete`, or in a transaction also in `increment`");
+}
+
+function conditionHeaders({ ifVersion, ifAbsent }: PutOptions): { [name: string]: string } {
+  return {
+    ...(ifAbsent && { "If-None-Match": "*" }),
+    ...(ifVersion !== undefined && { "If-Match": `"${checkHeader("ifVersion", ifVersion)}"` }),
+  };
+}
+
+/** Returns a key's entry, or null if it does not exist. With the consistency `one` the entry may be stale. */
+export async function get<T = Value>(
+  this: Connected,
+  key: string,
+  { consistency }: { consistency?: "quorum" | "one" } = {},
+): Promise<Entry<T> | null> {
+  try {
+    return entryOf(await this.session.call("GET", `/kv/${segment(key)}`, "read", { query: { consistency } }));
+  } catch (error) {
+    if (isRefusal(error, "key_not_found")) return null;
+    throw error;
+  }
+}
+
+/** Stores a Uint8Array as it is, or any other value as JSON, and returns the new version. Throws Conflict if a condition fails. */
+export async function put(this: Connected, key: string, value: unknown, options: PutOptions & Keyed = {}): Promise<string> {
+  const { ttl, idempotencyKey } = options;
+  const request = { body: { ...valueMember(value), ttl }, headers: conditionHeaders(options), idempotencyKey };
+  return (await this.session.call("PUT", `/kv/${segment(key)}`, "keyed", request)).version ?? SUPERSEDED;
+}
+
+/** Deletes a key if it exists. Throws Conflict if `ifVersion` is not its version. */
+export async function deleteKey(this: Connected, key: string, options: { ifVersion?: string } & Keyed = {}): Promise<void> {
+  const request = { headers: conditionHeaders(options), idempotencyKey: options.idempotencyKey };
+  await this.session.call("DELETE", `/kv/${segment(key)}`, "keyed", request);
+}
+
+/** Stores `value` if the key's value equals `old`, and returns whether it did. An `old` of null expects no key. */
+export async function compareAndSet(
+  this: Connected,
+  key: string,
+  old: unknown,
+  value: unknown,
+  { ttl, idempotencyKey }: { ttl?: number } & Keyed = {},
+): Promise<boolean> {
+  const body = { key, ...valueMember(old, "old"), ...valueMember(value, "new"), ttl };
+  try {
+    await this.session.call("POST", "/kv/cas", "keyed", { body, idempotencyKey });
+    return true;
+  } catch (error) {
+    if (isRefusal(error, "comparison_failed")) return false;
+    throw error;
+  }
+}
+
+/**
+ * Atomically replaces a key's value by `change(value)`, and returns the new value. A missing key counts as `default`, or null.
+ * `change` runs again whenever another client wrote first, so it must have no side effects. Throws Conflict if that goes on for
+ * the client's timeout.
+ */
+export async function update<T = Value>(
+  this: Connected,
+  key: string,
+  change: (value: T) => T | Promise<T>,
+  options: { default?: Value; ttl?: number } = {},
+): Promise<T> {
+  const deadline = now() + this.session.timeout;
+  for (let conflicts = 0;; conflicts += 1) {
+    const entry = await get.call(this, key);
+    const value = await change(entry ? entry.value : structuredClone(options.default ?? null));
+    try {
+      await put.call(this, key, value, { ttl: options.ttl, ifVersion: entry?.version, ifAbsent: !entry });
+      return value;
+    } catch (error) {
+      if (!isRefusal(error, "precondition_failed") || now() >= deadline) throw error;
+    }
+    await this.session.pause(backoff(conflicts) / 5);
+  }
+}
+
+/** Adds to a 64-bit integer and returns the sum, as a bigint beyond 2^53. A missing key counts as 0; only then does `ttl` apply. */
+export async function increment(
+  this: Connected,
+  key: string,
+  by: number | bigint = 1,
+  { ttl, idempotencyKey }: { ttl?: number } & Keyed = {},
+): Promise<number | bigint> {
+  return parse((await this.session.call("POST", "/kv/increment", "keyed", { body: { key, by, ttl }, idempotencyKey })).value);
+}
+
+/** Lets a key expire `ttl` seconds from now, or never. The version changes. Throws NotFound if the key is gone. */
+export async function touch(this: Connected, key: string, ttl: number | null): Promise<void> {
+  await this.session.call("POST", "/kv/touch", "repeatable", { body: { key, ttl } });
+}
+
+/** Deletes the keys under a non-empty prefix, not atomically. Returns their number, without those of a lost response. */
+export async function deletePrefix(this: Connected, prefix: string): Promise<number> {
+  let deleted = 0;
+  let cursor: string | undefined;
+  do {
+    const page = await this.session.call("DELETE", "/kv", "repeatable", { query: { prefix, cursor } });
+    deleted += page.deleted;
+    cursor = page.next_cursor;
+  } while (cursor);
+  return deleted;
+}
+
+/** Yields the entries under a prefix in the order of their keys. The pages are not one snapshot. */
+export function scan<T = Value>(this: Connected, prefix = ""): AsyncGenerator<Entry<T>, void> {
+  return this.session.items("/kv", entryOf, { prefix });
+}
+
+/** Returns the entries of those keys that exist. The reads are not one snapshot. */
+export async function getMany<T = Value>(this: Connected, keys: Iterable<string>): Promise<Map<string, Entry<T>>> {
+  const entries = new Map<string, Entry>();
+  const pending = [...new Set(listOf(keys))];
+  while (pending.length > 0) {
+    const asked = pending.splice(0, KEYS_PER_READ);
+    const { results } = await this.session.call("POST", "/kv/batch/read", "read", { body: { keys: asked } });
+    for (const [index, key] of asked.entries()) {
+      const result = results[index];
+      if (result.code === "response_too_large") pending.push(key);
+      else if (result.code !== "key_not_found") {
+        // A single read retries a failure, and throws if it lasts.
+        const entry = result.status === 200 ? entryOf(result) : await get.call(this, key);
+        if (entry) entries.set(key, entry);
+      }
+    }
+  }
+  return entries;
+}
+
+/** Applies up to 1,000 writes of different keys, 1 MiB in all. Each succeeds or fails alone: check every `error`. */
+export async function writeMany(
+  this: Connected,
+  writes: Iterable<Put | Delete>,
+  { idempotencyKey }: Keyed = {},
+): Promise<WriteResult[]> {
+  const documents = Array.from(writes, (write) => ({
+    ...writeDocument(write),
+    if_version: write.ifVersion,
+    if_absent: ("put" in write && write.ifAbsent) || undefined,
+  }));
+  if (documents.length === 0) return [];
+  const { results } = await this.session.call("POST", "/kv/batch/write", "keyed", {
+    body: { writes: documents },
+    idempotencyKey,
+  });
+  return results.map((result: Document) => {
+    const error = result.status >= 300 ? errorOf(result.status, result) : null;
+    return { key: result.key, version: !error && "version" in result ? result.version ?? SUPERSEDED : null, error };
+  });
+}

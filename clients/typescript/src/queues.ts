@@ -1,0 +1,245 @@
+// The single requests of work queues.
+
+import { type Document, stringify, type Value } from "./json.ts";
+import type { Abortable, Connected, Session } from "./session.ts";
+import { recordOf, type TopicRecord } from "./topics.ts";
+import { listOf, optionalTime, segment } from "./values.ts";
+
+/** The most receipts or ids in one request. */
+export const BATCH_MAX = 1000;
+/** A dead letter keeps 1,024 bytes of its reason. */
+const REASON_CHARACTERS_MAX = 1024;
+
+/** One delivery of a record. */
+export interface Message<T = Value> extends TopicRecord<T> {
+  /** Stays the same across attempts and redrives. */
+  id: string;
+  queue: string;
+  receipt: string;
+  /** Counts from 1. */
+  attempt: number;
+  /** An earlier worker died with the message: run no other job in this process meanwhile. */
+  alone: boolean;
+}
+
+/** A message in flight has a `deadline` and an `age` in seconds, a delayed one `deliverAt`, and a dead one a `reason`. */
+export interface PeekedMessage<T = Value> {
+  id: string;
+  state: "in_flight" | "delayed" | "dead";
+  attempt: number;
+  /** Null if retention or compaction has removed it from the topic. */
+  record: TopicRecord<T> | null;
+  age: number | null;
+  deadline: Date | null;
+  deliverAt: Date | null;
+  reason: string | null;
+}
+
+export interface QueueSettings {
+  /** Seconds in which a worker must settle or extend a message. Default: 30. */
+  ackWait?: number;
+  /** Default: 5. */
+  maxAttempts?: number;
+  /** Seconds before each further attempt; the last one repeats. Default: 1, 10 and 60. */
+  backoff?: readonly number[];
+  deadLetterTopic?: string;
+  /** Seconds after which an attempt fails, however often it was extended. Default: Infinity. */
+  maxRun?: number;
+}
+
+/** A queue as the gateway describes it. */
+export interface Queue {
+  name: string;
+  topic: string;
+  ack_wait_sec: number;
+  max_attempts: number;
+  backoff_sec: number[];
+  max_run_sec: number | null;
+  ordered: boolean;
+  paused: boolean;
+  dead_letter_topic: string;
+  /** Null while a partition has no primary. */
+  ready: number | null;
+  in_flight: number;
+  delayed: number;
+  settled: number;
+  dead: number;
+  /** Dead letters that were neither redriven nor discarded. */
+  dead_open: number;
+  lost: number;
+  oldest_ready_age_sec: number | null;
+  topic_deleted: boolean;
+}
+
+/** Returns a text that the gateway accepts, for any reason. An error becomes its name and message. */
+export function reasonText(reason: unknown): string | undefined {
+  if (reason === undefined) return undefined;
+  try {
+    const text = String(reason) === "[object Object]" ? stringify(reason) : String(reason);
+    return text.slice(0, REASON_CHARACTERS_MAX).replace(/\p{Surrogate}/gu, "\uFFFD");
+  } catch {
+    return "a value that cannot be printed";
+  }
+}
+
+export function queueNames(queues: string | readonly string[]): string[] {
+  const names = [queues].flat();
+  if (names.length === 0) throw new RangeError("expected at least one queue");
+  return names;
+}
+
+function pathOf(queue: string): string {
+  return `/queues/${segment(queue)}`;
+}
+
+function settingsDocument(settings: QueueSettings): Document {
+  return {
+    ack_wait_sec: settings.ackWait,
+    max_attempts: settings.maxAttempts,
+    backoff_sec: settings.backoff,
+    dead_letter_topic: settings.deadLetterTopic,
+    max_run_sec: settings.maxRun === Infinity ? null : settings.maxRun,
+  };
+}
+
+/**
+ * Creates a queue on an existing topic. Throws Conflict if the queue exists with other settings.
+ * With `ordered`, the records of one key are handed out one at a time.
+ */
+export async function createQueue(
+  this: Connected,
+  queue: string,
+  topic: string,
+  options: QueueSettings & { start?: "earliest" | "latest"; ordered?: boolean } = {},
+): Promise<void> {
+  const body = { ...settingsDocument(options), topic, from: options.start, ordered: options.ordered };
+  await this.session.call("PUT", pathOf(queue), "repeatable", { body });
+}
+
+/** Changes the given settings, and keeps the queue's progress. A paused queue hands out nothing, but its running jobs go on. */
+export async function alterQueue(this: Connected, queue: string, changes: QueueSettings & { paused?: boolean }): Promise<Queue> {
+  const body = { ...settingsDocument(changes), paused: changes.paused };
+  return await this.session.call("PATCH", pathOf(queue), "repeatable", { body }) as Queue;
+}
+
+/** Returns a queue's settings and counts. Throws NotFound if it does not exist. */
+export async function describeQueue(this: Connected, queue: string, { signal }: Abortable = {}): Promise<Queue> {
+  return await this.session.call("GET", pathOf(queue), "read", { signal }) as Queue;
+}
+
+/** Deletes a queue. Its topic and its dead letters stay. */
+export async function deleteQueue(this: Connected, queue: string): Promise<void> {
+  await this.session.call("DELETE", pathOf(queue), "keyed");
+}
+
+/** Yields the messages in one state without taking them. */
+export function peek<T = Value>(
+  this: Connected,
+  queue: string,
+  state: PeekedMessage["state"],
+): AsyncGenerator<PeekedMessage<T>, void> {
+  const convert = (item: Document) => ({
+    record: item.timestamp ? recordOf(item) : null,
+    id: item.id,
+    state: item.state,
+    attempt: item.attempt,
+    age: item.age_sec ?? null,
+    deadline: optionalTime(item.deadline),
+    deliverAt: optionalTime(item.deliver_at),
+    reason: item.reason ?? null,
+  });
+  return this.session.items(`${pathOf(queue)}/messages`, convert, { state });
+}
+
+/** Returns the dead letters with these ids, or all, to this queue only. The result is their number. */
+export function redrive(this: Connected, queue: string, ids?: Iterable<string>): Promise<number> {
+  return closeLetters(this.session, queue, "redrive", ids);
+}
+
+/** Drops the dead letters with these ids, or all. The result is their number. */
+export function discard(this: Connected, queue: string, ids?: Iterable<string>): Promise<number> {
+  return closeLetters(this.session, queue, "discard", ids);
+}
+
+async function closeLetters(session: Session, queue: string, action: string, ids?: Iterable<string>): Promise<number> {
+  const pending = ids === undefined ? undefined : listOf(ids);
+  let total = 0;
+  while (pending?.length !== 0) {
+    const body = { ids: pending?.slice(0, BATCH_MAX) };
+    const { count, more } = await session.call("POST", `${pathOf(queue)}/${action}`, "keyed", { body });
+    total += count;
+    if (more) continue;
+    if (!pending) break;
+    pending.splice(0, BATCH_MAX);
+  }
+  return total;
+}
+
+/**
+ * Takes up to `limit` messages from the first queue that has any, waiting up to `wait` seconds. The caller extends and settles
+ * them. The messages of a lost or aborted response come again after their deadline.
+ */
+export async function receive<T = Value>(
+  this: Connected,
+  queues: string | readonly string[],
+  { limit = 1, wait = 0, ackWait, signal }: { limit?: number; wait?: number; ackWait?: number } & Abortable = {},
+): Promise<Message<T>[]> {
+  const names = queueNames(queues);
+  const [path, several] = names.length > 1 ? ["/receive", names] : [`${pathOf(names[0])}/receive`];
+  const body = { queues: several, max: limit, wait_ms: Math.ceil(wait * 1000), ack_wait_sec: ackWait };
+  return (await this.session.call("POST", path, "read", { body, wait, signal })).messages.map((item: Document) => {
+    const { id = "", queue = names[0], receipt, attempt, alone = false } = item;
+    return { ...recordOf(item), id, queue, receipt, attempt, alone };
+  });
+}
+
+/** Sends the messages' receipts, and returns the messages whose receipts are stale. */
+export async function sendReceipts<M extends Message>(
+  session: Session,
+  queue: string,
+  action: string,
+  messages: Iterable<M>,
+  members: Document = {},
+  timeout?: number,
+): Promise<M[]> {
+  const byReceipt = new Map([...messages].map((message) => [message.receipt, message]));
+  if (byReceipt.size === 0) return [];
+  const body = { receipts: [...byReceipt.keys()], ...members };
+  const { stale } = await session.call("POST", `${pathOf(queue)}/${action}`, "repeatable", { body, timeout });
+  return stale.map((receipt: string) => byReceipt.get(receipt));
+}
+
+/** Durably acknowledges messages. Returns the stale ones, which another worker may have by now. */
+export function ack(this: Connected, queue: string, messages: Iterable<Message>): Promise<Message[]> {
+  return sendReceipts(this.session, queue, "ack", messages);
+}
+
+/** Has messages delivered again after `delay` seconds, or after the queue's backoff. Returns the stale ones. */
+export function nack(
+  this: Connected,
+  queue: string,
+  messages: Iterable<Message>,
+  { delay, reason }: { delay?: number; reason?: unknown } = {},
+): Promise<Message[]> {
+  return sendReceipts(this.session, queue, "nack", messages, { delay_sec: delay, reason: reasonText(reason) });
+}
+
+/** Moves the messages' deadline to `ackWait` seconds from now. Returns the stale ones. */
+export function extend(
+  this: Connected,
+  queue: string,
+  messages: Iterable<Message>,
+  { ackWait }: { ackWait?: number } = {},
+): Promise<Message[]> {
+  return sendReceipts(this.session, queue, "extend", messages, { ack_wait_sec: ackWait });
+}
+
+/** Returns messages that were not begun, without counting their attempt. Returns the stale ones. */
+export function release(this: Connected, queue: string, messages: Iterable<Message>): Promise<Message[]> {
+  return sendReceipts(this.session, queue, "release", messages);
+}
+
+/** Sends messages to the dead letters. Returns the stale ones. */
+export function reject(this: Connected, queue: string, messages: Iterable<Message>, reason: unknown): Promise<Message[]> {
+  return sendReceipts(this.session, queue, "reject", messages, { reason: reasonText(reason) });
+}

@@ -1,0 +1,102 @@
+// Server-Sent Events that continue at any gateway.
+
+import { StormoError } from "./errors.ts";
+import { type Document, parseResponse } from "./json.ts";
+import { checkHeader, type Connected, type Query, type Request, type Session } from "./session.ts";
+import { after, backoff, now, onAbort } from "./time.ts";
+
+/** A value of 1 MiB takes at most 8 MiB as JSON. */
+const EVENT_CHARACTERS_MAX = 16 << 20;
+/** Gateways send a comment every 15 s, so a stream that is silent for this long is dead. */
+const SILENCE_MAX = 25;
+
+export interface ServerEvent {
+  /** Undefined for a block that only announces a position. */
+  name?: string;
+  id?: string;
+  document: Document;
+}
+
+/** The state of one stream across its connections. */
+export interface Subscription<T> {
+  /** Returns the Last-Event-ID for a new connection. */
+  resumePosition(): string | undefined;
+  /** Returns the items that the application gets for an event. Unknown events have none. */
+  translate(event: ServerEvent): T[];
+}
+
+export interface StreamTicket {
+  /** Opens the stream at the gateway that issued the ticket. */
+  url: string;
+  /** Opens it at any other address of the cluster. */
+  path: string;
+  expiresAt: Date;
+}
+
+function eventOf(block: string): ServerEvent {
+  const lines = block.split("\n");
+  const field = (name: string) => lines.find((line) => line.startsWith(name))?.slice(name.length).replace(/^ /, "");
+  try {
+    return { name: field("event:"), id: field("id:"), document: parseResponse(field("data:") ?? "{}") };
+  } catch (error) {
+    throw new StormoError(`the gateway sent a malformed event: ${error}`);
+  }
+}
+
+/** Yields the events of one connection until it ends or fails. It drops an unfinished event, and with it that event's id. */
+async function* eventsOf(session: Session, response: Response, signal?: AbortSignal): AsyncGenerator<ServerEvent> {
+  if (!response.body) return;
+  const reader = response.body.getReader();
+  const close = () => void reader.cancel().catch(() => {});
+  const cleanups = [close, onAbort(signal, close), session.onClose(close)];
+  const decoder = new TextDecoder();
+  let unparsed = "";
+  try {
+    for (;;) {
+      session.check(signal);
+      const chunk = await reader.read().catch(() => undefined).finally(after(SILENCE_MAX, close));
+      if (!chunk?.value) return;
+      const blocks = (unparsed + decoder.decode(chunk.value, { stream: true })).split("\n\n");
+      unparsed = blocks.pop() ?? "";
+      if (unparsed.length > EVENT_CHARACTERS_MAX) throw new StormoError(`an event exceeds ${EVENT_CHARACTERS_MAX} characters`);
+      for (const block of blocks) yield eventOf(block);
+    }
+  } finally {
+    for (const cleanup of cleanups) cleanup();
+  }
+}
+
+/** Yields a stream's items until the signal is aborted, and reconnects whenever its connection ends. */
+export async function* subscribe<T>(
+  session: Session,
+  path: string,
+  query: Query,
+  subscription: Subscription<T>,
+  signal?: AbortSignal,
+): AsyncGenerator<T, void> {
+  try {
+    for (let failures = 0;;) {
+      const request: Request = { method: "GET", path, safety: "read", query, streams: true, signal };
+      const position = subscription.resumePosition();
+      if (position !== undefined) request.headers = { "Last-Event-ID": checkHeader("after", position) };
+      const { response } = await session.outlast(`the stream ${path}`, () => session.send(request), signal);
+      const openedAt = now();
+      for await (const event of eventsOf(session, response, signal)) {
+        session.check(signal);
+        yield* subscription.translate(event);
+      }
+      // Only connections that end at once make the pause grow.
+      failures = now() - openedAt < 1 ? failures + 1 : 0;
+      await session.pause(backoff(failures), signal);
+    }
+  } catch (error) {
+    if (!signal?.aborted) throw error;
+  }
+}
+
+/** Lets a browser open one stream, such as `/watch?prefix=a/`, with this client's rights: for `ttl` seconds, or an hour. */
+export async function streamTicket(this: Connected, path: string, { ttl }: { ttl?: number } = {}): Promise<StreamTicket> {
+  const body = { path, ttl_sec: ttl };
+  const { gateway, document } = await this.session.send({ method: "POST", path: "/stream-tickets", safety: "read", body });
+  return { url: gateway + document.url, path: document.url, expiresAt: new Date(document.expires_at) };
+}

@@ -1,0 +1,180 @@
+import { RecordsLost } from "./errors.ts";
+import type { Document, Value } from "./json.ts";
+import type { Abortable, Connected, Keyed, Session } from "./session.ts";
+import { type ServerEvent, subscribe } from "./streams.ts";
+import { fromBase64, segment, type Stored, storedOf, textOrBytes, toBase64, valueMember } from "./values.ts";
+
+/** A repeated header is a list. */
+export type RecordHeaders = { [name: string]: string | Uint8Array | (string | Uint8Array)[] };
+
+export interface RecordOptions {
+  /** Records of one key go to one partition, in order. */
+  key?: string | Uint8Array | null;
+  headers?: RecordHeaders;
+}
+
+export interface NewRecord extends RecordOptions {
+  value: unknown;
+}
+
+/** Keys and headers are strings if they are UTF-8. A key without data is a deletion marker, whose `value` is null. */
+export interface Content<T = Value> extends Stored<T> {
+  key: string | Uint8Array | null;
+  headers: RecordHeaders;
+}
+
+export interface Published {
+  partition: number;
+  offset: number;
+}
+
+export interface TopicRecord<T = Value> extends Content<T>, Published {
+  timestamp: Date;
+}
+
+export interface StreamedRecord<T = Value> extends TopicRecord<T> {
+  /** Pass it as `after` to continue with the next record, also in another process. */
+  position: string;
+}
+
+export interface TopicOptions {
+  /** Default: 8. */
+  partitions?: number;
+  replicationFactor?: number;
+  minInSync?: number;
+  /** Seconds; 0 keeps records forever. Default: seven days. */
+  retention?: number;
+  retentionBytes?: number;
+  cleanup?: "delete" | "compact";
+}
+
+export interface FollowOptions extends Abortable {
+  /** Where to begin without `after`, as of the first iteration. Default: `latest`. */
+  start?: "latest" | "earliest";
+  after?: string;
+  /** Takes the error for a gap, so that the stream continues instead of throwing it. */
+  onLoss?: (loss: RecordsLost) => void;
+}
+
+export function contentOf(document: Document): Content {
+  const key = "key_base64" in document ? fromBase64(document.key_base64) : document.key ?? null;
+  const isMarker = key !== null && !("value_base64" in document) && document.value.trim() === "null";
+  const { value, data } = isMarker ? { value: null, data: new Uint8Array() } : storedOf(document);
+  const decode = (text: string) => textOrBytes(fromBase64(text));
+  const binary = Object.entries<string | string[]>(document.headers_base64 ?? {})
+    .map(([name, texts]) => [name, Array.isArray(texts) ? texts.map(decode) : decode(texts)]);
+  return { key, value, data, headers: { ...document.headers, ...Object.fromEntries(binary) } };
+}
+
+export function recordOf(document: Document): TopicRecord {
+  return {
+    partition: document.partition,
+    offset: document.offset,
+    timestamp: new Date(document.timestamp),
+    ...contentOf(document),
+  };
+}
+
+export function recordDocument({ value, key = null, headers = {} }: NewRecord): Document {
+  const document = { ...valueMember(value), ...(key !== null && valueMember(key, "key")) };
+  for (const [name, given] of Object.entries(headers)) {
+    const values = [given].flat();
+    const isBinary = values.some((one) => one instanceof Uint8Array);
+    const member = isBinary ? "headers_base64" : "headers";
+    document[member] = { ...document[member], [name]: isBinary ? values.map(toBase64) : values };
+  }
+  return document;
+}
+
+export function topicPath(topic: string): string {
+  return `/topics/${segment(topic)}`;
+}
+
+/** Returns the response's entry for each record. */
+export async function sendRecords(session: Session, topic: string, records: Document[], options: Keyed): Promise<Document[]> {
+  if (records.length === 0) return [];
+  const request = { body: { records }, idempotencyKey: options.idempotencyKey };
+  return (await session.call("POST", `${topicPath(topic)}/records`, "keyed", request)).offsets;
+}
+
+/** Creates a topic, or changes the given settings of an existing one. Needs the admin role. */
+export async function createTopic(this: Connected, topic: string, options: TopicOptions = {}): Promise<void> {
+  const body = {
+    partitions: options.partitions,
+    replication_factor: options.replicationFactor,
+    min_in_sync: options.minInSync,
+    retention_ms: options.retention && Math.ceil(options.retention * 1000),
+    retention_bytes: options.retentionBytes,
+    cleanup: options.cleanup,
+  };
+  await this.session.call("PUT", topicPath(topic), "repeatable", { body });
+}
+
+/** Returns a topic's configuration and partitions, as the gateway describes them. */
+export async function describeTopic(this: Connected, topic: string): Promise<Document> {
+  return await this.session.call("GET", topicPath(topic), "read");
+}
+
+/** Deletes a topic with all its records. Needs the admin role. */
+export async function deleteTopic(this: Connected, topic: string): Promise<void> {
+  await this.session.call("DELETE", topicPath(topic), "keyed");
+}
+
+/** Durably appends one record to an existing topic. */
+export async function publish(
+  this: Connected,
+  topic: string,
+  value: unknown,
+  options: RecordOptions & Keyed = {},
+): Promise<Published> {
+  return (await publishMany.call(this, topic, [{ ...options, value }], options))[0];
+}
+
+/** Durably appends records of up to 1 MiB in all. After OutcomeUnknown, some of them may be stored and others not. */
+export async function publishMany(
+  this: Connected,
+  topic: string,
+  records: Iterable<NewRecord>,
+  options: Keyed = {},
+): Promise<Published[]> {
+  const documents = Array.from(records, (record) => {
+    if ("delay" in record || "at" in record) throw new TypeError("this would append a delayed record now: use publishLater");
+    return recordDocument(record);
+  });
+  return await sendRecords(this.session, topic, documents, options) as Published[];
+}
+
+/** Returns records of a partition from `offset`, or from its first record. Waits up to `wait` seconds (30 at most) for one. */
+export async function read<T = Value>(
+  this: Connected,
+  topic: string,
+  partition: number,
+  { offset, limit = 100, wait = 0, signal }: { offset?: number; limit?: number; wait?: number } & Abortable = {},
+): Promise<{ records: TopicRecord<T>[]; nextOffset: number }> {
+  const query = { partition, offset, limit, wait_ms: Math.round(wait * 1000) };
+  const page = await this.session.call("GET", `${topicPath(topic)}/records`, "read", { query, wait, signal });
+  return { records: page.records.map(recordOf), nextOffset: page.next_offset };
+}
+
+/** Yields the records of all partitions, without loss or repetition when a gateway fails. A gap throws RecordsLost. */
+export function follow<T = Value>(
+  this: Connected,
+  topic: string,
+  { start = "latest", after, onLoss, signal }: FollowOptions = {},
+): AsyncGenerator<StreamedRecord<T>, void> {
+  let position = after;
+  function translate({ name, id, document }: ServerEvent): StreamedRecord[] {
+    // An opening position must not replace a known one: the `reset` that explains a difference may be cut off.
+    if (id === undefined || (!name && position !== undefined)) return [];
+    position = id;
+    if (name === "reset") {
+      const loss = new RecordsLost(`the stream of topic ${topic} has a gap: its position no longer exists`, document);
+      loss.position = id;
+      if (!onLoss) throw loss;
+      onLoss(loss);
+    }
+    return name === "record" ? [{ ...recordOf(document), position }] : [];
+  }
+  const subscription = { resumePosition: () => position, translate };
+  return subscribe(this.session, `${topicPath(topic)}/stream`, { from: start }, subscription, signal);
+}

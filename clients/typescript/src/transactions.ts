@@ -1,0 +1,119 @@
+import { Conflict } from "./errors.ts";
+import { Delivery } from "./jobs.ts";
+import type { Document } from "./json.ts";
+import { type Delete, type Entry, entryOf, type Put, writeDocument } from "./keys.ts";
+import type { Lock } from "./locks.ts";
+import type { Message } from "./queues.ts";
+import { timedDocument, type Timing } from "./schedules.ts";
+import type { Connected, Keyed } from "./session.ts";
+import { backoff, now } from "./time.ts";
+import type { NewRecord } from "./topics.ts";
+import { listOf, valueMember } from "./values.ts";
+
+/** A `value` of null expects no key. A lock stands for the check that it is still held. */
+export type Check = { key: string; absent: true } | { key: string; version: string } | { key: string; value: unknown } | Lock;
+
+/** An addition to the key `increment`. */
+export interface Increment {
+  increment: string;
+  /** Default: 1. */
+  by?: number | bigint;
+  /** A lower sum refuses the transaction. */
+  min?: number | bigint;
+  ttl?: number;
+}
+
+export interface Publish extends NewRecord, Timing {
+  topic: string;
+  /** A written key, whose new version becomes the record's header `version`. */
+  versionOf?: string;
+}
+
+export interface Changes {
+  checks?: readonly Check[];
+  writes?: readonly (Put | Delete | Increment)[];
+  records?: readonly Publish[];
+  acks?: readonly Message[];
+}
+
+export interface Committed {
+  reads: (Entry | null)[];
+  /** A deletion has no `version`, and only an increment has a `value`: its sum. */
+  writes: { key: string; version: string | null; value: number | bigint | null }[];
+  /** Whether an unavailable partition gets its records later. */
+  pending: boolean;
+}
+
+function checkDocument(check: Check): Document {
+  if ("token" in check) return { lock: check.name, token: check.token };
+  if ("version" in check) return { key: check.key, version: check.version };
+  return "value" in check ? { key: check.key, ...valueMember(check.value) } : check;
+}
+
+function conditionsOf(write: Put | Delete | Increment): Check[] {
+  if ("increment" in write) return [];
+  const key = "put" in write ? write.put : write.delete;
+  const checks: Check[] = write.ifVersion === undefined ? [] : [{ key, version: write.ifVersion }];
+  return "put" in write && write.ifAbsent ? [...checks, { key, absent: true }] : checks;
+}
+
+function anyWriteDocument(write: Put | Delete | Increment): Document {
+  if (!("increment" in write)) return writeDocument(write);
+  return { key: write.increment, increment: write.by ?? 1, min: write.min, ttl: write.ttl };
+}
+
+/**
+ * Writes keys, publishes records and acknowledges messages: all of that, or nothing. Checks and reads see the state before the
+ * writes. Throws Conflict if a check, an increment or a receipt fails; `problem.failures` names each.
+ *
+ * A worker never acknowledges a job in `acks`. Unless a transaction commits or the job is rejected, it is delivered again.
+ */
+export function transact(this: Connected, transaction: Changes & Keyed & { reads?: readonly string[] }): Promise<Committed> {
+  const { checks = [], reads = [], writes = [], records = [], acks = [], idempotencyKey, ...unknown } = transaction;
+  return Delivery.acknowledgeBy(async () => {
+    // A misspelt part would let the rest commit without it.
+    if (Object.keys(unknown).length > 0) throw new TypeError(`a transaction has no part "${Object.keys(unknown)[0]}"`);
+    const body = {
+      checks: [...checks, ...writes.flatMap(conditionsOf)].map(checkDocument),
+      reads: listOf(reads),
+      writes: writes.map(anyWriteDocument),
+      records: records.map((record) => ({ ...timedDocument(record), topic: record.topic, version_of: record.versionOf })),
+      acks: acks.map(({ queue, receipt }) => ({ queue, receipt })),
+    };
+    const safety = writes.length + records.length + acks.length > 0 ? "keyed" : "read";
+    const document = await this.session.call("POST", "/txn", safety, { body, idempotencyKey });
+    return {
+      reads: document.reads.map((read: Document) => read.absent ? null : entryOf(read)),
+      writes: body.writes.map(({ key }, index) => ({ key, version: null, value: null, ...document.writes[index] })),
+      pending: document.pending ?? false,
+    };
+  }, acks);
+}
+
+/**
+ * Reads keys at one moment, and commits the changes that `decide` returns unless one of the keys has changed meanwhile.
+ * `decide` gets one entry per key, and may return null to change nothing. It runs again whenever another client wrote first, so it
+ * must have no side effects. Throws Conflict if that goes on for the client's timeout, or if the changes themselves are refused.
+ */
+export async function transactWith(
+  this: Connected,
+  keys: readonly string[],
+  decide: (...entries: (Entry | null)[]) => Changes | null | Promise<Changes | null>,
+): Promise<Committed> {
+  const deadline = now() + this.session.timeout;
+  for (let conflicts = 0;; conflicts += 1) {
+    const seen = await transact.call(this, { reads: keys });
+    const changes = await decide(...seen.reads);
+    if (!changes) return seen;
+    const own = changes.checks ?? [];
+    const guards = seen.reads.map((entry, index): Check => entry ?? { key: keys[index], absent: true });
+    try {
+      return { ...await transact.call(this, { ...changes, checks: [...own, ...guards] }), reads: seen.reads };
+    } catch (error) {
+      const failures: Document[] = error instanceof Conflict ? error.problem.failures ?? [] : [];
+      const isOutdated = guards.some((_, index) => failures.some(({ entry }) => entry === `checks[${own.length + index}]`));
+      if (!isOutdated || now() >= deadline) throw error;
+    }
+    await this.session.pause(backoff(conflicts) / 5);
+  }
+}
