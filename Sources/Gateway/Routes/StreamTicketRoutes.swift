@@ -71,7 +71,7 @@ extension Operation {
             .json(
                 .object([
                     .required("url", .text, "The path with its ticket, relative to the gateway."),
-                    .required("expires_at", .time),
+                    .required("expires_at", .moment),
                 ]))
         ])
 }

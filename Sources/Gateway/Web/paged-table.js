@@ -68,8 +68,11 @@ export class PagedTable {
         const cursors = this.#cursors;
         const page = await fetchPage(path, cursors.at(-1));
         if (cursors !== this.#cursors) return [];
-        const isWholeList = cursors.length === 0 && !page.next_cursor;
-        this.#show(page.items, page.next_cursor, isWholeList ? this.#emptyText : "This page is empty.");
+        if (page.items.length === 0 && !page.next_cursor && cursors.length > 0) {
+            this.#cursors = [];
+            return this.load(path);
+        }
+        this.#show(page.items, page.next_cursor, page.next_cursor ? "The list continues on the next page." : this.#emptyText);
         return page.items;
     }
 

@@ -17,7 +17,7 @@ export class QueueHistory {
         const samples = this.samples(queue.name).filter((sample) => sample.atMs > atMs - SPANS_MS.at(-1));
         const last = samples.at(-1);
         if (last && atMs - last.atMs < INTERVAL_MS_MIN) return;
-        // A count falls when its queue is rewound or created again, and the rate is then unknown.
+        // A count falls after a redrive, a seek or a deletion, and the rate is then unknown.
         const rate = (count) => {
             const growth = last ? count(queue) - count(last.queue) : NaN;
             return growth >= 0 ? growth * 1_000 / (atMs - last.atMs) : null;

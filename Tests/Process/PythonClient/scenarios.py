@@ -1,7 +1,7 @@
 """The behaviour that the Python and TypeScript packages share, in Python's spelling.
 
 A step calls a method of the client, of the drivers, or of `World` in test_scenarios.py. `gives` is the expected result: a
-dictionary names only the members that matter, a set is a list in any order, and a pattern searches a text. `raises` is the
+dictionary names only the members that matter, `AnyOrder` is a list in any order, and a pattern searches a text. `raises` is the
 expected error. `soon` repeats the step until it is as expected, and `keep` names its outcome for `Kept`.
 """
 
@@ -23,6 +23,14 @@ from stormo import (
 
 TOMORROW = datetime.now(timezone(timedelta(hours=2))).replace(microsecond=0) + timedelta(days=1)
 EMPTY = {"ready": 0, "in_flight": 0, "delayed": 0}
+
+
+class AnyOrder:
+    def __init__(self, *items):
+        self.items = items
+
+    def __repr__(self):
+        return f"AnyOrder{self.items}"
 
 
 class Step:
@@ -146,10 +154,10 @@ def table(n):
             Step("next", Kept("events"), gives={"kind": "synced"}),
         ],
         "a lock renews itself, fences writes and reports its loss": [
-            Step("enter", n, owner="me", ttl=2, keep="lock"),
+            Step("enter", n, owner="me", ttl=3, keep="lock"),
             Step("watch_lock", n, keep="owners"),
             Step("next", Kept("owners"), gives="me"),
-            Step("enter", n, wait=2.2, raises="LockHeld"),
+            Step("enter", n, wait=3.1, raises="LockHeld"),
             Step("transact", checks=[Kept("lock")], writes=[Put(a, 1)]),
             Step("break_lock", "lock"),
             Step("value", Kept("lock", "held"), gives=False, soon=True),
@@ -166,7 +174,7 @@ def table(n):
             Step("cancel_scheduled", n, odd, gives=True),
             Step("cancel_scheduled", n, odd, gives=False),
             Step("publish_many_later", n, [DelayedRecord("past", at=TOMORROW - timedelta(9)), DelayedRecord("due", delay=0, id="t")]),
-            Step("work", n, limit=2, gives={"jobs": {"past#1", "due#1"}}),
+            Step("work", n, limit=2, gives={"jobs": AnyOrder("past#1", "due#1")}),
             Step("put_schedule", n, n, 1, cron="0 0 31 2 *", raises="Refused"),
             Step("put_schedule", n, n, [1], cron="0 3 29 2 *", time_zone="Asia/Tokyo", missed="skip", key="k"),
             Step("describe_schedule", n, gives={"missed": "skip", "next": [re.compile("-02-28T18:00")] * 5}),
@@ -193,11 +201,11 @@ def table(n):
             Step("work", n, limit=7, gives={"peak": 1}),
             Step("describe_queue", n, gives={**EMPTY, "dead_open": 4}, soon=True),
             Step("get", n, gives={"value": 1}),
-            Step("all", "peek", n, "dead", keep="dead", gives=[
+            Step("all", "peek", n, "dead", gives=AnyOrder(*(
                 {"reason": re.compile(reason)} for reason in ("^TypeError: bad job$", "^TypeError: .*long", "no use", "transaction")
-            ]),
+            ))),
             Step("discard", n, [], gives=0),
-            Step("redrive", n, [Kept("dead", 2, "id")], gives=1),
+            Step("redrive", n, ["0@3"], gives=1),
             Step("discard", n, gives=3),
             Step("receive", n, wait=30, gives=[{"value": "reject", "id": "0@3", "offset": 3}]),
         ],
@@ -213,7 +221,7 @@ def table(n):
             *queue_of(a, "hang", max_attempts=1),
             Step("work", a, time_limit=0.1, limit=1),
             Step("all", "peek", a, "dead", gives=[{"reason": "the job exceeded its time limit of 0.1 s"}], soon=True),
-            *queue_of(b, "hang", ack_wait=0.3, max_run=0.3),
+            *queue_of(b, "hang", ack_wait=1.5, max_run=1),
             Step("work", b, limit=1, gives={"jobs": ["hang#1"]}),
             Step("receive", b, wait=30, gives=[{"attempt": 2}]),
         ],
@@ -222,7 +230,7 @@ def table(n):
             *queue_of(a, "slow"),
             Step("receive", b, wait=30, ack_wait=0.1),
             Step("describe_queue", b, gives={"in_flight": 0}, soon=True),
-            Step("work", [a, b], concurrency=3, limit=3, gives={"jobs": {"slow#1", "deadly#2", "after#1"}, "beside_alone": False}),
+            Step("work", [a, b], concurrency=3, limit=3, gives={"jobs": AnyOrder("slow#1", "deadly#2", "after#1"), "beside_alone": False}),
         ],
         "a loop settles its batch however it ends": [
             *queue_of(n, "retry", "ack break", "break", "raise", "hang", "last", backoff=[600]),

@@ -124,6 +124,7 @@ def test_the_queues_page_on_a_phone_with_limited_grants(phone, gateway, other, q
     click("#confirm")
     expect_counts(22, 0)
     expect(phone, "#backlog-chart b", ["22", "1", "1"])
+    expect(phone, "#dead .empty", ["There are no dead letters."])
     click("#pause")
     expect(phone, "#pause", ["Resume"])
     assert other.describe_queue("page-mail")["paused"]

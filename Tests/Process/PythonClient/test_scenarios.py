@@ -1,6 +1,7 @@
 """Runs the table of scenarios against both packages."""
 
 import contextlib
+import itertools
 import re
 import time
 
@@ -9,10 +10,13 @@ import httpx
 import kit
 import pytest
 import stormo
-from scenarios import table
+from scenarios import AnyOrder, table
 
 RUNTIMES = {"node": ["node"], "deno": ["deno", "run", "--allow-net=127.0.0.1"]}
 SHELLS = {"sync": stormo.Client, "asyncio": kit.Blocking}
+# Each package runs the whole table. Its second runtime differs only in how it runs handlers, or in its `fetch`.
+SELECTIONS = {"sync": "", "node": "", "asyncio": "^a worker", "deno": "values|lost response|another gateway"}
+RUNS = [(title, package) for title in table("") for package, words in SELECTIONS.items() if re.search(words, title)]
 
 
 class World:
@@ -41,15 +45,14 @@ def matches(found, expected):
             return isinstance(found, dict) and all(matches(found.get(name), member) for name, member in expected.items())
         case list():
             return isinstance(found, list) and len(found) == len(expected) and all(map(matches, found, expected))
-        case set():
-            return sorted(found) == sorted(expected)
+        case AnyOrder():
+            return any(matches(found, list(order)) for order in itertools.permutations(expected.items))
         case re.Pattern():
             return isinstance(found, str) and expected.search(found)
     return expected is ... or (found == expected and type(found) is type(expected))
 
 
-@pytest.mark.parametrize("package", [*SHELLS, *RUNTIMES])
-@pytest.mark.parametrize("title", table(""))
+@pytest.mark.parametrize(("title", "package"), RUNS)
 def test_scenario(cluster, other, proxy, node_project, name, title, package):
     driver = drivers.Python(SHELLS[package], other) if package in SHELLS else drivers.TypeScript(RUNTIMES[package], node_project)
     with contextlib.closing(driver):

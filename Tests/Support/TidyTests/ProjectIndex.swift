@@ -43,7 +43,7 @@ struct ProjectIndex {
         guard !file.hasPrefix("Tests/Support/TidyTests/PageReferencesTests") else { return false }
         return file.hasSuffix(".swift")
             || !file.hasPrefix("Tests/")
-                && [".js", ".py", ".sh", ".service", "/messages.json"].contains(where: file.hasSuffix)
+                && [".js", ".ts", ".py", ".sh", ".service", "/messages.json"].contains(where: file.hasSuffix)
     }
 
     /// A raw identifier, such as a test's name between backticks, is one word.

@@ -11,6 +11,7 @@ from ._queues import Message, reason_text, send_receipts
 from ._session import Session, log
 
 EXTENSIONS_PER_ACK_WAIT = 3
+TAKEN_BACK = "the queue has taken the job back"
 
 
 @dataclass(frozen=True)
@@ -54,7 +55,9 @@ class Progress:
         self._default = _INTERRUPTED
 
     def end(self, failure: object = None) -> None:
-        """Records that the job's code has returned or raised."""
+        """Records that the job's code has returned or raised. A lost job may have returned early, so it is never done."""
+        if self._is_stale:
+            self.give_up(TAKEN_BACK)
         if not self._is_given_up:
             self._default = _DONE if failure is None else _Settlement("nack", None, reason_text(failure))
             if failure is not None and self._chosen is _UNCOMMITTED:

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from functools import partial
 
 from ._effects import Plan, Runner, Signal, Wait, with_cleanup
-from ._jobs import EXTENSIONS_PER_ACK_WAIT, Job, check_seconds, overdue, prolong, settle
+from ._jobs import EXTENSIONS_PER_ACK_WAIT, TAKEN_BACK, Job, check_seconds, overdue, prolong, settle
 from ._queues import BATCH_MAX, describe_queue, queue_names, receive_fields
 from ._session import CLEANUP_MAX, PAUSE_MAX, Session, log
 
@@ -129,7 +129,7 @@ class _Worker:
             if now >= run.deadline:
                 self._abandon(run, overdue(self._options.time_limit))
             elif run.job._progress.is_pointless:
-                self._abandon(run, "the queue has taken the job back")
+                self._abandon(run, TAKEN_BACK)
         if self._abandoned > self._options.concurrency + ABANDONED_SPARE:
             self._stop(RuntimeError(f"{self._abandoned} handlers still run after their time limit: restart the process"))
 
