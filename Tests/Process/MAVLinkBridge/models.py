@@ -7,7 +7,7 @@ import math
 import random
 from collections import deque
 
-from stormo._errors import Conflict, NotFound, Unavailable
+from stormo._errors import Conflict, NotFound, Refused, Unavailable
 from stormo.mavlink._bridge import Bridge
 from stormo.mavlink._geometry import Plane, Position
 from stormo.mavlink._journal import Journal
@@ -20,6 +20,10 @@ WAYPOINT, LAND, TAKEOFF, SET_MODE, GRIPPER, SET_CURRENT, START, ARM, INTERVAL = 
 MODES = {
     "px4": {"manual": 0x00030000, "hold": 0x03040000, "mission": 0x04040000},
     "ardupilot": {"manual": 5, "hold": 4, "mission": 3},
+}
+PARAMETERS = {
+    "px4": {"MPC_XY_CRUISE": 6, "GF_MAX_HOR_DIST": 0, "GF_MAX_VER_DIST": 0},
+    "ardupilot": {"WPNAV_SPEED": 600, "FENCE_ENABLE": 1, "FENCE_TYPE": 5, "FENCE_RADIUS": 300, "FENCE_ALT_MAX": 100},
 }
 STEP_S = 0.25
 PLANE = Plane(Position(45.05, 7.65))
@@ -46,6 +50,8 @@ class Copter:
         self.battery, self.is_stuck, self.disarms = 80, False, True
         self.lists = {0: [], 1: []}
         self.index = 0
+        self.parameters, self.fence_capacity = dict(PARAMETERS[kind]), 63
+        self.is_in_failsafe, self.hears_ground_station = False, False
         self.refused_commands, self.refuses_fences, self.refuses_hold = set(), False, False
         self.sends_landed_state = kind == "px4"
         self.commands, self.grips, self.trail, self.missions = [], [], [], []
@@ -57,8 +63,14 @@ class Copter:
             accepted = message["command"] not in self.refused_commands and self._obey(message)
             return [Message("COMMAND_ACK", {"command": message["command"], "result": 0 if accepted else 4})]
         if message.name == "HEARTBEAT":
+            self.hears_ground_station |= message["type"] == 6
             return []
+        if message.name == "PARAM_REQUEST_READ":
+            found = [(name, value) for name, value in self.parameters.items() if name.encode() == message["param_id"]]
+            return [Message("PARAM_VALUE", {"param_id": name, "param_value": value}) for name, value in found]
         kind = message["mission_type"]
+        if kind == 1 and message.fields.get("count", 0) > self.fence_capacity:
+            return [self._ack(kind, 4)]
         if kind == 1 and self.refuses_fences:
             return [self._ack(kind, 3)]
         if message.name == "MISSION_ITEM_INT":
@@ -104,10 +116,12 @@ class Copter:
             main, sub = int(message["param2"]), int(message["param3"])
             number = main << 16 | sub << 24 if self.kind == "px4" else main
             mode = next(name for name, known in MODES[self.kind].items() if known == number)
-            if mode == "hold" and self.refuses_hold:
+            if (mode == "hold" and self.refuses_hold) or (mode == "mission" and not self._is_feasible()):
                 return False
             self.mode = mode
         elif command == ARM:
+            if self.parameters.get("FENCE_TYPE") == 4 and not self.lists[1]:
+                return False
             if self.kind == "ardupilot" and self.mode == "mission" and not self.is_armed:
                 return False
             self.is_armed = True
@@ -121,6 +135,10 @@ class Copter:
         elif command == INTERVAL:
             self.sends_landed_state |= message["param1"] == 245
         return True
+
+    def _is_feasible(self):
+        commands = [item["command"] for item in self.lists[0]]
+        return self.kind != "px4" or TAKEOFF not in commands or GRIPPER not in commands[: commands.index(TAKEOFF)]
 
     def _grip(self, message):
         self.grips.append(("grab" if message["param2"] else "release", self.position, self.altitude))
@@ -172,6 +190,7 @@ class Copter:
             "HEARTBEAT": {
                 "type": 2,
                 "autopilot": number,
+                "system_status": 5 if self.is_in_failsafe else 4,
                 "base_mode": 1 | 128 * self.is_armed,
                 "custom_mode": MODES[self.kind][self.mode],
             },
@@ -198,7 +217,8 @@ class Fleet:
         self.delivery, self.is_accepted, self.stops = None, False, []
         # `detour` is a waypoint that is added while the vehicle is west of it.
         self.areas, self.detour, self.has_route = [], None, True
-        self.airspace = None
+        self.airspace, self.altitude, self.lands_now = None, 44, False
+        self.registration, self.knows_states = None, True
         self.reports, self.events = [], []
 
     def offer(self, delivery, origin, destination):
@@ -215,10 +235,12 @@ class Fleet:
         if self.is_away:
             return Unavailable("connection refused")
         if call.route is Route.REGISTER:
-            self.is_registered = True
+            self.is_registered, self.registration = True, call.body
             return {"id": "d7"}
         if not self.is_registered:
             return NotFound("404", {"code": "drone_not_found"})
+        if "state" in call.body and not self.knows_states:
+            return Refused("422", {"code": "invalid_body"})
         if call.route is Route.TELEMETRY:
             self.reports.append(call.body)
         elif call.body["delivery_id"] != self.delivery:
@@ -241,7 +263,8 @@ class Fleet:
             "stage": stage,
             "accepted": self.is_accepted,
             "airspace": self.airspace,
-            "altitude": 44,
+            "altitude": self.altitude,
+            "land_now": self.lands_now,
             "stops": [{"action": action, "position": position._asdict()} for action, position in self.stops],
             "route": [position._asdict() for position in route[0 if self.has_route else 1 :]],
             "no_fly": [[[corner.lon, corner.lat] for corner in area] for area in self.areas],

@@ -63,7 +63,7 @@ def test_a_delivery_is_two_missions(kind):
     home = [WAYPOINT] * (kind == "ardupilot")
     first, second = world.copter.missions
     assert [item["command"] for item in first] == [*home, TAKEOFF, WAYPOINT, LAND]
-    assert [item["command"] for item in second] == [*home, GRIPPER, TAKEOFF, WAYPOINT, LAND, GRIPPER]
+    assert [item["command"] for item in second] == [*home, TAKEOFF, WAYPOINT, LAND, GRIPPER]
     assert [(position_of(item), item["z"]) for item in second[-4:-1]] == [(ORIGIN, 30), (DESTINATION, 30), (DESTINATION, 0)]
     assert {"position": ORIGIN._asdict(), "battery": 80, "heading": 90, "speed": 0, "altitude": 0} in world.fleet.reports
     assert max(report["altitude"] for report in world.fleet.reports) == 30.3
@@ -357,6 +357,7 @@ def test_a_delivery_that_cannot_start_is_refused_with_the_cause(kind, spoil, rea
 
 def test_a_parcel_is_not_delivered_until_the_gripper_opens(kind):
     world = ordered(kind)
+    fly_past(world, 600)
     world.copter.refused_commands.add(GRIPPER)
     world.run(200)
     assert world.fleet.progress == DELIVERED[:2] and world.has_logged("refused to open the gripper")
@@ -409,3 +410,109 @@ def test_an_unreadable_mission_is_named_and_not_flown():
     world.fleet.areas = [square(0, 900, 10)[:2]]
     world.run(30)
     assert world.has_logged("fewer than three corners") and not world.copter.missions
+
+
+def test_ardupilot_arms_with_a_polygon_fence_in_a_city_without_areas():
+    world = ordered("ardupilot")
+    world.copter.parameters["FENCE_TYPE"] = 4
+    assert_delivered(world)
+    assert min(position_of(corner).distance_m(DESTINATION) for corner in world.copter.lists[1]) > 10_000
+
+
+@pytest.mark.parametrize(
+    ("name", "value", "warning"),
+    [("FENCE_TYPE", 7, "FENCE_RADIUS is 300 m"), ("FENCE_ALT_MAX", 25, "FENCE_ALT_MAX is 25 m"), ("FENCE_ENABLE", 0, "ignores")],
+)
+def test_a_fence_parameter_that_spoils_a_leg_is_named(name, value, warning):
+    world = ordered("ardupilot")
+    world.copter.parameters[name] = value
+    world.until(lambda: world.has_logged(warning), 10)
+
+
+def test_a_fence_shrinks_until_it_fits(kind):
+    world = ordered(kind)
+    world.copter.fence_capacity = 16
+    world.fleet.areas = [square(east, 200, 20) for east in range(0, 2000, 100)]
+    assert_delivered(world)
+    assert 12 <= len(world.copter.lists[1]) <= 16
+
+
+@pytest.mark.parametrize(("flag", "registered"), [(None, 6), (12, 12)])
+def test_the_fleet_learns_the_speed_that_is_flown(kind, flag, registered):
+    world = World(kind, speed_mps=flag)
+    world.run(3)
+    assert world.fleet.registration["speed"] == registered
+
+
+def test_a_speed_that_arrives_late_replaces_the_default():
+    world = World("px4")
+    world.copter.parameters.clear()
+    world.run(10)
+    assert world.fleet.registration["speed"] == 5 and world.has_logged("does not send MPC_XY_CRUISE")
+    world.copter.parameters["MPC_XY_CRUISE"] = 9
+    world.until(lambda: world.fleet.registration["speed"] == 9, 10)
+
+
+@pytest.mark.parametrize("is_onboard", [False, True])
+def test_an_onboard_bridge_does_not_feed_the_data_link_failsafe(is_onboard):
+    world = World("px4", is_onboard=is_onboard)
+    world.run(3)
+    assert world.copter.hears_ground_station != is_onboard
+
+
+def test_the_fleet_hears_who_controls_the_vehicle(kind):
+    world = ordered(kind)
+    fly_past(world, 600)
+    assert not any("state" in report for report in world.fleet.reports)
+    for mode, failsafe, state in [("manual", False, "pilot_control"), ("manual", True, "failsafe"), ("mission", False, None)]:
+        world.copter.mode, world.copter.is_in_failsafe = mode, failsafe
+        world.run(3)
+        assert world.fleet.reports[-1].get("state") == state
+
+
+def test_an_older_gateway_still_gets_positions_during_a_takeover():
+    world = ordered("px4")
+    fly_past(world, 600)
+    world.fleet.knows_states, world.copter.mode = False, "manual"
+    before = len(world.fleet.reports)
+    world.run(20)
+    assert len(world.fleet.reports) - before >= 18
+
+
+def test_a_refusal_to_arm_with_a_parcel_is_reported(kind):
+    world = ordered(kind)
+    world.until(lambda: "picked_up" in world.fleet.progress)
+    world.copter.refused_commands.add(ARM)
+    world.run(30)
+    assert world.fleet.reports[-1]["state_detail"] == "the vehicle refused to arm (failed)"
+    world.copter.refused_commands.clear()
+    assert_delivered(world)
+    assert "state" not in world.fleet.reports[-1]
+
+
+def test_a_new_height_is_flown_even_after_a_restart(kind):
+    world = ordered(kind, altitude_m=None)
+    fly_past(world, 600)
+    world.restart()
+    world.fleet.altitude = 74
+    fly_past(world, 800)
+    assert world.copter.altitude == 74
+
+
+def test_a_wait_for_traffic_does_not_repeat_the_ground_time(kind):
+    world = ordered(kind, ground_time_s=30)
+    world.until(lambda: "picked_up" in world.fleet.progress)
+    world.fleet.stops.insert(0, ("hold", ORIGIN))
+    world.run(60)
+    assert world.copter.altitude == 0
+    del world.fleet.stops[0]
+    world.until(lambda: world.copter.altitude > 0, 10)
+
+
+def test_land_now_does_not_finish_the_climb(kind):
+    world = ordered(kind, altitude_m=100)
+    world.until(lambda: world.copter.altitude >= 12)
+    world.fleet.cancel(world.copter.position)
+    world.fleet.lands_now = True
+    world.until(lambda: world.copter.altitude == 0)
+    assert max(report["altitude"] for report in world.fleet.reports) < 30

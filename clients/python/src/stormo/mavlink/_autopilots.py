@@ -32,6 +32,15 @@ class Autopilot:
     rewind: tuple[Command, ...]
     take_off: tuple[Command, ...]
     resume: tuple[Command, ...]
+    # The parameter with the cruise speed, its unit, and the speed that the autopilot is shipped with.
+    speed_parameter: str
+    speed_unit_mps: float
+    default_speed_mps: float
+    fence_parameters: tuple[str, ...]
+
+    @property
+    def parameters(self) -> tuple[str, ...]:
+        return (self.speed_parameter, *self.fence_parameters)
 
     def mode(self, custom_mode: int) -> Mode:
         return {self.mission_mode: Mode.MISSION, self.hold_mode: Mode.HOLD}.get(custom_mode, Mode.OTHER)
@@ -61,6 +70,10 @@ PX4 = Autopilot(
     take_off=(_PX4_MISSION, _ARM),
     # Not MISSION_START, which also arms PX4.
     resume=(_PX4_MISSION,),
+    speed_parameter="MPC_XY_CRUISE",
+    speed_unit_mps=1,
+    default_speed_mps=5,
+    fence_parameters=("GF_MAX_HOR_DIST", "GF_MAX_VER_DIST"),
 )
 ARDUPILOT = Autopilot(
     name="ardupilot",
@@ -74,5 +87,9 @@ ARDUPILOT = Autopilot(
     rewind=(Command("rewind the mission", Action.DO_SET_MISSION_CURRENT, (1,)),),
     take_off=(_GUIDED, _ARM, _START),
     resume=(_START,),
+    speed_parameter="WPNAV_SPEED",
+    speed_unit_mps=0.01,
+    default_speed_mps=10,
+    fence_parameters=("FENCE_ENABLE", "FENCE_TYPE", "FENCE_RADIUS", "FENCE_ALT_MAX"),
 )
 AUTOPILOTS = (PX4, ARDUPILOT)

@@ -48,7 +48,7 @@ class Bridge:
         messages = self._vehicle.maintain_link(now)
         messages += self._flight.handle(message, state, self._reporter.mission, self._reporter.is_mission_fresh(now), now)
         if self._vehicle.is_linked:
-            call = self._reporter.next_call(state, self._flight.event, now)
+            call = self._reporter.next_call(state, self._flight.event, self._flight.trouble(state), now)
         else:
             call = self._reporter.report_link_loss(now)
 

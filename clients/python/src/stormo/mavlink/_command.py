@@ -74,9 +74,14 @@ def _parser() -> argparse.ArgumentParser:
     add(
         "--own-system-id",
         type=_number(int, 1, 255),
-        default=255,
         metavar="N",
-        help="the bridge's MAVLink system id (default: 255)",
+        help="the bridge's MAVLink system id (default: 255, or the vehicle's with --onboard)",
+    )
+    add(
+        "--onboard",
+        dest="is_onboard",
+        action="store_true",
+        help="appear as an onboard computer, so that the data link failsafe watches the pilot's ground station only",
     )
     add(
         "--autopilot",
@@ -123,7 +128,8 @@ def _run(options: argparse.Namespace) -> None:
             Path(os.environ.get("XDG_STATE_HOME") or Path.home() / ".local/state") / f"stormo/mavlink-{options.id}.json"
         )
         bridge = Bridge(settings, load_journal(state_file), now())
-        codec = Codec(options.system_id, options.own_system_id, settings.link_timeout_s)
+        own_system_id = options.own_system_id or (options.system_id if settings.is_onboard else 255)
+        codec = Codec(options.system_id, own_system_id, settings.link_timeout_s)
         try:
             shell = Shell(bridge, codec, open_port, partial(client.answer, options.id), state_file)
         except OSError as error:
@@ -132,6 +138,8 @@ def _run(options: argparse.Namespace) -> None:
         log.setLevel(logging.INFO)
         arming = "the bridge arms it" if settings.may_arm else "a pilot arms it"
         log.info("%s is system %d at %s, and %s", options.id, options.system_id, options.connect, arming)
+        if settings.altitude_m:
+            log.warning("--altitude overrides the heights by which the fleet keeps vehicles apart")
         shell.run()
 
 

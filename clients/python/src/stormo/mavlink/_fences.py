@@ -18,6 +18,7 @@ _CLEARANCE_SHARE = 0.5
 _FAIR_CORNERS = 12
 # Bounds the work for one fence. 64 corners hold at most 21 areas.
 _AREAS_TRIED_MAX = 32
+_PLACEHOLDER_DISTANCE_M = 20_000
 
 
 @dataclass(frozen=True)
@@ -61,6 +62,13 @@ def plan_fence(path: Sequence[Position], areas: Sequence[Area], corners_max: int
         left -= best.corners - first.corners
         rings += (tuple(plane.position(*point) for point in polygon.exterior.coords[:-1]) for polygon in best.polygons)
     return Fence(tuple(rings), tuple(area for area, _, _ in chosen))
+
+
+def placeholder_fence(path: Sequence[Position]) -> Fence:
+    """Returns a small triangle far north of the path, for an autopilot that does not arm without a polygon."""
+    plane = Plane(max(path, key=lambda position: position.lat))
+    ring = tuple(plane.position(east, _PLACEHOLDER_DISTANCE_M + north) for east, north in ((0, 0), (20, 0), (0, 20)))
+    return Fence((ring,), ())
 
 
 def _outlines(shape: Shape, route: Shape) -> list[_Outline]:

@@ -8,16 +8,16 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from ._autopilots import Autopilot, Mode
-from ._fences import plan_fence
+from ._fences import placeholder_fence, plan_fence
 from ._geometry import areas_within
 from ._journal import Journal
 from ._legs import Leg, fence_items, mission_items
-from ._messages import GRIPPER_RELEASE, Action, Command, ListKind, Message
+from ._messages import GRIPPER_GRAB, GRIPPER_RELEASE, Action, Command, ListKind, Message
 from ._missions import Mission, Stop, Task
 from ._notices import Notices
 from ._procedures import Procedure, Step, Upload
-from ._reporter import Event, Progress
-from ._settings import Settings
+from ._reporter import Event, Progress, Trouble
+from ._settings import FENCE_SIZES, Settings
 from ._vehicle import VehicleState
 
 # The time from the accepted start until the vehicle must be flying the mission.
@@ -26,7 +26,10 @@ START_MAX_S = 20.0
 TAKE_OFF_WAIT_MAX_S = 120.0
 RETRY_ON_GROUND_S = 10.0
 RETRY_IN_AIR_S = 2.0
+# A failed start is reported until the next take-off, or for this long.
+START_FAILURE_REPORTED_S = 120.0
 
+_GRAB = Command("close the gripper", Action.DO_GRIPPER, GRIPPER_GRAB)
 _RELEASE = Command("open the gripper", Action.DO_GRIPPER, GRIPPER_RELEASE)
 
 
@@ -59,6 +62,18 @@ class Flight:
         self._refusal: Event | None = None
         # The mission that the leg was last found to serve. It saves the geometry between two reports.
         self._served: Mission | None = None
+        self._fence_corners = settings.fence_corners
+        # The cause and the time of the last failure to start a leg.
+        self._start_failure: tuple[str, float] | None = None
+
+    def trouble(self, state: VehicleState | None) -> Trouble | None:
+        if state and state.is_in_failsafe and state.is_armed:
+            return Trouble("failsafe", state.warning)
+        if state and state.is_airborne and not self._commands_in_air(state):
+            return Trouble("pilot_control", state.warning)
+        if state and self._start_failure:
+            return Trouble("arming_refused", self._start_failure[0] + (f"; {state.warning}" if state.warning else ""))
+        return None
 
     def handle(
         self, message: Message | None, state: VehicleState | None, mission: Mission | None, is_fresh: bool, now: float
@@ -66,6 +81,8 @@ class Flight:
         """Returns the messages for the vehicle. `is_fresh` tells whether the gateway has just confirmed the mission."""
         self.event = None
         self._track_stop(mission, now)
+        if self._start_failure and ((state and state.is_airborne) or now - self._start_failure[1] > START_FAILURE_REPORTED_S):
+            self._start_failure = None
         if state is None:
             # A command must not be retried when the link returns, because the reason for it may have passed.
             if not self._procedure.is_over:
@@ -85,11 +102,12 @@ class Flight:
         stop = mission.stop if mission else None
         if stop == self._stop:
             return
+        was_loaded = self._stop is not None and self._stop.task.carries_parcel
         self._stop, self._refusal, self._waits_since, self._retry_at = stop, None, None, now
         if self._phase is _Phase.RELEASE:
             self._begin(_Phase.IDLE)
         # The parcel may be loaded only now that the fleet has confirmed the pick-up.
-        if stop and stop.task.carries_parcel:
+        if stop and stop.task.carries_parcel and not was_loaded:
             self._take_off_at = now + self._settings.ground_time_s
 
     def _decide(self, state: VehicleState, mission: Mission | None, is_fresh: bool, now: float) -> None:
@@ -109,12 +127,13 @@ class Flight:
     def _track_parcel(self, state: VehicleState, is_fresh: bool) -> None:
         if self._stop and self._stop.task.carries_parcel:
             is_released = self.event is not None and self.event.progress is Progress.DELIVERED
-            self.journal = replace(self.journal, has_parcel=not is_released)
+            is_gripped = not is_released and (self.journal.is_gripped or state.is_airborne)
+            self.journal = replace(self.journal, has_parcel=not is_released, is_gripped=is_gripped)
         elif self.journal.has_parcel and state.is_landed and is_fresh:
             self._notices.warn(
                 "the fleet gave up a delivery whose parcel may still be on board; unload it before the next flight"
             )
-            self.journal = replace(self.journal, has_parcel=False, needs_pilot=True)
+            self.journal = replace(self.journal, has_parcel=False, is_gripped=False, needs_pilot=True)
 
     def _obstacle(self, state: VehicleState) -> str | None:
         """Returns the reason why the bridge must not give the vehicle a leg."""
@@ -166,7 +185,7 @@ class Flight:
         if now < self._retry_at:
             return
         if mission.route and is_fresh:
-            self._load(Leg.plan(mission, state.position), mission, autopilot, takes_off=False)
+            self._load(Leg.plan(mission, state.position), mission, state, autopilot, takes_off=False)
         elif self._phase is not _Phase.HOLD:
             self._notices.warn(f"the vehicle holds its position until the fleet has a route to {mission.stop}")
             self.journal = replace(self.journal, is_flying=False, holds=True)
@@ -242,10 +261,12 @@ class Flight:
         elif state.is_armed and not (self._may_arm and now >= self._take_off_at):
             # PX4 stays armed for a while after a landing, and would take off as soon as it had a new mission.
             self._notices.remind(f"the flight to {mission.stop} waits until the vehicle has disarmed", now)
+        elif not is_loaded and self._must_grab(mission.stop) and now < self._take_off_at:
+            return
         elif not is_loaded:
             leg = Leg.plan(mission, state.position)
             if mission.route and not areas_within(0, leg.path, leg.areas):
-                self._load(leg, mission, autopilot, takes_off=True)
+                self._load(leg, mission, state, autopilot, takes_off=True)
             else:
                 self._withdraw_leg(state)
                 self._refuse("no route avoids the no-fly areas")
@@ -270,17 +291,27 @@ class Flight:
             self._served = mission
         return mission is self._served
 
-    def _load(self, leg: Leg, mission: Mission, autopilot: Autopilot, *, takes_off: bool) -> None:
+    def _must_grab(self, stop: Stop) -> bool:
+        return self._settings.has_gripper and stop.task.carries_parcel and not self.journal.is_gripped
+
+    def _load(self, leg: Leg, mission: Mission, state: VehicleState, autopilot: Autopilot, *, takes_off: bool) -> None:
         steps: list[Step] = [] if takes_off else [replace(autopilot.hold, is_optional=autopilot.uploads_atomically)]
+        # PX4 rejects a gripper item before the take-off. The command precedes the upload, so no pilot can start without it.
+        if takes_off and self._must_grab(leg.stop):
+            steps.append(_GRAB)
         summary = f"{leg.length_m:.0f} m"
         # The fence comes first, because PX4 checks a new mission against the fence that it has.
-        if self._settings.fence_corners:
-            fence = plan_fence(leg.path, mission.areas, self._settings.fence_corners)
+        if self._fence_corners and not mission.lands_now:
+            fence = plan_fence(leg.path, mission.areas, self._fence_corners)
+            if not fence.rings and state.parameters.needs_polygon:
+                fence = placeholder_fence(leg.path)
             steps.append(Upload(ListKind.FENCE, fence_items(fence)))
             summary += f", {len(fence.areas)} of {len(mission.areas)} no-fly areas in the fence"
             if omitted := len(set(leg.areas) - set(fence.areas)):
                 self._notices.warn(f"the fence omits {omitted} nearby no-fly areas, which do not fit or contain the vehicle")
-        cruise_m = self._settings.altitude_m or mission.altitude_m
+        cruise_m = state.altitude_m if mission.lands_now else self._settings.altitude_m or mission.altitude_m
+        for warning in state.parameters.fence_warnings(max(map(leg.path[0].distance_m, leg.path)), cruise_m):
+            self._notices.warn(warning)
         items = mission_items(leg, cruise_m, autopilot, self._settings, takes_off=takes_off)
         steps += [Upload(ListKind.MISSION, items), *autopilot.rewind]
         self._notices.inform(f"{'uploading the leg' if takes_off else 'rerouting'} to {leg.stop}: {summary}")
@@ -302,15 +333,25 @@ class Flight:
         self._outgoing += self._procedure.handle(message, now)
         self._start_deadline = now + START_MAX_S
         failure = self._procedure.failure
-        if failure and state.is_landed:
+        if smaller := self._smaller_fence(self._procedure.oversized):
+            self._notices.warn(f"{failure}; the fence now has at most {smaller} corners")
+            self._fence_corners = smaller
+            self._begin(_Phase.IDLE)
+        elif failure and state.is_landed:
             self.journal = replace(self.journal, holds=False)
             self._abandon(failure, now, RETRY_ON_GROUND_S)
         elif failure:
             self._abandon(failure, now, RETRY_IN_AIR_S)
 
+    @staticmethod
+    def _smaller_fence(oversized: Upload | None) -> int | None:
+        corners = len(oversized.items) if oversized and oversized.kind is ListKind.FENCE else 0
+        return next((size for size in FENCE_SIZES if size < corners), None)
+
     def _abandon(self, failure: str, now: float, pause_s: float) -> None:
         self._notices.warn(failure)
         if self._phase in (_Phase.LOAD, _Phase.START) and not self.journal.holds:
+            self._start_failure = failure, now
             self._refuse(failure)
         self._retry_at = now + pause_s
         self._begin(_Phase.IDLE)

@@ -4,7 +4,7 @@ import json
 from dataclasses import dataclass, replace
 from typing import Any
 
-from .._documents import encode
+from .._documents import encode, present
 from ._geometry import Area, Position, Ring
 from ._legs import Leg
 from ._missions import Stop, Task
@@ -25,6 +25,8 @@ class Journal:
     needs_pilot: bool = False
     # Whether a parcel was picked up and not released. The fleet forgets this when it gives the delivery up.
     has_parcel: bool = False
+    # Whether that parcel has flown. The gripper is not closed on it again, because a person may be unloading it.
+    is_gripped: bool = False
 
     def with_leg(self, leg: Leg | None, *, holds: bool = False) -> "Journal":
         return replace(self, leg=leg, is_flying=False, holds=holds)
@@ -36,9 +38,11 @@ class Journal:
             "delivery_id": self.leg.stop.delivery_id,
             "path": self.leg.path,
             "airspace": self.leg.airspace,
+            **present(altitude=self.leg.altitude_m),
             "areas": [area.border for area in self.leg.areas],
         }
-        return encode({"version": VERSION, "leg": leg, **{flag: getattr(self, flag) for flag in _FLAGS}})
+        flags = {flag: getattr(self, flag) for flag in _FLAGS} | present(is_gripped=self.is_gripped or None)
+        return encode({"version": VERSION, "leg": leg, **flags})
 
     @staticmethod
     def decode(data: bytes) -> "Journal":
@@ -48,7 +52,7 @@ class Journal:
             if document["version"] != VERSION:
                 raise ValueError(f"expected version {VERSION}, found {document['version']!r}")
             leg = None if document["leg"] is None else _decode_leg(document["leg"])
-            return Journal(leg, **{flag: bool(document[flag]) for flag in _FLAGS})
+            return Journal(leg, is_gripped=bool(document.get("is_gripped")), **{flag: bool(document[flag]) for flag in _FLAGS})
         except (LookupError, TypeError) as error:
             raise ValueError(f"a field is missing or has the wrong type ({error!r})") from error
 
@@ -56,7 +60,7 @@ class Journal:
 def _decode_leg(leg: dict[str, Any]) -> Leg:
     stop = Stop(Task(leg["task"]), _decode_positions([leg["position"]], 1)[0], leg["delivery_id"])
     areas = tuple(Area(_decode_positions(border, 3)) for border in leg["areas"])
-    return Leg(stop, _decode_positions(leg["path"], 2), areas, leg["airspace"])
+    return Leg(stop, _decode_positions(leg["path"], 2), areas, leg["airspace"], leg.get("altitude"))
 
 
 def _decode_positions(pairs: list[Any], count_min: int) -> Ring:

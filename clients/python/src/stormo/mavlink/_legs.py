@@ -6,7 +6,7 @@ from itertools import pairwise
 from ._autopilots import Autopilot
 from ._fences import Fence
 from ._geometry import Area, Position, areas_within, distance_to_path_m, remainder
-from ._messages import GRIPPER_GRAB, GRIPPER_RELEASE, Action, Frame, Item
+from ._messages import GRIPPER_RELEASE, Action, Frame, Item
 from ._missions import Mission, Stop, Task
 from ._settings import Settings
 
@@ -24,11 +24,13 @@ class Leg:
     # The no-fly areas near the path at that time.
     areas: tuple[Area, ...]
     airspace: str | None
+    # The fleet's altitude for the leg; None in the journal of release 0.2.0.
+    altitude_m: float | None = None
 
     @staticmethod
     def plan(mission: Mission, start: Position) -> "Leg":
         path = (start, *mission.route)
-        return Leg(mission.stop, path, areas_within(NEARBY_M, path, mission.areas), mission.airspace)
+        return Leg(mission.stop, path, areas_within(NEARBY_M, path, mission.areas), mission.airspace, mission.altitude_m)
 
     @property
     def length_m(self) -> float:
@@ -37,6 +39,8 @@ class Leg:
     def serves(self, mission: Mission, position: Position) -> bool:
         """Returns whether a vehicle at this position may continue the leg."""
         if mission.stop != self.stop or not mission.route:
+            return False
+        if self.altitude_m not in (None, mission.altitude_m) and not mission.lands_now:
             return False
         if any(distance_to_path_m(point, self.path) > ROUTE_TOLERANCE_M for point in mission.route):
             return False
@@ -54,8 +58,6 @@ def mission_items(leg: Leg, cruise_m: float, autopilot: Autopilot, settings: Set
     items = []
     if autopilot.has_home_item:
         items.append(Item(Action.NAV_WAYPOINT, Frame.GLOBAL, (), *start))
-    if settings.has_gripper and leg.stop.task.carries_parcel and takes_off:
-        items.append(Item(Action.DO_GRIPPER, parameters=GRIPPER_GRAB))
     # A vehicle that was interrupted during its climb or descent also regains the altitude before it moves on.
     items.append(at(Action.NAV_TAKEOFF if takes_off else Action.NAV_WAYPOINT, start, cruise_m))
     if settings.speed_mps is not None:

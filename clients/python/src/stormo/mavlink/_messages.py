@@ -103,3 +103,5 @@ GRIPPER_RELEASE = (1.0, 0.0)
 GRIPPER_GRAB = (1.0, 1.0)
 # An active ground station. The vehicle's data link failsafe starts when these heartbeats stop.
 HEARTBEAT = Message("HEARTBEAT", {"type": 6, "autopilot": 8, "base_mode": 0, "custom_mode": 0, "system_status": 4})
+# An onboard computer, which that failsafe does not watch.
+ONBOARD_HEARTBEAT = Message("HEARTBEAT", {**HEARTBEAT.fields, "type": 18})

@@ -53,6 +53,8 @@ class Mission:
     # Names the no-fly areas in force; None if the gateway does not.
     airspace: str | None
     altitude_m: float
+    # Whether the vehicle must descend without regaining its altitude first.
+    lands_now: bool = False
 
 
 def read_mission(document: Document) -> Mission | None:
@@ -65,7 +67,8 @@ def read_mission(document: Document) -> Mission | None:
         end = next((index + 1 for index, point in enumerate(route) if point.distance_m(stop.position) < _SAME_PLACE_M), 0)
         areas = tuple(_read_area(corners) for corners in document["no_fly"])
         altitude_m = float(document.get("altitude", _DEFAULT_ALTITUDE_M))
-        return Mission(stop, bool(document["accepted"]), tuple(route[:end]), areas, document.get("airspace"), altitude_m)
+        is_accepted, lands_now = bool(document["accepted"]), bool(document.get("land_now"))
+        return Mission(stop, is_accepted, tuple(route[:end]), areas, document.get("airspace"), altitude_m, lands_now)
     except (LookupError, TypeError, AttributeError) as error:
         raise ValueError(f"a field is missing or has the wrong type ({error!r})") from error
 

@@ -21,6 +21,7 @@ _ACCEPTED = 0
 _IN_PROGRESS = 5
 _COMMAND_RESULTS = {1: "temporarily rejected", 2: "denied", 3: "unsupported", 4: "failed", 6: "cancelled"}
 # MAV_MISSION_RESULT.
+_NO_SPACE = 4
 _INVALID_SEQUENCE = 13
 _CANCELLED = 15
 _TRANSIENT_UPLOAD_RESULTS = {1: "error", 14: "denied", _CANCELLED: "cancelled"}
@@ -44,6 +45,7 @@ class _Exchange:
     def __init__(self, purpose: str) -> None:
         self.is_done = False
         self.failure: str | None = None
+        self.oversized: Upload | None = None
         self._purpose = purpose
         self._due = float("-inf")
         self._transmissions = 0
@@ -113,7 +115,8 @@ class _UploadExchange(_Exchange):
             return []
         if message.name in ("MISSION_REQUEST_INT", "MISSION_REQUEST"):
             return self._serve(message["seq"], now)
-        if message.name == "MISSION_ACK":
+        # An answer during the pause before a new attempt belongs to the last one, and must not use up another.
+        if message.name == "MISSION_ACK" and self._transmissions:
             self._conclude(message["type"], now)
         return []
 
@@ -138,6 +141,7 @@ class _UploadExchange(_Exchange):
             self._restart(now)
         # ArduPilot answers a duplicate item with "invalid sequence", and continues the upload.
         elif result != _INVALID_SEQUENCE:
+            self.oversized = Upload(self._kind, self._items) if result == _NO_SPACE else None
             self._fail((_TRANSIENT_UPLOAD_RESULTS | _FINAL_UPLOAD_RESULTS).get(result, f"result {result}"))
 
     def _latest(self) -> Message:
@@ -168,6 +172,8 @@ class Procedure:
     def __init__(self, steps: Iterable[Step]) -> None:
         self._exchanges = deque(_UploadExchange(step) if isinstance(step, Upload) else _CommandExchange(step) for step in steps)
         self.failure: str | None = None
+        # The upload that failed because the vehicle has no space for it.
+        self.oversized: Upload | None = None
 
     @property
     def is_over(self) -> bool:
@@ -183,7 +189,7 @@ class Procedure:
             if exchange.failure is None:
                 outgoing += exchange.poll(now)
             if exchange.failure is not None:
-                self.failure = exchange.failure
+                self.failure, self.oversized = exchange.failure, exchange.oversized
                 self._exchanges.clear()
         return outgoing
 

@@ -2,6 +2,7 @@
 
 import enum
 from dataclasses import dataclass
+from typing import Literal
 
 from .._documents import Document, present
 from .._errors import Denied, NotFound, Refused, StormoError
@@ -18,6 +19,9 @@ REGISTRATION_RETRY_S = 5.0
 BATTERY_WAIT_S = STREAM_REQUEST_INTERVAL_S + 1
 # The fleet treats altitude 0 as landed, but a flying vehicle can be below its take-off point.
 _AIRBORNE_ALTITUDE_MIN_M = 0.1
+_DETAIL_BYTES_MAX = 255
+# A gateway of release 0.2.0 refuses a report with a state. The reports then go without one for this long.
+_STATE_PAUSE_S = 60.0
 
 
 class Progress(enum.Enum):
@@ -32,6 +36,14 @@ class Event:
     delivery_id: str | None
     progress: Progress
     reason: str | None = None
+
+
+@dataclass(frozen=True)
+class Trouble:
+    """The reason why the vehicle does not follow its mission."""
+
+    state: Literal["failsafe", "pilot_control", "arming_refused"]
+    detail: str | None
 
 
 class Route(enum.Enum):
@@ -65,6 +77,8 @@ class Reporter:
         self._report_due = float("-inf")
         self._registration_due = float("-inf")
         self._must_register = True
+        self._cruise_mps = settings.speed_mps
+        self._state_due = float("-inf")
         self._first_state_at = float("inf")
         self._is_gateway_away = False
         # The last reported position, until the fleet has been told that the link was lost there.
@@ -76,16 +90,19 @@ class Reporter:
     def is_mission_fresh(self, now: float) -> bool:
         return now - self._confirmed_at <= MISSION_AGE_MAX_S
 
-    def next_call(self, state: VehicleState | None, event: Event | None, now: float) -> Call | None:
+    def next_call(self, state: VehicleState | None, event: Event | None, trouble: Trouble | None, now: float) -> Call | None:
         """Returns nothing without a state, so that the fleet never takes an old position for a current one."""
         if self._call or state is None:
             return None
         self._first_state_at = min(self._first_state_at, now)
-        if self._must_register and state.battery_percent is None and now < self._first_state_at + BATTERY_WAIT_S:
+        own_mps = state.parameters.cruise_mps(state.autopilot) if state.autopilot else None
+        if self._settings.speed_mps is None and own_mps not in (None, self._cruise_mps):
+            self._cruise_mps, self._must_register = own_mps, True
+        if self._must_register and None in (state.battery_percent, self._cruise_mps) and now < self._first_state_at + BATTERY_WAIT_S:
             return None
         if self._must_register and now >= self._registration_due:
             self._registration_due = now + REGISTRATION_RETRY_S
-            self._call = Call(Route.REGISTER, self._registration(state))
+            self._call = Call(Route.REGISTER, self._registration(state, now))
         elif event and event == self._announced:
             self._announced = None
             self._call = Call(
@@ -93,7 +110,7 @@ class Reporter:
             )
         elif now >= self._report_due:
             self._announced, self._report_due = event, now + self._settings.report_interval_s
-            self._call = Call(Route.TELEMETRY, _telemetry(state))
+            self._call = Call(Route.TELEMETRY, _telemetry(state, trouble if now >= self._state_due else None))
             self._last_position = self._call.body["position"]
         self._called_at = now
         return self._call
@@ -143,27 +160,36 @@ class Reporter:
             self._notices.inform(f"delivery {call.body['delivery_id']} was cancelled or reassigned")
             self.mission, self._report_due = None, now
             return
+        if "state" in call.body and not isinstance(error, NotFound | Denied):
+            self._state_due, self._report_due = now + _STATE_PAUSE_S, now
         if isinstance(error, NotFound):
             self._must_register, self.mission = True, None
         hint = "; the token needs the grant write:drone:ID for this vehicle" if isinstance(error, Denied) else ""
         what = call.route.name.lower()
         self._notices.remind(f"the gateway refused the {what} request: {error}{hint}", now, f"{what} {error.code}")
 
-    def _registration(self, state: VehicleState) -> Document:
+    def _registration(self, state: VehicleState, now: float) -> Document:
+        speed_mps = self._cruise_mps
+        if speed_mps is None and state.autopilot:
+            name, speed_mps = state.autopilot.speed_parameter, state.autopilot.default_speed_mps
+            self._notices.remind(f"the vehicle does not send {name}, so the fleet plans with {speed_mps:g} m/s; see --speed", now)
         return present(
             type=self._settings.drone_type,
             position=state.position._asdict(),
             battery=state.battery_percent,
             payload_kg=self._settings.payload_kg,
-            speed=self._settings.speed_mps,
+            speed=speed_mps,
         )
 
 
-def _telemetry(state: VehicleState) -> Document:
+def _telemetry(state: VehicleState, trouble: Trouble | None) -> Document:
+    detail = trouble.detail.encode()[:_DETAIL_BYTES_MAX].decode(errors="ignore") if trouble and trouble.detail else None
     return present(
         position=state.position._asdict(),
         battery=state.battery_percent,
         heading=state.heading,
         speed=0 if state.is_landed else round(state.speed_mps, 2),
         altitude=0 if state.is_landed else max(_AIRBORNE_ALTITUDE_MIN_M, state.altitude_m),
+        state=trouble.state if trouble else None,
+        state_detail=detail,
     )

@@ -2,8 +2,9 @@
 
 from dataclasses import dataclass
 
-# PX4 stores no more fence items on its smallest boards.
 FENCE_CORNERS_MAX = 64
+# The sizes that are tried in turn. Older releases of PX4 store 63 corners, and its smallest boards 15 or 16.
+FENCE_SIZES = (63, 32, 15, 8)
 
 
 @dataclass(frozen=True)
@@ -15,10 +16,12 @@ class Settings:
     autopilot: str | None = None
     may_arm: bool = False
     has_gripper: bool = True
+    # Whether the bridge appears as a part of the vehicle, and not as a ground station.
+    is_onboard: bool = False
     # Above the take-off point. None takes the altitude for which the fleet has planned the route.
     altitude_m: float | None = None
     # 0 leaves the vehicle's own fence in place.
-    fence_corners: int = FENCE_CORNERS_MAX
+    fence_corners: int = FENCE_SIZES[0]
     arrival_radius_m: float = 15
     ground_time_s: float = 30
     link_timeout_s: float = 5
