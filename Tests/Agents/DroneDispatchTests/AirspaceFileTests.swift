@@ -36,10 +36,11 @@ struct AirspaceFileTests {
             "upperVerticalReference":"AMSL","horizontalProjection":\(projection)}]}
             """
         }
-        let circle = #"{"type":"Circle","center":\#(Map.position(Map.at(0, 0))),"radius":1477}"#
+        let circle = #"{"type":"Circle","center":\#(Map.position(Map.at(0, 0))),"radius":450}"#
         let result = try Map.load(head + zone("FT", circle) + "," + zone("M", Map.square(east: 1_500)) + tail)
         #expect(
-            result.closesCentre(to: 450) && result.isClosed(1_500, 0) && result.text.contains("radius is read in feet"))
+            result.closesCentre(to: 450) && result.isClosed(1_500, 0)
+                && result.text.contains("radius is read in metres"))
         #expect(result.city.areas[1].band.upper == .init(metres: 500, reference: .seaLevel))
     }
 

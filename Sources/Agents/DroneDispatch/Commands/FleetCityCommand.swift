@@ -11,7 +11,7 @@ struct FleetCityCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "city", abstract: "Show the city, or load a city and its airspace from files.",
         discussion: """
-            A FILE is GeoJSON, ED-318, ED-269, KML or KMZ. A city's file has charge points, and replaces the stored city \
+            A FILE is GeoJSON, ED-318, ED-269, KML, KMZ or OpenAir. A city's file has charge points, and replaces the stored city \
             with all its published airspace. In it, points are charge points (property `places`: how many drones charge \
             there at a time) and polygons are zones, unless their property `kind` is `no_fly` or `bounds`, or other \
             properties mark a restriction. In a file without a city every feature is a no-fly area, and is added to the \
@@ -37,6 +37,11 @@ struct FleetCityCommand: AsyncParsableCommand {
             "Leave out a restriction that you are authorised to enter, by its id, name or number (#7). Can be repeated.",
             valueName: "name"))
     var except: [String] = []
+    @Option(
+        help: ArgumentHelp(
+            "Read a property as radius, lower, upper, start or end, or ignore it. A unit may follow, as in Zone=radius_km or Base=lower_ft_agl. Can be repeated.",
+            valueName: "name=meaning"))
+    var property: [String] = []
     @OptionGroup var flags: SettingFlags<FleetScope>
     @OptionGroup var format: OutputOptions
 
@@ -55,8 +60,11 @@ struct FleetCityCommand: AsyncParsableCommand {
     }
 
     func validate() throws {
-        if files.isEmpty, check || replace || radius != nil || !except.isEmpty {
+        if files.isEmpty, check || replace || radius != nil || !except.isEmpty || !property.isEmpty {
             throw ValidationError("\(check ? "--check" : "this option") needs a FILE")
+        }
+        if let bad = property.first(where: { PropertyMapping($0) == nil }) {
+            throw ValidationError("--property \(bad): expected NAME=radius, lower, upper, start, end or ignore")
         }
         guard (1...100_000).contains(radius ?? 1) else { throw ValidationError("--radius must be 1 to 100000 metres") }
     }
@@ -115,7 +123,7 @@ struct FleetCityCommand: AsyncParsableCommand {
         var read: [CityFile] = []
         for path in files {
             progress.show("reading \(path)", change: nil)
-            read.append(try CityFile(path: path))
+            read.append(try CityFile(path: path, mappings: property.compactMap(PropertyMapping.init)))
         }
         return CityFile.settled(read, hasRadius: radius != nil)
     }

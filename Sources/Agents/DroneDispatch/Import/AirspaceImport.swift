@@ -30,12 +30,19 @@ struct AirspaceImport {
 
     mutating func add(_ file: CityFile) throws(DocumentError) -> AirspaceReport {
         var report = AirspaceReport(path: file.path)
+        if let endMs = file.edition?.endMs, endMs <= options.nowMs {
+            report.edition = "this edition expired at \(Moment(endMs).text) (validTo): load the current one"
+        } else if let startMs = file.edition?.startMs, startMs > options.nowMs {
+            report.edition = "this edition is valid only from \(Moment(startMs).text) (validFrom)"
+        }
         try file.forEachFeature { feature, evidence, role throws(FileProblem) in
             if role == .information { report.add(feature, as: .information, notes: []) }
             guard role == .restriction else { return }
             var reader = RestrictionReader(feature, defaultRadiusM: options.radiusM)
             let outcome = try add(feature, readBy: &reader)
-            report.add(feature, as: outcome, notes: outcome.isKept ? reader.notes : [], isSilent: evidence.isSilent)
+            report.add(
+                feature, as: outcome, notes: outcome.isKept ? reader.notes + reader.unreadNotes : [],
+                isSilent: evidence.isSilent)
         }
         return report
     }
@@ -61,7 +68,7 @@ struct AirspaceImport {
         }
         guard first.validity.nextActive(fromMs: options.nowMs) != nil else { return .expired }
         for var area in inside {
-            if let problem = area.problem { throw FileProblem(problem) }
+            try reader.repair(&area)
             guard known.insert(Self.withoutID(area)).inserted else { continue }
             area.id = ids.claim(area.id)
             areas.append(area)

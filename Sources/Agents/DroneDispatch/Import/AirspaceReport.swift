@@ -21,7 +21,7 @@ package struct AirspaceReport: Sendable, Encodable {
             case .obeyed: "obeyed now"
             case .later: "obeyed at later times"
             case .below: "below the cruise altitude, closed to take-off and landing"
-            case .above: "above the cruise altitude, without effect"
+            case .above: "above the cruise altitude, closed only to higher flights"
             case .outside: "left out, outside the bounds"
             case .expired: "left out, expired"
             case .information: "left out, published as no restriction"
@@ -51,7 +51,10 @@ package struct AirspaceReport: Sendable, Encodable {
     /// The areas that are restrictions only because their file has no city.
     private(set) var silentCount = 0
 
-    private enum CodingKeys: CodingKey { case path, outcomes, notes }
+    /// A warning if the file as a whole is not valid now.
+    var edition: String?
+
+    private enum CodingKeys: CodingKey { case path, outcomes, notes, edition }
 
     init(path: String) { self.path = path }
 
@@ -73,7 +76,8 @@ package struct AirspaceReport: Sendable, Encodable {
         let counts = Outcome.allCases.compactMap { outcome in
             outcomes[outcome.rawValue].map { "  \($0.count) \(outcome.words): \($0.list)" }
         }
-        let doubts = notes.sorted { $0.key < $1.key }.map { "  note on \($0.value.list): \($0.key)" }
+        var doubts = notes.sorted { $0.key < $1.key }.map { "  note on \($0.value.list): \($0.key)" }
+        if let edition { doubts.insert("  note: \(edition)", at: 0) }
         return counts.isEmpty ? [] : (["\(path):"] + counts + doubts).map(TerminalText.line)
     }
 }

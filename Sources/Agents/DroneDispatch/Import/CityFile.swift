@@ -4,7 +4,7 @@ package import DroneDispatchRules
 import Tables
 import WireTransport
 
-/// A file of a city or of airspace, with the role of each feature: GeoJSON, ED-318, ED-269, KML or KMZ.
+/// A file of a city or of airspace, with the role of each feature: GeoJSON, ED-318, ED-269, KML, KMZ or OpenAir.
 package struct CityFile: Sendable {
     /// A file is parsed in memory, where it needs several times its size. For a KMZ the limit is on its documents.
     private static let bytesMax = 128 << 20
@@ -15,6 +15,8 @@ package struct CityFile: Sendable {
     let features: [(feature: GeoFeature, evidence: RoleEvidence)]
     /// The GeoJSON `bbox`.
     let box: GeoBounds?
+    /// The period for which the file as a whole is published.
+    let edition: Validity.Period?
 
     /// Whether only unmarked points make the file a city's. It may as well be a drawing of restrictions.
     var isPresumedCity: Bool { isCity && !features.contains(where: \.evidence.isDeclared) }
@@ -38,34 +40,39 @@ package struct CityFile: Sendable {
     }
 
     /// Reads a file or a pipe.
-    package init(path: String) throws(DocumentError) {
-        try self.init(path) { try ByteSource(path: path) }
+    package init(path: String, mappings: [PropertyMapping] = []) throws(DocumentError) {
+        try self.init(path, mappings) { try ByteSource(path: path) }
     }
 
     /// Reads the bytes of a file. `path` names it in messages.
-    package init(bytes: [UInt8], path: String) throws(DocumentError) {
-        try self.init(path) { ByteSource(bytes) }
+    package init(bytes: [UInt8], path: String, mappings: [PropertyMapping] = []) throws(DocumentError) {
+        try self.init(path, mappings) { ByteSource(bytes) }
     }
 
-    private init(_ path: String, opening open: () throws -> ByteSource) throws(DocumentError) {
-        let content: Content
+    private init(_ path: String, _ mappings: [PropertyMapping], opening open: () throws -> ByteSource)
+        throws(DocumentError)
+    {
+        var content: Content
         do { content = try Self.read(open()) } catch {
             throw DocumentError(key: path, problem: "\(error)", isFile: true)
         }
         guard !content.features.isEmpty else {
             throw DocumentError(key: path, problem: "it has no features", isFile: true)
         }
+        if !mappings.isEmpty { content.features = content.features.map { $0.applying(mappings) } }
         let evidence = content.features.map(RoleEvidence.init)
         self.path = path
         isCity = RoleEvidence.describeCity(evidence, isKML: content.isKML)
         features = zip(content.features, evidence).map { ($0, $1) }
         box = content.box
+        edition = content.edition
     }
 
     private struct Content {
         var features: [GeoFeature]
         var isKML = true
         var box: GeoBounds?
+        var edition: Validity.Period?
     }
 
     private static func read(_ source: ByteSource) throws -> Content {
@@ -80,9 +87,14 @@ package struct CityFile: Sendable {
             return Content(features: reader.features)
         case UInt8(ascii: "{"), UInt8(ascii: "["):
             let reader = try GeoJSONReader(text)
-            return Content(features: try reader.features(), isKML: false, box: reader.box)
+            var times = ValidityReader()
+            return Content(
+                features: try reader.features(), isKML: false, box: reader.box,
+                edition: times.validity(reader.edition).periods.first)
         case nil: throw FileProblem("the file is empty")
-        default: throw FileProblem("it is not GeoJSON, ED-269 or KML: \(conversion)")
+        default:
+            if let features = try OpenAirReader.features(in: text) { return Content(features: features) }
+            throw FileProblem("it is not GeoJSON, ED-269 or KML, nor OpenAir: \(conversion)")
         }
     }
 

@@ -174,6 +174,15 @@ extension GeoPolygon {
 
     /// A place at which two edges cross, to six decimals; nil for a border that does not cross itself.
     var crossing: GeoPoint? {
+        crossingEdges.map {
+            GeoPoint(
+                latitude: ($0.place.latitude * 1e6).rounded() / 1e6,
+                longitude: ($0.place.longitude * 1e6).rounded() / 1e6)
+        }
+    }
+
+    /// Two edges that cross, by the indices of their first corners in ascending order.
+    package var crossingEdges: (first: Int, second: Int, place: GeoPoint)? {
         guard let bounds, corners.allSatisfy(\.isValid) else { return nil }
         let plane = Plane(over: bounds)
         let grid = CapsuleGrid(Capsule.ring(corners.map(plane.vector)))
@@ -183,9 +192,7 @@ extension GeoPolygon {
                 $0 > index && GeoPoint.segmentsCross(ring[index], ring[index + 1], ring[$0], ring[$0 + 1])
             }
             guard let other else { continue }
-            let place = plane.point(edge.crossing(grid.capsules[other]) ?? edge.a)
-            return GeoPoint(
-                latitude: (place.latitude * 1e6).rounded() / 1e6, longitude: (place.longitude * 1e6).rounded() / 1e6)
+            return (index, other, plane.point(edge.crossing(grid.capsules[other]) ?? edge.a))
         }
         return nil
     }

@@ -61,6 +61,15 @@ package struct GeoPoint: Sendable, Hashable {
             longitude: longitude + (target.longitude - longitude) * share)
     }
 
+    /// The end of a great-circle arc that leaves on a bearing, in degrees clockwise from north.
+    package func moved(byM metres: Double, bearing: Double) -> GeoPoint {
+        let arc = metres / Earth.radiusM
+        let (sine, cosine) = (sin(latitude.radians), cos(latitude.radians))
+        let north = sine * cos(arc) + cosine * sin(arc) * cos(bearing.radians)
+        let east = atan2(sin(bearing.radians) * sin(arc) * cosine, cos(arc) - sine * north)
+        return GeoPoint(latitude: asin(north) * 180 / .pi, longitude: longitude + east * 180 / .pi)
+    }
+
     /// How far it is to the nearest place of a straight line, in metres, for distances of a city.
     package func distance(toLineFrom a: GeoPoint, to b: GeoPoint) -> Double {
         let shrink = cos(latitude.radians)

@@ -123,15 +123,8 @@ extension GeoPolygon {
     /// The regular polygon whose edges touch a circle from outside.
     fileprivate init(around center: GeoPoint, radiusM: Double, count: Int) {
         // The ten-thousandth covers the curvature of the edges, and the rounding of stored coordinates.
-        let arc = (radiusM / cos(.pi / Double(count)) * 1.0001 + 0.02) / Earth.radiusM
-        let (sine, cosine) = (sin(center.latitude.radians), cos(center.latitude.radians))
-        self.init(
-            (0..<count).map { index in
-                let bearing = -2 * .pi * Double(index) / Double(count)
-                let north = sine * cos(arc) + cosine * sin(arc) * cos(bearing)
-                let east = atan2(sin(bearing) * sin(arc) * cosine, cos(arc) - sine * north)
-                return GeoPoint(latitude: asin(north) * 180 / .pi, longitude: center.longitude + east * 180 / .pi)
-            })
+        let metres = radiusM / cos(.pi / Double(count)) * 1.0001 + 0.02
+        self.init((0..<count).map { center.moved(byM: metres, bearing: -360 * Double($0) / Double(count)) })
     }
 
     /// The part within a box, by the Sutherland–Hodgman algorithm; nil if there is none.

@@ -18,10 +18,10 @@ struct FeatureProperties {
         case radius = "radius m_radius circle_radius buffer raggio rayon"
         case radiusUnit = "radius_unit radius_units radius_uom"
         case unit = "uom uom_dimensions unit units"
-        case lower = "lower lower_limit lower_val lower_altitude floor"
+        case lower = "lower lower_limit lower_val lower_altitude floor lower_ceiling"
         case lowerUnit = "lower_uom lower_unit lower_limit_unit"
         case lowerReference = "lower_reference lower_vertical_reference lower_code lower_ref"
-        case upper = "upper upper_limit upper_val upper_altitude ceiling"
+        case upper = "upper upper_limit upper_val upper_altitude ceiling upper_ceiling"
         case upperUnit = "upper_uom upper_unit upper_limit_unit"
         case upperReference = "upper_reference upper_vertical_reference upper_code upper_ref"
         /// These may limit the area, or the height at which drones may fly in it.
@@ -44,6 +44,16 @@ struct FeatureProperties {
         let field: Field?
         /// The unit and the reference that end the name of a length, as in `floor_ft_agl`.
         let suffixes: [String]
+
+        /// The entry itself, or for an unknown object its members, named as in `limits.top`. A value with its unit stays whole.
+        var leaves: [Entry] {
+            guard field == nil, value["value"] == nil, case .object(let object)? = value.elements.first else {
+                return [self]
+            }
+            return object.members.flatMap {
+                Entry(key: "\(key).\($0.name)", value: $0.value, field: nil, suffixes: []).leaves
+            }
+        }
 
         /// The value as text. Of an ED-318 text in several languages it is the first.
         var text: String? { value.scalarText ?? value.elements.first.flatMap { ($0["text"] ?? $0).scalarText } }
@@ -74,6 +84,29 @@ struct FeatureProperties {
             Entry(
                 key: key, value: value, field: length ?? Self.fields[words.joined()],
                 suffixes: length == nil ? [] : Array(words.dropFirst(stem.count))))
+    }
+
+    static func isKnown(_ name: String) -> Bool {
+        var probe = Self()
+        probe.add(name, .bool(true))
+        return probe.entries.first?.field != nil
+    }
+
+    /// Gives the mapped properties their meanings, and precedence over the others.
+    func applying(_ mappings: [PropertyMapping]) -> Self {
+        var (mapped, rest) = (Self(), Self())
+        for entry in entries {
+            // Only the first element of a list would be read, so a list is mapped as a whole or not at all.
+            let isWhole = entry.value.elements.count > 1 || mappings.contains { $0.matches(entry) }
+            for leaf in isWhole ? [entry] : entry.leaves {
+                guard let mapping = mappings.first(where: { $0.matches(leaf) }) else {
+                    rest.entries.append(leaf)
+                    continue
+                }
+                if let meaning = mapping.meaning { mapped.add(meaning, leaf.value) }
+            }
+        }
+        return mapped.falling(backOn: rest)
     }
 
     /// These properties, and those of `other` where these are silent.

@@ -45,6 +45,12 @@ struct GeoFeature {
         }
     }
 
+    func applying(_ mappings: [PropertyMapping]) -> GeoFeature {
+        GeoFeature(number: number, properties: properties.applying(mappings)) { () throws(FileProblem) -> [Part] in
+            try parts.get().map { Part(shape: $0.shape, properties: $0.properties.applying(mappings)) }
+        }
+    }
+
     var name: String? { properties.text(.name) }
 
     /// The id that the file gives.

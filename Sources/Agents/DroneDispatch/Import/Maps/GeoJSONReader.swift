@@ -40,6 +40,9 @@ struct GeoJSONReader {
         }
     }
 
+    /// The file's own properties, such as the period of an ED-318 edition.
+    var edition: FeatureProperties { FeatureProperties(root["metadata"]).falling(backOn: FeatureProperties(root)) }
+
     /// The file's `bbox`, with or without heights.
     var box: GeoBounds? {
         guard let numbers = root["bbox"].flatMap(Self.numbers), numbers.count == 4 || numbers.count == 6,
@@ -80,8 +83,8 @@ struct GeoJSONReader {
             // ED-318 defines metres as the unit of a layer that names none, and of every radius.
             if member["layer"] != nil, own[.unit] == nil { own.add("uom", .string("m")) }
             if member["extent"] != nil { own.add("radius_unit", .string("m")) }
-            // ED-269 gives a radius in the unit of the limits.
-            if member["horizontalProjection"] != nil, let unit = own[.unit] { own.add("radius_unit", unit.value) }
+            // Readers of ED-269 disagree on whether a radius has the unit of the limits. Metres make the larger circle.
+            if member["horizontalProjection"] != nil { own.add("radius_unit", .string("m")) }
             let found: [GeoFeature.Part]
             if let nested = member["geometries"] ?? member["horizontalProjection"] {
                 found = try parts(nested, in: system)

@@ -39,6 +39,14 @@ struct RestrictionReader {
         return areas
     }
 
+    /// Repairs the small faults of a clipped area's borders, and throws for any other problem.
+    mutating func repair(_ area: inout NoFlyArea) throws(FileProblem) {
+        guard area.problem != nil else { return }
+        area.shapes = area.shapes.flatMap(BorderRepair.repaired)
+        if let problem = area.problem { throw FileProblem(problem) }
+        notes.append("its border crosses itself by a few metres, and is repaired outwards")
+    }
+
     private mutating func shapes(_ shape: GeoFeature.Shape, _ properties: FeatureProperties) throws(FileProblem)
         -> [AreaShape]
     {
@@ -63,7 +71,7 @@ struct RestrictionReader {
     }
 
     /// The rectangle that holds every place within `radiusM` of a segment.
-    private static func corridor(_ start: GeoPoint, _ end: GeoPoint, radiusM: Double) -> GeoPolygon {
+    static func corridor(_ start: GeoPoint, _ end: GeoPoint, radiusM: Double) -> GeoPolygon {
         let heading = start.bearing(to: end) * .pi / 180
         let reach = radiusM * 2.squareRoot() / Earth.metresPerDegree
         return GeoPolygon(
@@ -74,7 +82,27 @@ struct RestrictionReader {
             })
     }
 
+    /// The notes about the properties that look like limits and have no effect.
+    var unreadNotes: [String] {
+        let parts = (try? feature.parts.get()) ?? []
+        var notes = ([feature.properties] + parts.map(\.properties)).flatMap(UnreadProperty.all).map(\.note)
+        let isPolygon = parts.allSatisfy { if case .polygon = $0.shape { true } else { false } }
+        if isPolygon, let radius = feature.properties[.radius] {
+            notes.append("\(radius.key.prefix(40)) does not widen a polygon")
+        }
+        return notes
+    }
+
+    /// Throws if an unread property may be a larger radius.
     private mutating func radiusM(_ properties: FeatureProperties) throws(FileProblem) -> Double? {
+        let usedM = try statedRadiusM(properties)
+        guard let unread = UnreadProperty.all(in: properties).first(where: { ($0.radiusM ?? 0) > (usedM ?? 0) + 1 })
+        else { return usedM }
+        throw FileProblem(
+            "\(usedM == nil ? "it has no radius" : "its radius may be too small"), because \(unread.note)")
+    }
+
+    private mutating func statedRadiusM(_ properties: FeatureProperties) throws(FileProblem) -> Double? {
         // The radius of a Leaflet circle marker is in pixels.
         let isMarker = properties.entries.contains { $0.field == .category && Words($0.text ?? "").has("*marker") }
         guard let entry = properties[.radius], !isMarker else { return defaultRadiusM }
@@ -85,6 +113,9 @@ struct RestrictionReader {
         else { throw FileProblem("its \(written) is not one clear length above 0: write it like 1500 or \"1.5 km\"") }
         guard length.unitM != nil || length.value >= Self.bareRadiusMinM else {
             throw FileProblem("its \(written) is too small for metres: add the unit, as in \"0.5 km\"")
+        }
+        if length.unitM == 1, properties.text(.unit)?.lowercased() == "ft" {
+            notes.append("its radius is read in metres, although its heights are in feet")
         }
         if length.unitM ?? 1 < 1 { notes.append("its radius is read in feet") }
         return length.value * (length.unitM ?? 1)
@@ -98,7 +129,12 @@ struct RestrictionReader {
             return AltitudeBand()
         }
         // A ceiling without a floor may be the height up to which drones are allowed, as in the FAA's facility maps.
-        if properties[.lower] == nil { upper = nil }
+        if properties[.lower] == nil, upper != nil {
+            notes.append(
+                "\(properties[.upper]?.key.prefix(40) ?? "") comes without a lower limit, so it is closed at every height"
+            )
+            upper = nil
+        }
         return AltitudeBand(lower: lower, upper: upper)
     }
 

@@ -1,0 +1,175 @@
+import DroneDispatchRules
+import Glibc
+import JSON
+import Tables
+
+/// Reads OpenAir, the text format of gliding instruments. Each record `AC` begins an airspace.
+struct OpenAirReader {
+    private typealias Record = (line: Int, code: String, value: String)
+
+    private static let nauticalMileM = 1_852.0
+    /// An arc becomes chords that are at most this far from it, in metres.
+    private static let arcToleranceM = 0.5
+    private static let cornersMax = 100_000
+    private static let names = ["AC": "class", "AY": "type", "AN": "name", "AI": "id", "AL": "lower", "AH": "upper"]
+    /// Labels, pens, brushes, radio stations and transponder codes.
+    private static let decorations: Set<String> = ["AT", "SP", "SB", "AF", "AG", "AX"]
+
+    private var center: GeoPoint?
+    private var isClockwise = true
+    private var widthM: Double?
+    private var border: [GeoPoint] = []
+    private var airway: [GeoPoint] = []
+    private var circles: [GeoFeature.Part] = []
+
+    /// Returns nil for a text that has no record `AC`.
+    static func features(in text: [UInt8]) throws(FileProblem) -> [GeoFeature]? {
+        let lines = String(decoding: text, as: UTF8.self).split(
+            omittingEmptySubsequences: false, whereSeparator: \.isNewline)
+        var blocks: [[Record]] = [[]]
+        for (index, line) in lines.enumerated() {
+            let words = line.prefix { $0 != "*" && $0 != "\u{1A}" }.split(whereSeparator: \.isWhitespace)
+            guard let code = words.first?.uppercased(), !decorations.contains(code) else { continue }
+            if code == "AC" { blocks.append([]) }
+            blocks[blocks.count - 1].append((index + 1, code, words.dropFirst().joined(separator: " ")))
+        }
+        guard blocks.count > 1 else { return nil }
+        if let stray = blocks[0].first {
+            throw FileProblem("line \(stray.line) comes before the first OpenAir record AC: begin a comment with *")
+        }
+        // A class alone only sets the pen for that class.
+        return blocks.filter { $0.count > 1 }.enumerated().map { feature(number: $0.offset + 1, $0.element) }
+    }
+
+    private static func feature(number: Int, _ records: [Record]) -> GeoFeature {
+        var properties = FeatureProperties()
+        properties.add("kind", .string("no_fly"))
+        func isProperty(_ record: Record) -> Bool { record.code.count == 2 && record.code.hasPrefix("A") }
+        for record in records where isProperty(record) {
+            properties.add(names[record.code] ?? record.code, .string(record.value))
+        }
+        return GeoFeature(number: number, properties: properties) { () throws(FileProblem) -> [GeoFeature.Part] in
+            var reader = OpenAirReader()
+            var seen: Set<String> = []
+            for record in records {
+                // A second name or limit means that the AC of the next airspace is missing.
+                let isRead =
+                    isProperty(record)
+                    ? names[record.code] == nil || seen.insert(record.code).inserted : reader.read(record)
+                guard isRead else {
+                    throw FileProblem(
+                        "line \(record.line) is not valid OpenAir here: \(record.code.prefix(20)) \(record.value.prefix(80))"
+                    )
+                }
+                guard reader.border.count <= cornersMax else {
+                    throw FileProblem("it has more than \(cornersMax) corners")
+                }
+            }
+            return reader.parts
+        }
+    }
+
+    private var parts: [GeoFeature.Part] {
+        var parts = circles
+        if !border.isEmpty { parts.append(GeoFeature.Part(shape: .polygon(GeoPolygon(border), holes: []))) }
+        if !airway.isEmpty { parts.append(Self.part(.line(airway), radiusM: widthM.map { $0 / 2 })) }
+        return parts
+    }
+
+    private static func part(_ shape: GeoFeature.Shape, radiusM: Double?) -> GeoFeature.Part {
+        var part = GeoFeature.Part(shape: shape)
+        if let radiusM { part.properties.add("radius_m", .string("\(Int(radiusM.rounded(.up)))")) }
+        return part
+    }
+
+    /// Returns false for a record that is unknown or malformed, or that lacks its centre.
+    private mutating func read(_ record: Record) -> Bool {
+        let values = record.value.split(separator: ",")
+        switch record.code {
+        case "V": return setVariable(record.value)
+        case "DP", "DY":
+            guard let point = Self.point(record.value[...]) else { return false }
+            if record.code == "DP" { border.append(point) } else { airway.append(point) }
+        case "DC":
+            guard let center, let radiusM = Self.metres(record.value[...]) else { return false }
+            circles.append(Self.part(.point(center), radiusM: radiusM))
+        case "DA":
+            let angles = values.dropFirst().compactMap(Self.number).filter { abs($0) <= 360 }
+            guard let center, values.count == 3, angles.count == 2, let radiusM = Self.metres(values[0]) else {
+                return false
+            }
+            border += arc(around: center, from: (angles[0], radiusM), to: (angles[1], radiusM))
+        case "DB":
+            let ends = values.compactMap(Self.point)
+            guard let center, values.count == 2, ends.count == 2 else { return false }
+            let polar: [Polar] = ends.map { (center.bearing(to: $0), center.distance(to: $0)) }
+            border.append(ends[0])
+            border += arc(around: center, from: polar[0], to: polar[1]).dropFirst().dropLast()
+            border.append(ends[1])
+        default: return false
+        }
+        return true
+    }
+
+    private mutating func setVariable(_ assignment: String) -> Bool {
+        let sides = assignment.split(separator: "=")
+        guard sides.count == 2 else { return false }
+        switch sides[0].first?.uppercased() {
+        case "X":
+            center = Self.point(sides[1])
+            return center != nil
+        case "D":
+            isClockwise = sides[1].contains("+")
+            return isClockwise != sides[1].contains("-")
+        case "W":
+            widthM = Self.metres(sides[1])
+            return widthM != nil
+        case let name: return name == "Z"
+        }
+    }
+
+    private typealias Polar = (degrees: Double, radiusM: Double)
+
+    private func arc(around center: GeoPoint, from: Polar, to: Polar) -> [GeoPoint] {
+        let sign: Double = isClockwise ? 1 : -1
+        let turn: Double = ((to.degrees - from.degrees) * sign + 720).truncatingRemainder(dividingBy: 360)
+        let sweep: Double = turn == 0 ? 360 : turn
+        let stepDegrees: Double = acos(1 - Self.arcToleranceM / max(10, from.radiusM, to.radiusM)) * 360 / Double.pi
+        let count = Int((sweep / stepDegrees).rounded(.up))
+        return (0...count).map { index in
+            let share = Double(index) / Double(count)
+            let metres: Double = from.radiusM + (to.radiusM - from.radiusM) * share
+            return center.moved(byM: metres, bearing: from.degrees + sign * sweep * share)
+        }
+    }
+
+    private static func number(_ text: Substring) -> Double? {
+        let words = text.split(separator: " ")
+        return words.count == 1 ? Double(words[0]) : nil
+    }
+
+    private static func metres(_ miles: Substring) -> Double? {
+        number(miles).flatMap { $0 > 0 && $0 <= 500 ? $0 * nauticalMileM : nil }
+    }
+
+    /// Reads `45:03:56 N 007:40:25 E`. Minutes and seconds may have decimals.
+    private static func point(_ written: Substring) -> GeoPoint? {
+        let text = written.uppercased()
+        guard let middle = text.firstIndex(where: { $0 == "N" || $0 == "S" }),
+            let end = text.lastIndex(where: { $0 != " " }), text[end] == "E" || text[end] == "W",
+            let north = degrees(text[..<middle]),
+            let east = degrees(text[middle..<end].dropFirst().drop { $0 == "," || $0 == " " })
+        else { return nil }
+        let point = GeoPoint(latitude: text[middle] == "S" ? -north : north, longitude: text[end] == "W" ? -east : east)
+        return point.isValid ? point : nil
+    }
+
+    private static func degrees(_ text: Substring) -> Double? {
+        let fields = text.split(separator: ":", omittingEmptySubsequences: false)
+        let numbers = fields.compactMap(number).filter { $0 >= 0 }
+        guard numbers.count == fields.count, numbers.count <= 3, numbers.dropFirst().allSatisfy({ $0 <= 60 }) else {
+            return nil
+        }
+        return numbers.reversed().reduce(0.0) { $0 / 60 + $1 }
+    }
+}

@@ -1,0 +1,82 @@
+import JSON
+import Tables
+
+/// A property without a known meaning that looks like a limit of its area, by its name or by its value.
+struct UnreadProperty {
+    private static let lengths: Words.Vocabulary = """
+        *radius* radie *buffer* *puffer* dist* *abstand* *afstand* *avstand* raio straal sade promien polomer umkreis range reach diam*
+        """
+    private static let heights: Words.Vocabulary = """
+        alt altitud* altura altezza *height* *ceil* *floor* lower* upper* bottom top base ele elev* vertical* *hohe* *hoehe* \
+        *hoogte* *hojde* *hoyde* *korkeus* hauteur plafond plancher quota *untergrenze *obergrenze agl amsl msl
+        """
+    private static let times: Words.Vocabulary = """
+        *time* date* *datum* hour* valid* start* end begin* until expir* effective period* schedule* season* *zeit* horaire* orari*
+        """
+    /// The size of the thing itself, which is not a distance to keep from it.
+    private static let sizes: Words.Vocabulary = "len leng* perimeter area width"
+    /// A longer text is prose, in which a length may mean anything.
+    private static let valueCharactersMax = 40
+
+    let key: String
+    /// The length in metres, if it may be a radius.
+    private(set) var radiusM: Double?
+    private let kind: String
+    private let meanings: String
+
+    var note: String {
+        "\(key) looks like a \(kind) and is not read: map it with --property '\(key)=MEANING' (\(meanings) or ignore)"
+    }
+
+    static func all(in properties: FeatureProperties) -> [UnreadProperty] {
+        properties.entries.filter { $0.field == nil || $0.field == .unclearAltitude }.flatMap(\.leaves).compactMap(
+            UnreadProperty.init)
+    }
+
+    private init?(_ entry: FeatureProperties.Entry) {
+        let text = String(((entry.value["value"] ?? entry.value).scalarText ?? entry.text ?? "").prefix(300))
+        guard text.contains(where: \.isNumber) else { return nil }
+        key = String(entry.key.prefix(80))
+        let name = Words(entry.key)
+        let suffixes = name.list.dropFirst().suffix(1).filter(Length.isQualifier)
+        let whole = Length(
+            FeatureProperties.Entry(key: key, value: entry.value, field: nil, suffixes: suffixes), unit: nil)
+        let length = whole ?? Self.length(within: text)
+        if name.has(Self.heights) || length?.reference != nil {
+            (kind, meanings) = ("height", "lower, upper")
+        } else if length?.unitM != nil || (whole != nil && name.has(Self.lengths)) {
+            (kind, meanings) = ("length", "radius, radius_km")
+            if let length, !name.has(Self.sizes), text.count <= Self.valueCharactersMax {
+                radiusM = length.value * (length.unitM ?? 1)
+            }
+        } else if name.has(Self.times) || Self.hasTime(text) {
+            (kind, meanings) = ("time", "start, end")
+        } else {
+            return nil
+        }
+    }
+
+    /// The first number with a unit in a text. `1.500 m` counts with its larger reading.
+    private static func length(within text: String) -> Length? {
+        let words = text.split { $0.isWhitespace || "()=:;".contains($0) }.map(String.init)
+        for (index, word) in words.enumerated() where word.first?.isNumber == true {
+            let pair = words[index...].prefix(2).joined(separator: " ")
+            for candidate in [pair, word, pair.filter { $0 != "." && $0 != "," }] {
+                let length = Length(
+                    FeatureProperties.Entry(key: "", value: .string(candidate), field: nil, suffixes: []), unit: nil)
+                if length?.unitM != nil { return length }
+            }
+        }
+        return nil
+    }
+
+    /// Whether a text has a date or a time of day, or is a Unix time in milliseconds.
+    private static func hasTime(_ text: String) -> Bool {
+        let shape = String(
+            text.map { (character: Character) -> Character in
+                character.isNumber ? "9" : character == "." || character == "/" ? "-" : character
+            })
+        return ["9999-99-99", "9-99-9999", "9-9-9999", "9:99", "99999999T99"].contains { shape.contains($0) }
+            || (shape == "9999999999999" && text.hasPrefix("1"))
+    }
+}
