@@ -65,8 +65,8 @@ class Vehicle:
         self.battery = 100.0
         self.altitude = 0.0
 
-    def fly_to(self, place: Document, seconds: float) -> bool:
-        """Moves towards a place; true when it is there."""
+    def fly_to(self, place: Document, altitude: float, is_stop: bool, seconds: float) -> bool:
+        """Moves towards a place, and lands there if it is a stop; true when it is there."""
         shrink = math.cos(math.radians(self.lat))
         north = (place["lat"] - self.lat) * self.METRES_PER_DEGREE
         east = (place["lon"] - self.lon) * self.METRES_PER_DEGREE * shrink
@@ -76,7 +76,7 @@ class Vehicle:
         self.lat += (place["lat"] - self.lat) * share
         self.lon += (place["lon"] - self.lon) * share
         self.battery = max(1, self.battery - min(step, distance) / 1000)
-        self.altitude = 0.0 if share == 1 else 60.0
+        self.altitude = 0.0 if share == 1 and is_stop else altitude
         return share == 1
 
     def report(self) -> Document:
@@ -138,9 +138,9 @@ def main() -> None:
             continue
         if not mission["accepted"] and not event(mission, "accepted"):
             continue
-        # The route leads around the no-fly areas, and by way of each stop. Without one there is no way at present.
+        # The route leads around the no-fly areas, and by way of each stop. Without one the vehicle has to wait.
         place = mission["route"][0] if mission["route"] else None
-        if place is None or not vehicle.fly_to(place, 1):
+        if place is None or not vehicle.fly_to(place, mission["altitude"], place == mission["stops"][0]["position"], 1):
             time.sleep(1)
             continue
         stop = mission["stops"][0]

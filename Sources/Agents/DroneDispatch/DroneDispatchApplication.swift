@@ -1,6 +1,7 @@
 package import ApplicationKit
 package import ArgumentParser
 package import Gateway
+import Logging
 package import Settings
 import StormoClient
 
@@ -14,7 +15,7 @@ package enum DroneDispatchApplication: Application {
         FleetCommand.self, DeliveryCommand.self, ScenarioCommand.self, ServiceLevelCommand.self,
     ]
     package static let benchmarks: [any ParsableCommand.Type] = [
-        RouteBenchCommand.self, AssignmentBenchCommand.self, DispatchBenchCommand.self,
+        RouteBenchCommand.self, AssignmentBenchCommand.self, DispatchBenchCommand.self, SeparationBenchCommand.self,
     ]
     package static let pages = [Page(path: "/dashboard", title: "Fleet", file: "fleet.html")]
     /// Grants can name a drone by its id.
@@ -40,6 +41,11 @@ package enum DroneDispatchApplication: Application {
         let history = FleetHistory(client: gateway.client, logger: gateway.logger)
         let alerts = AlertMetrics(fleet)
         let map = try MapRoutes(settings)
+        if map.tiles != nil, map.credit == nil {
+            gateway.logger.warning(
+                "the map credits only the host of --tiles: give the credit that its provider requires with --tiles-attribution"
+            )
+        }
 
         var addition = GatewayExtension(pagesOf: Self.self)
         addition.routes += HistoryRoutes(history: history, fleet: fleet).routes

@@ -33,6 +33,40 @@ struct VehicleTests {
         return (fleet, assigned.value)
     }
 
+    @Test func `a parcel on board is redirected and returned, but keeps its origin`() async throws {
+        let (fleet, delivery) = try await withMission(MemoryCluster(), TestClock())
+        _ = try await fleet.advance("v", deliveryID: delivery.id, .pickedUp, reason: nil)
+        var correction = DeliveryCorrection()
+        correction.destination = City.rome.chargePoints[2].position
+        let corrected = try await fleet.correctDelivery(delivery.id, correction)
+        #expect(try await fleet.correctDelivery(delivery.id, correction) == corrected)
+        #expect(try await fleet.drone("v")?.value.mission?.destination == correction.destination)
+        correction.origin = delivery.destination
+        await #expect(throws: FleetStoreError.self) { try await fleet.correctDelivery(delivery.id, correction) }
+        _ = try await fleet.returnDelivery(delivery.id)
+        #expect(
+            try await fleet.advance("v", deliveryID: delivery.id, .delivered, reason: nil).value.mission?.destination
+                == place)
+        #expect(try await fleet.delivery(delivery.id)?.value.reason == "returned_to_sender")
+    }
+
+    @Test func `a new origin takes an order from its vehicle`() async throws {
+        let (fleet, delivery) = try await withMission(MemoryCluster(), TestClock())
+        var correction = DeliveryCorrection()
+        correction.origin = City.rome.chargePoints[2].position
+        #expect(try await fleet.correctDelivery(delivery.id, correction).value.status == .pending)
+        #expect(try await fleet.drone("v")?.value.status == .idle)
+    }
+
+    @Test func `a stop of the fleet holds vehicles that join until it is resumed`() async throws {
+        let fleet = memoryStore(MemoryCluster())
+        _ = try await fleet.command(.recall, to: nil)
+        #expect(try await fleet.putVehicle(vehicle()).vehicle.value.fault == .grounded)
+        _ = try await fleet.command(.resume, to: nil)
+        _ = try await fleet.putVehicle(vehicle("w"))
+        #expect(try await fleet.drones().map(\.value.status) == [.idle, .idle])
+    }
+
     @Test func aMissionGoesOnStepByStepAndEachStepMayComeTwice() async throws {
         let (fleet, delivery) = try await withMission(MemoryCluster(), TestClock())
         await #expect(throws: FleetStoreError.self) {

@@ -111,6 +111,8 @@ def check_vehicles():
     expect_text("#alerts-list", "stray is in a no-fly area")
     press('#alerts-list .alert[title="stray"]')
     expect_text("#details-battery-text", "unknown")
+    expect_text("#details-drone", "50 m")
+    expect_text("#alerts-list li:first-child .breach", "no-fly area")
     press("#drone-commands [data-command=ground]")
     page.expect("whether the vehicle is grounded", lambda: call("GET", "/drones/stray").get("grounded"), True)
     for command, answer, wanted in [("resume", "no", {True, False}), ("recall", "yes", {True}), ("resume", "yes", {False})]:

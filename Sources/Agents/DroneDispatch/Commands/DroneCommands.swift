@@ -7,7 +7,7 @@ import Wire
 /// The arguments and the work that `stormo fleet ground`, `recall`, `resume` and `acknowledge` share.
 struct DroneSelection: ParsableArguments {
     @Argument(help: "The drones' ids.") var ids: [String] = []
-    @Flag(help: "Every drone of the fleet, real or simulated.") var all = false
+    @Flag(help: "Every drone of the fleet, real or simulated, and those that join later.") var all = false
     @OptionGroup var flags: ClientFlags
     @OptionGroup var format: OutputOptions
 
@@ -31,13 +31,24 @@ extension FleetCommand {
         static let configuration = CommandConfiguration(
             abstract: "Take drones out of service at once.",
             discussion: """
-                A flying drone lands at the nearest charge point; any other stays where it is. Its delivery goes to another \
+                A cruising drone lands at the nearest charge point; any other lands or stays where it is. Its delivery goes to another \
                 drone, or fails if the parcel is on board. `stormo fleet resume` puts the drone back.
                 """)
 
         @OptionGroup var drones: DroneSelection
 
         func run() async throws { try await drones.send(.ground) }
+    }
+
+    struct Land: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Land drones where they are, and take them out of service.",
+            discussion:
+                "Nothing checks the ground below. A delivery on board fails. `stormo fleet resume` puts a drone back.")
+
+        @OptionGroup var drones: DroneSelection
+
+        func run() async throws { try await drones.send(.land) }
     }
 
     struct Recall: AsyncParsableCommand {
@@ -74,7 +85,7 @@ extension FleetCommand {
     }
 
     struct Alerts: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "List the open alerts about drones, newest first.")
+        static let configuration = CommandConfiguration(abstract: "List the open alerts about drones, breaches first.")
 
         @Flag(help: "List the last 1,000 events instead: each alert that was raised or cleared.") var history = false
         @OptionGroup var flags: ClientFlags

@@ -12,7 +12,8 @@ struct FleetCommand: AsyncParsableCommand {
         subcommands: [
             Drones.self, Stats.self, Reset.self, FleetCalibrateCommand.self, FleetCityCommand.self,
             FleetRouteCommand.self, ClosureCommands.Close.self, ClosureCommands.List.self, ClosureCommands.Extend.self,
-            ClosureCommands.Reopen.self, Alerts.self, Acknowledge.self, Ground.self, Recall.self, Resume.self,
+            ClosureCommands.Reopen.self, Alerts.self, Acknowledge.self, Ground.self, Land.self, Recall.self,
+            Resume.self, FleetWindCommand.self,
         ])
 
     struct Drones: AsyncParsableCommand {

@@ -129,7 +129,8 @@ struct DeliveryScheduler: Sendable {
     private func approachedDelivery(at place: Int, in view: FleetView) -> Versioned<Delivery>? {
         guard let mission = view.drones[place].mission, mission.stage == .toOrigin, !view.isHeld(at: place),
             let delivery = view.unheldDelivery(mission.deliveryID), delivery.value.status == .assigned,
-            delivery.value.droneID == view.drones[place].id
+            delivery.value.droneID == view.drones[place].id,
+            delivery.value.readyMs <= view.drones[place].updatedAtMs || mission.earliestMs == nil
         else { return nil }
         return delivery
     }

@@ -14,6 +14,8 @@ package struct DispatcherConfiguration: Sendable {
     package var limits = DispatcherLimits()
     /// How often waiting deliveries are looked at, in ms.
     package var roundMs: UInt64 = 250
+    /// How often flights are cleared, in ms, unless rounds are more frequent.
+    package var trafficMs: UInt64 = 100
     /// How often charging, fleet size and disagreements are looked at, in ms.
     package var housekeepingMs: UInt64 = 1_000
     /// How often drones and open deliveries are listed again, in ms: it bounds how long a lost event is missed.
@@ -95,6 +97,9 @@ package final class Dispatcher<Cluster: ApplicationCluster>: Service {
             group.addTask { await self.store.followCity(from: city, self.adopt) }
             group.addTask { await every(ms: self.configuration.housekeepingMs) { await self.clearEndedClosures() } }
             group.addTask { await every(ms: self.configuration.roundMs) { self.feed(.round) } }
+            group.addTask {
+                await every(ms: min(self.configuration.trafficMs, self.configuration.roundMs)) { self.feed(.traffic) }
+            }
             group.addTask { await every(ms: self.configuration.housekeepingMs) { self.feed(.housekeeping) } }
             group.addTask {
                 await every(ms: self.configuration.rescanMs) { await self.rescan(isFirst: false) }
@@ -142,7 +147,9 @@ package final class Dispatcher<Cluster: ApplicationCluster>: Service {
             let moved = record.headers.first(where: { $0.name == FleetEvent.movedHeader }),
             let movement = FleetEvent.Movement(moved.value),
             state.withLock({ state in
-                state?.handle(movement, of: String(decoding: record.key ?? [], as: UTF8.self), nowMs: store.nowMs())
+                state?.handle(
+                    movement, of: String(decoding: record.key ?? [], as: UTF8.self),
+                    nowMs: Int64(clamping: record.timestampMs))
             }) == true
         {
             return

@@ -25,10 +25,12 @@ extension Dispatcher {
             case .fail(let delivery, let reason): try await fail(delivery, reason: reason)
             case .withdraw(let delivery, let drone): try await withdraw(delivery, from: drone)
             case .markLate(let delivery): try await change(delivery, .markLate)
+            case .estimate(let delivery, let etaMs): try await estimate(delivery, etaMs: etaMs)
+            case .instruct(let drone, let instruction): try await instruct(drone, instruction)
             case .free(let drone): try await write(drone, drone.value.freed())
             case .order(let drone, let order):
                 counters.add(.statusOrders)
-                try await write(drone, order.carriedOut(by: drone.value))
+                try await write(drone, order.carriedOut(by: controlled(drone.value)))
             case .stand(let drone, let isForbidden):
                 try await write(drone, drone.value.standing(inNoFlyArea: isForbidden))
             case .verifyDrone(let id, _): try await verifyDrone(id)
@@ -69,15 +71,24 @@ extension Dispatcher {
     ) async throws(FleetStoreError) {
         guard let token else { return }
         let isAssigned = try await change(delivery, .assign(droneID: drone.value.id, etaMs: etaMs), with: [drone]) {
-            $0 == [drone.value] ? [$0[0].assigned(mission(of: delivery.value, for: $0[0]), token: token)] : nil
+            $0 == [drone.value] ? [giving(delivery.value, to: $0[0], token: token)] : nil
         }
         counters.add(isAssigned ? .assigned : .refused)
     }
 
-    private func mission(of delivery: Delivery, for drone: Drone) -> Mission {
-        Mission(
+    /// The write that sends a drone off also makes it wait for its clearance.
+    private func controlled(_ drone: Drone) -> Drone {
+        var drone = drone
+        drone.needsClearance = store.rules.separates
+        return drone
+    }
+
+    private func giving(_ delivery: Delivery, to drone: Drone, token: String) -> Drone {
+        var mission = Mission(
             deliveryID: delivery.id, origin: delivery.origin, destination: delivery.destination,
             weightKg: delivery.weightKg, givenAtMs: store.nowMs(), isAccepted: !drone.isVehicle)
+        mission.earliestMs = delivery.terms.earliestMs
+        return controlled(drone).assigned(mission, token: token)
     }
 
     private func reassign(
@@ -86,7 +97,7 @@ extension Dispatcher {
         guard let token else { return }
         let isMoved = try await change(delivery, .reassign(droneID: new.value.id, etaMs: etaMs), with: [old, new]) {
             guard approaches($0[0], delivery), $0[1].status == .idle else { return nil }
-            return [$0[0].freed(), $0[1].assigned(mission(of: delivery.value, for: $0[1]), token: token)]
+            return [$0[0].freed(), giving(delivery.value, to: $0[1], token: token)]
         }
         counters.add(isMoved ? .reassigned : .refused)
     }
@@ -102,7 +113,7 @@ extension Dispatcher {
     }
 
     /// Changes a delivery and drones together, and returns whether it did. It does not if the delivery has another status or
-    /// drone by now, or if `next` returns nil for the present drones.
+    /// drone by now or has been corrected, or if `next` returns nil for the present drones.
     @discardableResult
     private func change(
         _ judged: Versioned<Delivery>, _ change: DeliveryChange, with drones: [Versioned<Drone>] = [],
@@ -113,6 +124,7 @@ extension Dispatcher {
         let stored = try await store.update(judged, with: drones) { delivery, drones in
             isChanged = false
             guard delivery.status == judged.value.status, delivery.droneID == judged.value.droneID,
+                DeliveryDemand(delivery) == DeliveryDemand(judged.value), delivery.terms == judged.value.terms,
                 let changed = next(drones)
             else { return }
             delivery = try delivery.applying(change, nowMs: store.nowMs(), token: token)
@@ -136,7 +148,19 @@ extension Dispatcher {
         logger.notice("delivery failed", metadata: ["delivery": "\(delivery.value.id)", "reason": "\(reason)"])
     }
 
+    private func estimate(_ judged: Versioned<Delivery>, etaMs: Int64) async throws(FleetStoreError) {
+        let stored = try await store.update(judged, with: []) { delivery, _ in
+            if delivery.revision == judged.value.revision { delivery.etaMs = etaMs }
+        }
+        feed(.delivery(stored.delivery))
+    }
+
     // MARK: Drones
+
+    private func instruct(_ drone: Versioned<Drone>, _ instruction: TrafficInstruction) async throws(FleetStoreError) {
+        guard isLeading else { return }
+        feed(.drone(try await store.changeSilent(drone) { instruction.applied(to: $0, judged: drone.value) }))
+    }
 
     /// Replaces a drone and reports it; when somebody was first, the state learns what is there.
     func write(_ drone: Versioned<Drone>, _ changed: Drone) async throws(FleetStoreError) {

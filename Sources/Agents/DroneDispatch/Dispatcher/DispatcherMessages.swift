@@ -21,6 +21,8 @@ extension DispatcherState {
         case round
         /// A second has passed: look after charging, fleet size and whatever disagrees.
         case housekeeping
+        /// A tenth of a second has passed: clear flights, and look for drones that are too close.
+        case traffic
     }
 
     /// What is to be done. Until ``Input/finished(_:)`` nothing else is asked about the same drone and delivery.
@@ -39,6 +41,10 @@ extension DispatcherState {
         case withdraw(Versioned<Delivery>, from: Versioned<Drone>)
         /// Record that a delivery has missed its latest time.
         case markLate(Versioned<Delivery>)
+        /// Store a new estimate of the drop-off.
+        case estimate(Versioned<Delivery>, etaMs: Int64)
+        /// Change a drone for the traffic's sake, even if it has moved on since.
+        case instruct(Versioned<Drone>, TrafficInstruction)
         /// Take its mission from a drone whose delivery is closed.
         case free(Versioned<Drone>)
         /// Set a drone's status for the fleet's sake.
@@ -66,10 +72,10 @@ extension DispatcherState.Output {
             ([drone.value.id], delivery.value.id)
         case .reassign(let delivery, let old, let new, _): ([old.value.id, new.value.id], delivery.value.id)
         case .advance(let delivery, _), .fail(let delivery, _), .explain(let delivery, _),
-            .markLate(let delivery):
+            .markLate(let delivery), .estimate(let delivery, _):
             ([], delivery.value.id)
         case .free(let drone): ([drone.value.id], drone.value.deliveryID)
-        case .order(let drone, _), .stand(let drone, _): ([drone.value.id], nil)
+        case .order(let drone, _), .stand(let drone, _), .instruct(let drone, _): ([drone.value.id], nil)
         case .verifyDrone(let droneID, let deliveryID): ([droneID], deliveryID)
         case .verifyDelivery(let deliveryID, let droneID): (droneID.map { [$0] } ?? [], deliveryID)
         case .record, .recordCity, .stepDown: ([], nil)

@@ -12,6 +12,8 @@ extension DispatcherState.Output: CustomStringConvertible {
         case .fail(let delivery, _): "fail delivery \(delivery.value.id)"
         case .withdraw(let delivery, let drone): "withdraw delivery \(delivery.value.id) from drone \(drone.value.id)"
         case .markLate(let delivery): "mark delivery \(delivery.value.id) as late"
+        case .estimate(let delivery, _): "update the eta of delivery \(delivery.value.id)"
+        case .instruct(let drone, _): "send a traffic instruction to drone \(drone.value.id)"
         case .free(let drone): "free drone \(drone.value.id)"
         case .order(let drone, _): "send an order to drone \(drone.value.id)"
         case .stand(let drone, _): "record where drone \(drone.value.id) stands"

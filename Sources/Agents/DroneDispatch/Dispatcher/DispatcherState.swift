@@ -16,6 +16,7 @@ package struct DispatcherState: Sendable {
     private var scheduler: DeliveryScheduler
     private var upkeep: FleetUpkeep
     private var history: HistoryRecorder
+    private var supervisor: FlightSupervisor
 
     /// An empty picture, standing by.
     package init(settings: FleetSettings, city: City, limits: DispatcherLimits = DispatcherLimits()) {
@@ -23,6 +24,7 @@ package struct DispatcherState: Sendable {
         view = FleetView(limits: limits)
         scheduler = DeliveryScheduler(settings: settings, city: city, limits: limits)
         upkeep = FleetUpkeep(settings: settings, limits: limits)
+        supervisor = FlightSupervisor(settings: settings, city: city, limits: limits)
         history = HistoryRecorder(everyMs: limits.snapshotMs)
     }
 
@@ -56,6 +58,7 @@ package struct DispatcherState: Sendable {
         switch input {
         case .leads(let token):
             self.token = token
+            supervisor.forgetReservations()
             history.invalidateCity()
             upkeep.recheckRoutes(in: view)
         case .city(let city):
@@ -63,6 +66,7 @@ package struct DispatcherState: Sendable {
             history.invalidateCity()
             upkeep.recheckRoutes(in: view)
             scheduler.change(city: city)
+            supervisor.change(city: city)
         case .drone(let drone):
             stepDown = stepDownIfSuperseded(by: drone.value.token)
             let old = view.drone(drone.value.id)?.status
@@ -84,6 +88,8 @@ package struct DispatcherState: Sendable {
             if let id = output.documents.deliveryID { attend(to: id, nowMs: nowMs) }
         case .round:
             if isLeading { scheduler.runRound(&view, nowMs: nowMs) }
+        case .traffic:
+            if isLeading { supervisor.separate(&view, nowMs: nowMs) }
         case .housekeeping:
             if isLeading { keepHouse(nowMs: nowMs) }
         }
@@ -96,6 +102,7 @@ package struct DispatcherState: Sendable {
         scheduler.keepHouse(&view, nowMs: nowMs)
         upkeep.checkDeliveries(&view, city: city, token: token, nowMs: nowMs)
         upkeep.checkDrones(&view, nowMs: nowMs)
+        supervisor.updateEstimates(&view, nowMs: nowMs)
         history.record(&view, city: city, nowMs: nowMs)
     }
 

@@ -41,7 +41,7 @@ struct FleetUpkeep: Sendable {
     mutating func recheckRoutes(in view: FleetView) { unchecked = Set(view.openDeliveryIDs) }
 
     /// Withdraws the deliveries whose pick-up or drop-off their drones can no longer reach. They wait or fail like new ones then.
-    private mutating func checkRoutes(_ view: inout FleetView, city: City) {
+    private mutating func checkRoutes(_ view: inout FleetView, city: City, nowMs: Int64) {
         guard !unchecked.isEmpty else { return }
         var (searchesLeft, left) = (limits.searchesPerRound, Set<String>())
         for id in view.openDeliveryIDs where unchecked.contains(id) {
@@ -56,8 +56,11 @@ struct FleetUpkeep: Sendable {
                 searchesLeft -= 1
             }
             let isTrapped = drone.altitudeM <= 0 && city.airspace.isForbidden(drone.position)
+            let closesFirst = city.closedPeriodsMs(at: destination, fromMs: nowMs).contains {
+                $0.contains(delivery.value.etaMs ?? nowMs)
+            }
             guard
-                isTrapped || city.blockage(from: origin, to: destination) != nil
+                isTrapped || closesFirst || city.blockage(from: origin, to: destination) != nil
                     || city.blockage(ofWayFrom: drone.position, to: origin) != nil
             else { continue }
             left.insert(id)
@@ -68,7 +71,7 @@ struct FleetUpkeep: Sendable {
 
     mutating func checkDeliveries(_ view: inout FleetView, city: City, token: String?, nowMs: Int64) {
         // A delivery that fails below is held by then.
-        defer { checkRoutes(&view, city: city) }
+        defer { checkRoutes(&view, city: city, nowMs: nowMs) }
         let permanent = city.permanent
         for id in view.openDeliveryIDs {
             guard let delivery = view.unheldDelivery(id) else { continue }
@@ -89,7 +92,7 @@ struct FleetUpkeep: Sendable {
     private static func obstacle(to delivery: Delivery, in city: City) -> String? {
         switch delivery.status {
         case .assigned: (city.blockage(at: delivery.origin) ?? city.blockage(at: delivery.destination))?.reason
-        case .inFlight: city.blockage(at: delivery.destination)?.reason
+        case .inFlight: city.blockage(at: delivery.dropOff)?.reason
         case .pending, .delivered, .cancelled, .failed: nil
         }
     }

@@ -66,6 +66,8 @@ struct FleetView: Sendable {
     /// Moves a drone. Returns false if it is unknown.
     mutating func move(_ id: String, by movement: FleetEvent.Movement, nowMs: Int64) -> Bool {
         guard let place = places[id] else { return false }
+        // Events of different writers can overtake each other.
+        guard nowMs >= drones[place].updatedAtMs else { return true }
         drones[place].position = movement.position
         drones[place].heading = movement.heading
         drones[place].battery = movement.battery

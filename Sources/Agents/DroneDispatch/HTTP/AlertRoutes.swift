@@ -41,7 +41,7 @@ struct AlertRoutes {
             $0.array { items in
                 for alert in ofDrones.prefix(Self.alertsMax) { items.raw(StoredJSON.encode(alert)) }
                 for alert in alerts.prefix(Self.alertsMax) {
-                    items.alert(alert.kind.rawValue, alert.deliveryID, alert.droneID, alert.sinceMs, alert.reason)
+                    items.alert(alert)
                 }
             }
         }
@@ -49,15 +49,14 @@ struct AlertRoutes {
 }
 
 extension JSONWriter {
-    fileprivate mutating func alert(
-        _ kind: String, _ deliveryID: String?, _ droneID: String?, _ sinceMs: Int64, _ reason: String?
-    ) {
+    fileprivate mutating func alert(_ alert: ServiceLevels.Alert) {
         object {
-            $0.member("kind", kind)
-            $0.member("delivery_id", deliveryID)
-            $0.member("drone_id", droneID)
-            $0.member("since", Timestamp.rfc3339(milliseconds: UInt64(max(0, sinceMs))))
-            if let reason { $0.member("reason", reason) }
+            $0.member("kind", alert.kind.rawValue)
+            $0.member("delivery_id", alert.deliveryID)
+            $0.member("drone_id", alert.droneID)
+            $0.member("since", Moment(alert.sinceMs).text)
+            if let reason = alert.reason { $0.member("reason", reason) }
+            if let reference = alert.reference { $0.member("reference", reference) }
         }
     }
 }
@@ -66,7 +65,7 @@ extension Operation {
     static let fleetAlerts = Operation(
         "getFleetAlerts", .fleet, "Lists the open alerts, such as vehicles off their routes and late deliveries.",
         details:
-            "The response has the newest 100 alerts about drones, then up to 100 about deliveries. `count` counts all.",
+            "The response has up to 100 alerts about drones, breaches first, then up to 100 about deliveries. `count` counts all.",
         answers: [.json(.counted(.fleetAlert)), starting])
 
     static let alertHistory = Operation(
@@ -79,9 +78,11 @@ extension Schema {
     static let fleetAlert = object([
         .required("kind", text), .required("delivery_id", text.orNull), .required("drone_id", text.orNull),
         .required("since", moment), .optional("reason", text, "Why a delivery waits."),
+        .optional("reference", text, "The reference of a delivery that is late or waits."),
         .optional("id", text, "Names an alert about a drone. The members below belong to such alerts."),
         .optional("detail", text, "The facts when it was raised, as a sentence."), .optional("position", position),
         .optional("needs_acknowledgement", flag, "The alert stays until an operator acknowledges it."),
+        .optional("subject", text, "The id of the area that was entered, or of the drone that came too close."),
         .optional("cleared_at", moment), .optional("version", count, "The version of this format."),
     ]).named("FleetAlert")
 }

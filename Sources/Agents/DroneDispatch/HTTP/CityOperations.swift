@@ -45,6 +45,21 @@ extension Operation {
                 ]))
         ])
 
+    private static let windMembers: [Schema.Member] = [
+        .required("speed", .number(Wind.speedRangeMps), "Metres per second at the height of the cruise."),
+        .required("from", .number(0...360), "The direction from which it blows, in degrees clockwise from north."),
+    ]
+    private static let wind = Schema.object(
+        windMembers + [.optional("at", .moment, "When it was set."), .optional("version", .count)]
+    ).named("Wind")
+
+    static let readWind = Operation(
+        "readWind", .fleet, "Returns the wind that the fleet plans with.", answers: [.json(wind), damaged])
+
+    static let setWind = Operation(
+        "setWind", .fleet, "Sets the wind until it is set again.",
+        body: .closed(windMembers).example(#"{"speed":4,"from":270}"#), answers: [.json(wind)])
+
     static let listClosures = Operation(
         "listClosures", .fleet, "Lists the closures that have not ended.", answers: [.json(.counted(.noFlyArea))])
 

@@ -15,6 +15,8 @@ struct CityRoutes {
         [
             Route(.get, "/zones", .open, .readCity, zones),
             Route(.get, "/fleet/route", .client, .planRoute, touches: .everything, route),
+            Route(.get, "/fleet/wind", .client, .readWind, touches: .everything, wind),
+            Route(.put, "/fleet/wind", .operator, .setWind, touches: .closed, setWind),
             Route(.get, "/fleet/closures", .client, .listClosures, touches: .everything, closures),
             Route(.post, "/fleet/closures", .operator, .closeArea, touches: .closed, close),
             Route(.get, "/fleet/closures/{id}", .client, .readClosure, touches: .everything, closure),
@@ -44,6 +46,15 @@ struct CityRoutes {
         let (from, to, atMs) = (try place("from"), try place("to"), try call.query.moment("at"))
         let city = try await fleet.zones()
         return .json(StoredJSON.encode(RouteDocument(in: atMs.map(city.at) ?? city, from: from, to: to)))
+    }
+
+    private func wind(_ call: Call) async throws -> Response { .json(StoredJSON.encode(try await fleet.wind())) }
+
+    private func setWind(_ call: Call) async throws -> Response {
+        let body = try call.fields()
+        return .json(
+            StoredJSON.encode(try await fleet.setWind(speedMps: body["speed"].number, fromDegrees: body["from"].number))
+        )
     }
 
     private func closures(_ call: Call) async throws -> Response {

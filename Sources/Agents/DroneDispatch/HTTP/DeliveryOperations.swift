@@ -52,6 +52,24 @@ extension Operation {
     static let readDelivery = Operation(
         "readDelivery", .deliveries, "Reads a delivery.", answers: [.json(.delivery), noDelivery, damaged])
 
+    static let correctDelivery = Operation(
+        "correctDelivery", .deliveries, "Changes the places, the window or the priority of an open delivery.",
+        details: "`origin` and `earliest` can change until the pick-up. Null removes an end of the window.",
+        body: .closed([
+            .optional("origin", .position), .optional("destination", .position),
+            .optional("priority", .words(DeliveryPriority.self)),
+            .optional("earliest", Schema.time.orNull), .optional("latest", Schema.time.orNull),
+        ]).example(#"{"priority":"high"}"#),
+        answers: [
+            .json(.delivery), noDelivery, damaged, .problem(.conflict, "conflict", "it is too late for this change"),
+        ])
+
+    static let returnDelivery = Operation(
+        "returnDelivery", .deliveries, "Has a parcel on board flown back to its origin.",
+        details: "The delivery ends there as `cancelled`, with the reason `returned_to_sender`.",
+        idempotencyKey: .isRepeatable,
+        answers: [.json(.delivery), noDelivery, damaged, .problem(.conflict, "conflict", "the parcel is not on board")])
+
     static let cancelDelivery = Operation(
         "cancelDelivery", .deliveries, "Cancels a delivery that has not been picked up.", idempotencyKey: .isRepeatable,
         answers: [
@@ -71,7 +89,8 @@ extension Schema {
         .required("eta", moment.orNull, "When the drop-off is expected."),
         .optional("reason", text, "Why the delivery is waiting, was cancelled or failed."),
         .optional("refused_by", list(text)),
-        .optional("revision", count, "Increases with every change."),
+        .optional("revision", count, "Increases with every change, except that of `eta` alone."),
+        .optional("returning", flag, "True if the parcel was sent back to its origin."),
         .optional("reference", text), .optional("priority", words(DeliveryPriority.self)),
         .optional("earliest", moment), .optional("latest", moment),
         .optional("late", flag, "True if `latest` passed before the drop-off."),

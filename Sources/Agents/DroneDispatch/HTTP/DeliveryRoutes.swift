@@ -22,6 +22,8 @@ struct DeliveryRoutes {
             Route(.get, "/deliveries.csv", .client, .exportDeliveries, touches: .everything, export),
             Route(.get, "/deliveries/{id}", .client, Operation.readDelivery.quick, touches: .everything, delivery),
             Route(.post, "/deliveries/{id}/cancel", .client, .cancelDelivery, touches: .closed, cancel),
+            Route(.patch, "/deliveries/{id}", .client, .correctDelivery, touches: .closed, correct),
+            Route(.post, "/deliveries/{id}/return", .client, .returnDelivery, touches: .closed, sendBack),
             Route(.get, "/tracking/{token}", .open, Operation.trackDelivery.quick, track),
         ]
     }
@@ -81,8 +83,7 @@ struct DeliveryRoutes {
     }
 
     private func delivery(_ call: Call) async throws -> Response {
-        let id = call.parameter("id")
-        _ = try KeyName.key(FleetNames.deliveryPrefix + id, field: "id")
+        let id = try Self.id(call)
         guard let delivery = try await fleet.delivery(id) else {
             throw Problem.notFound("delivery", "there is no delivery \(id)")
         }
@@ -90,9 +91,28 @@ struct DeliveryRoutes {
     }
 
     private func cancel(_ call: Call) async throws -> Response {
+        .json(Self.document(try await fleet.cancelDelivery(Self.id(call)).value))
+    }
+
+    private func correct(_ call: Call) async throws -> Response {
+        let body = try call.fields()
+        var correction = DeliveryCorrection()
+        correction.origin = body.given("origin")?.position
+        correction.destination = body.given("destination")?.position
+        correction.priority = body.given("priority")?.word(DeliveryPriority.self)
+        correction.earliestMs = call.json["earliest"].map { _ -> Int64? in body.given("earliest")?.timeMs }
+        correction.latestMs = call.json["latest"].map { _ -> Int64? in body.given("latest")?.timeMs }
+        return .json(Self.document(try await fleet.correctDelivery(Self.id(call), correction).value))
+    }
+
+    private func sendBack(_ call: Call) async throws -> Response {
+        .json(Self.document(try await fleet.returnDelivery(Self.id(call)).value))
+    }
+
+    private static func id(_ call: Call) throws -> String {
         let id = call.parameter("id")
         _ = try KeyName.key(FleetNames.deliveryPrefix + id, field: "id")
-        return .json(Self.document(try await fleet.cancelDelivery(id).value))
+        return id
     }
 
     private static func document(_ delivery: Delivery) -> [UInt8] {

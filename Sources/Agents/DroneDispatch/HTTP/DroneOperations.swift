@@ -108,6 +108,7 @@ extension DroneCommand {
     fileprivate func summary(for subject: String) -> String {
         switch self {
         case .ground: "Takes \(subject) out of service at once."
+        case .land: "Lands \(subject) where it is, and takes it out of service."
         case .recall: "Brings \(subject) to the nearest charge point and keeps it there."
         case .resume: "Puts \(subject) back in service."
         case .acknowledge: "Clears the alerts of \(subject) that wait for an operator."
@@ -117,7 +118,8 @@ extension DroneCommand {
     fileprivate var details: String {
         switch self {
         case .ground:
-            "A flying drone lands at the nearest charge point. Its delivery is reassigned, or fails if the parcel is on board."
+            "A cruising drone lands at the nearest charge point. Its delivery is reassigned, or fails if the parcel is on board."
+        case .land: "Nothing checks the ground below. The delivery is reassigned, or fails if the parcel is on board."
         case .recall: "A parcel on board is delivered first. Any other delivery is reassigned."
         case .resume: "This ends a grounding, a recall, and the suspension of a vehicle that ignored its offers."
         case .acknowledge: "These alerts have `needs_acknowledgement`."
@@ -137,6 +139,9 @@ extension Schema {
         .optional("altitude", number(above: -1_000, upTo: 10_000), "Metres above ground; negative values count as 0."),
         .optional("at_charge", flag, "Default: true within 50 m of the charge point to which the vehicle was sent."),
         .optional("timestamp", time, "The time of the measurement. Default: now."),
+        .optional(
+            "state", words(VehicleState.self), "Default: `normal`. Any other state raises the alert of its name."),
+        .optional("state_detail", text(1...255), "The autopilot's own words, for that alert."),
         .optional(
             "link_lost", flag,
             "The sender has lost its link to the vehicle. This raises the alert `silent`; the other values are ignored."
@@ -159,6 +164,12 @@ extension Schema {
         .optional("suspended", flag, "One of its alerts keeps the drone out of service."),
         .optional("alerts", list(fleetAlert), "Its open alerts."),
         .optional("route", list(position), "The route that a vehicle was given for its present leg."),
+        .optional(
+            "clearance",
+            object([
+                .required("to", position), .required("altitude", number), .required("depart_at", moment),
+                .required("depart_by", moment),
+            ]), "The height and the time that are reserved for its present or next flight."),
         .optional("updated_at", moment),
         .optional("vehicle", flag, "True for a real vehicle, as opposed to a simulated drone."),
     ]).named("Drone")
@@ -176,12 +187,14 @@ extension Schema {
             "The remaining stops, in order."),
         .required(
             "route", list(position), "Waypoints that avoid the no-fly areas. Empty while the vehicle has to wait."),
-        .required("altitude", number, "The height above ground for which the route is planned, in metres."),
+        .required("altitude", number, "The height above ground for the flight to the next stop, in metres."),
         .required(
             "no_fly", list(list(list(number))),
             "Polygons of `[longitude, latitude]` corners that cover the no-fly areas. In a large airspace, only those near the route."
         ),
         .required("airspace", text, "Changes whenever the no-fly areas in force do."),
+        .optional("depart_at", moment, "When a vehicle that waits for other traffic is expected to get its route."),
+        .optional("land_now", flag, "The vehicle has to descend where it is, without climbing first."),
         .optional("accept_by", moment, "The mission is reassigned unless it is accepted by this time."),
     ]).named("Mission")
 }

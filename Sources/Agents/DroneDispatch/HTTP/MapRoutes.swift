@@ -9,6 +9,13 @@ struct MapRoutes {
     let tilesAttribution: String?
     let tilesMaxZoom: Int
 
+    /// The operator's credit, or the one that OpenStreetMap requires for its own servers.
+    var credit: String? {
+        let labels = tiles?.origin.lowercased().split { "./:".contains($0) } ?? []
+        return tilesAttribution
+            ?? (labels.contains("openstreetmap") || labels.contains("osm") ? "© OpenStreetMap contributors" : nil)
+    }
+
     var routes: [Route] {
         [
             Route(.get, "/fleet/base-map", .open, .baseMap, showBaseMap),
@@ -20,7 +27,7 @@ struct MapRoutes {
     private func showTiles(_ call: Call) async throws -> Response {
         Response.object {
             $0.member("url", tiles?.url)
-            $0.member("attribution", tilesAttribution)
+            $0.member("attribution", credit)
             $0.member("max_zoom", tilesMaxZoom)
         }
     }

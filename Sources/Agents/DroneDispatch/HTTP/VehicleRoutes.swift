@@ -15,6 +15,8 @@ struct VehicleRoutes {
     static let waitMsMax = 60_000
     /// How often a call that waits looks whether the gateway is about to end, in ms.
     private static let pauseMs = 100
+    /// How often the response to an event pauses for the clearance of the next flight.
+    private static let clearancePausesMax = 8
     /// How far outside the city a vehicle may be, in metres: wind and detours take it there, and receivers without a fix to 0, 0.
     private static let outsideMaxM = 20_000.0
 
@@ -112,15 +114,24 @@ struct VehicleRoutes {
 
     private func advance(_ call: Call) async throws -> Response {
         let (id, body) = (try Self.id(call), try call.fields())
-        let drone = try await fleet.advance(
+        var drone = try await fleet.advance(
             id, deliveryID: body["delivery_id"].text, body["event"].word(MissionEvent.self),
             reason: body.given("reason")?.text)
+        // The dispatcher usually clears the next flight at once, so the vehicle need not be told to hold first.
+        let city = try await fleet.recentZones()
+        for _ in 0..<Self.clearancePausesMax
+        where Itinerary(of: drone.value, in: city, nowMs: fleet.nowMs()).lacksClearance {
+            try await Task.sleep(for: .milliseconds(Self.pauseMs))
+            drone = (try? await fleet.drone(id)) ?? drone
+        }
         return .json(try await document(drone.value) ?? Array("null".utf8))
     }
 
     /// The mission as JSON; nil when there is none.
     private func document(_ drone: Drone) async throws -> [UInt8]? {
-        MissionDocument(drone, city: try await fleet.recentZones(), rules: fleet.rules).map { StoredJSON.encode($0) }
+        MissionDocument(drone, city: try await fleet.recentZones(), rules: fleet.rules, nowMs: fleet.nowMs()).map {
+            StoredJSON.encode($0)
+        }
     }
 
     // MARK: Waiting for missions
@@ -177,7 +188,9 @@ struct VehicleRoutes {
             default: return nil
             }
             let city = fleet.lastCity ?? city
-            let mission = Self.drone(id, in: change).flatMap { MissionDocument($0, city: city, rules: fleet.rules) }
+            let mission = Self.drone(id, in: change).flatMap {
+                MissionDocument($0, city: city, rules: fleet.rules, nowMs: fleet.nowMs())
+            }
             // Each report changes the document, and few change the mission.
             let mark = Hex.fixed(XXH64.hash(mission?.identity ?? []))
             let isNew = last.withLock { last in
@@ -205,6 +218,8 @@ extension BodyValue {
         report.isAtCharge = given("at_charge")?.flag
         report.atMs = given("timestamp")?.timeMs
         report.isLinkLost = given("link_lost")?.flag ?? false
+        report.state = given("state")?.word(VehicleState.self) ?? .normal
+        report.stateDetail = given("state_detail")?.text
         return report
     }
 

@@ -43,6 +43,12 @@ package struct Airspace: Sendable {
         Set((closed.parts(at: point) + overflown.parts(at: point)).map(\.area)).sorted().map { areas[$0] }
     }
 
+    /// Every area that a straight line touches, and some others nearby.
+    func areas(nearLineFrom from: GeoPoint, to: GeoPoint) -> [NoFlyArea] {
+        let probe = [Capsule(a: plane.vector(from), b: plane.vector(to))]
+        return Set((closed.parts(near: probe) + overflown.parts(near: probe)).map(\.area)).sorted().map { areas[$0] }
+    }
+
     /// The metres from a place to the border of an area: positive inside and negative outside.
     package func depthM(of point: GeoPoint, in area: NoFlyArea) -> Double {
         area.shapes.map { Self.depthM(of: point, in: $0) }.max() ?? -.infinity

@@ -74,23 +74,42 @@ package struct AirspaceRules: Sendable, Hashable {
     package static let marginRangeM = 1.0...500.0
     /// The height that the cruise keeps from a band above or below it.
     package static let verticalMarginM = 10.0
+    /// The height between two levels at which drones cruise.
+    static let levelStepM = 15.0
+    /// Bounds the work of a search, and the airspaces that a city prepares.
+    private static let levelsMax = 16
 
     /// The distance that routes keep from every area.
     package var marginM: Double
     /// Above ground.
     package var cruiseAltitudeM: Double
+    /// No level is higher, except the cruise altitude itself.
+    package var ceilingM: Double
     /// An area is in force for this long before it becomes active, so that flights under way have left it by then.
     package var leadMs: Int64
     /// The elevation of the highest ground in the city. Without it, a floor above sea level counts as the ground.
     package var highestGroundM: Double?
 
     package init(
-        marginM: Double = 30, cruiseAltitudeM: Double = 60, leadMs: Int64 = 300_000, highestGroundM: Double? = nil
+        marginM: Double = 30, cruiseAltitudeM: Double = 60, leadMs: Int64 = 300_000, highestGroundM: Double? = nil,
+        ceilingM: Double = 120
     ) {
+        self.ceilingM = ceilingM
         self.marginM = marginM
         self.cruiseAltitudeM = cruiseAltitudeM
         self.leadMs = leadMs
         self.highestGroundM = highestGroundM
+    }
+
+    /// The heights at which drones cruise, from the cruise altitude upwards.
+    var levelsM: [Double] {
+        Array(
+            stride(from: cruiseAltitudeM, through: max(cruiseAltitudeM, ceilingM), by: Self.levelStepM).prefix(
+                Self.levelsMax))
+    }
+
+    func level(nearest altitudeM: Double) -> Double {
+        levelsM.min { abs($0 - altitudeM) < abs($1 - altitudeM) } ?? cruiseAltitudeM
     }
 
     /// A band counts with ``verticalMarginM`` more at both ends.
@@ -103,6 +122,7 @@ package struct AirspaceRules: Sendable, Hashable {
 extension FleetSettings {
     package var airspace: AirspaceRules {
         AirspaceRules(
-            marginM: marginM, cruiseAltitudeM: cruiseAltitudeM, leadMs: areaLeadMs, highestGroundM: highestGroundM)
+            marginM: marginM, cruiseAltitudeM: cruiseAltitudeM, leadMs: areaLeadMs, highestGroundM: highestGroundM,
+            ceilingM: ceilingM)
     }
 }

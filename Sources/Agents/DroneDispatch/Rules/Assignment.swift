@@ -25,6 +25,14 @@ package struct Trip: Sendable, Hashable {
     var loadedM: Double
     /// From the drop-off to the nearest charge point.
     var homeM: Double
+    /// The ends of the legs, by which the wind is priced; nil prices still air.
+    var ends: Ends?
+
+    struct Ends: Sendable, Hashable {
+        let origin: GeoPoint
+        let destination: GeoPoint
+        let home: GeoPoint
+    }
 }
 
 /// Whether a delivery can be flown over the city as it is now.
@@ -51,6 +59,12 @@ package struct WaitingDelivery: Sendable, Hashable {
     var spareMs: Double?
     /// Whether it may wait for a drone that is not free yet.
     var mayDefer = true
+    /// The time left until its earliest pick-up.
+    var startsInMs = 0.0
+    /// The times from now at which its destination is closed.
+    var closedMs: [Range<Double>] = []
+    /// The whole number of ``PolicySettings/overtakingMs`` by which it is younger than the oldest waiting order.
+    var cohort = 0.0
     /// Nil if the trip has not been planned yet.
     var trip: Trip?
 
@@ -111,7 +125,10 @@ package struct Assignment: Sendable {
         guard let homeM = city.airspace.distance(from: demand.destination, to: charge.position) else {
             return .failure(.noWay)
         }
-        return .success(Trip(loadedM: loadedM, homeM: homeM))
+        return .success(
+            Trip(
+                loadedM: loadedM, homeM: homeM,
+                ends: .init(origin: demand.origin, destination: demand.destination, home: charge.position)))
     }
 
     /// The trip of a waiting delivery, planned here only if it has none yet.
@@ -136,6 +153,12 @@ package struct Assignment: Sendable {
     ) -> Result<MissionEstimate, Unfit> {
         let profile = departure.profile
         guard weightKg <= profile.payloadLimitKg else { return .failure(.tooHeavy) }
+        var (emptyM, trip) = (emptyM, trip)
+        if city.wind.speedMps > 0, let ends = trip.ends {
+            emptyM *= city.wind.stretch(from: departure.position, to: ends.origin, airspeed: profile.cruiseSpeedMps)
+            trip.loadedM *= city.wind.stretch(from: ends.origin, to: ends.destination, airspeed: profile.cruiseSpeedMps)
+            trip.homeM *= city.wind.stretch(from: ends.destination, to: ends.home, airspeed: profile.cruiseSpeedMps)
+        }
         let empty = energy.leg(profile, distanceM: emptyM, payloadKg: 0, altitudeM: departure.altitudeM)
         let loaded = energy.leg(profile, distanceM: trip.loadedM, payloadKg: weightKg)
         let home = energy.leg(profile, distanceM: trip.homeM, payloadKg: 0)
@@ -172,11 +195,13 @@ package struct Assignment: Sendable {
             return .impossible(reason: "no_charge_point", nil)
         }
         guard let trip else { return .impossible(reason: "no_way", nil) }
+        // An order waits for the wind to drop, and does not fail for it.
+        let calm = Trip(loadedM: trip.loadedM, homeM: trip.homeM)
         let isInRange = DroneClass.allCases.contains { type in
             let charged = Departure(
                 profile: settings.profile(of: type), position: start.chargePoint.position,
                 battery: settings.chargedPercent)
-            return (try? estimate(charged, weightKg: demand.weightKg, trip, emptyM: start.distanceM).get()) != nil
+            return (try? estimate(charged, weightKg: demand.weightKg, calm, emptyM: start.distanceM).get()) != nil
         }
         return isInRange ? .open(trip) : .impossible(reason: "out_of_range", trip)
     }
@@ -193,13 +218,33 @@ package struct Assignment: Sendable {
             let loadedM =
                 city.airspace.distance(from: mission.origin, to: mission.destination)
                 ?? mission.origin.distance(to: mission.destination)
-            return durationMs(of: drone, to: mission.origin)
-                + energy.durationMs(settings.profile(of: drone), distanceM: loadedM)
+            let profile = settings.profile(of: drone)
+            let stretch = city.wind.stretch(
+                from: mission.origin, to: mission.destination, airspeed: profile.cruiseSpeedMps)
+            return durationMs(of: drone, to: mission.origin) + energy.durationMs(profile, distanceM: loadedM * stretch)
         }
     }
 
+    /// The real time at which a drone's mission will land at its drop-off, with the waits that are known.
+    package func etaMs(of drone: Drone, nowMs: Int64) -> Int64? {
+        guard let mission = drone.mission, let remainingMs = remainingMs(of: drone) else { return nil }
+        var startMs = max(
+            nowMs, drone.clearance?.departureMs.lowerBound ?? nowMs,
+            city.blockage(at: mission.destination)?.untilMs ?? nowMs)
+        if mission.stage == .toOrigin, let earliestMs = mission.earliestMs {
+            startMs = max(startMs, earliestMs - Int64(durationMs(of: drone, to: mission.origin) / settings.flightSpeed))
+        }
+        return startMs + Int64(remainingMs / settings.flightSpeed)
+    }
+
     private func durationMs(of drone: Drone, to place: GeoPoint) -> Double {
-        let metres = city.airspace.distance(from: drone.position, to: place) ?? drone.position.distance(to: place)
-        return energy.durationMs(settings.profile(of: drone), distanceM: metres, altitudeM: drone.altitudeM)
+        let profile = settings.profile(of: drone)
+        let metres =
+            drone.isOver(place, settings)
+            ? 0 : city.airspace.distance(from: drone.position, to: place) ?? drone.position.distance(to: place)
+        let stretch =
+            city.wind.stretch(from: drone.position, to: place, airspeed: profile.cruiseSpeedMps)
+            * (drone.log.cruise?.slowdown ?? 1)
+        return energy.durationMs(profile, distanceM: metres * stretch, altitudeM: drone.altitudeM)
     }
 }

@@ -60,7 +60,7 @@ struct ChargePlaces {
         for bound in bounds.sorted(by: <) where (bound.queue, bound.metres) < (best.queue, best.metres) {
             guard
                 let metres = energy.distanceInReach(
-                    of: drone, to: points[bound.index].position, through: city.airspace),
+                    of: drone, to: points[bound.index].position, over: city),
                 (bound.queue, metres - bound.bonusM) < (best.queue, best.metres)
             else { continue }
             best = (bound.queue, metres - bound.bonusM, bound.index)
@@ -71,10 +71,14 @@ struct ChargePlaces {
 
 extension EnergyModel {
     /// The length of the route to a place; nil if there is none, or the drone would land there without its reserve.
-    func distanceInReach(of drone: Drone, to place: GeoPoint, through airspace: Airspace) -> Double? {
-        func isInReach(_ metres: Double) -> Bool { reaches(metres, drone, reservePercent: settings.reservePercent) }
+    func distanceInReach(of drone: Drone, to place: GeoPoint, over city: City) -> Double? {
+        let stretch = city.wind.stretch(
+            from: drone.position, to: place, airspeed: settings.profile(of: drone).cruiseSpeedMps)
+        func isInReach(_ metres: Double) -> Bool {
+            reaches(metres * stretch, drone, reservePercent: settings.reservePercent)
+        }
         guard isInReach(drone.position.distance(to: place)) else { return nil }
-        return airspace.distance(from: drone.position, to: place).flatMap { isInReach($0) ? $0 : nil }
+        return city.airspace.distance(from: drone.position, to: place).flatMap { isInReach($0) ? $0 : nil }
     }
 }
 

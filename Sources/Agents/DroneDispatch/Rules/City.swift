@@ -66,6 +66,10 @@ package struct City: Sendable {
     package private(set) var nextChangeMs: Int64?
     /// The routes around the permanent areas in force.
     private var permanentAirspace: Airspace
+    /// The routes at each higher level at which other areas block the cruise than at the level below.
+    private var upperAirspaces: [Airspace] = []
+    /// The wind that an operator has set.
+    package var wind = Wind()
     /// The time for which the areas in force were chosen; nil if all of them are.
     package let atMs: Int64?
 
@@ -102,14 +106,34 @@ package struct City: Sendable {
             inForce = [NoFlyArea(id: "", name: "", shapes: [.polygon(GeoPolygon(bounds.corners), holes: [])])]
             permanent = inForce
         }
-        func plan(_ areas: [NoFlyArea], reusing planned: [Airspace]) -> Airspace {
+        func plan(_ areas: [NoFlyArea], _ rules: AirspaceRules, reusing planned: [Airspace]) -> Airspace {
             let relevant = areas.filter { rules.effect(of: $0.band) != .none }
             return planned.first { $0.rules == rules && $0.areas == relevant }
                 ?? Airspace(relevant, within: bounds, rules: rules)
         }
-        permanentAirspace = plan(permanent, reusing: planned)
-        airspace = plan(inForce, reusing: [permanentAirspace] + planned)
+        permanentAirspace = plan(permanent, rules, reusing: planned)
+        airspace = plan(inForce, rules, reusing: [permanentAirspace] + planned)
+        var below = rules
+        for level in rules.levelsM.dropFirst() {
+            var raised = rules
+            raised.cruiseAltitudeM = level
+            if inForce.contains(where: { raised.effect(of: $0.band) != below.effect(of: $0.band) }) {
+                upperAirspaces.append(plan(inForce, raised, reusing: planned))
+            }
+            below = raised
+        }
     }
+
+    // MARK: Heights
+
+    /// The routes for a cruise at one of the levels.
+    package func airspace(atM level: Double) -> Airspace {
+        let layer = layer(atM: level)
+        return layer == 0 ? airspace : upperAirspaces[layer - 1]
+    }
+
+    /// Levels with the same layer have the same routes. That of the cruise altitude is 0.
+    package func layer(atM level: Double) -> Int { upperAirspaces.count { $0.rules.cruiseAltitudeM <= level } }
 
     // MARK: Time
 
@@ -121,9 +145,22 @@ package struct City: Sendable {
 
     /// The city with other areas or rules.
     package func with(areas: [NoFlyArea]? = nil, rules: AirspaceRules? = nil, atMs: Int64) -> City {
-        City(
+        var city = City(
             bounds: bounds, zones: zones, chargePoints: chargePoints, areas: areas ?? self.areas,
-            rules: rules ?? airspace.rules, atMs: atMs, reusing: [airspace, permanentAirspace])
+            rules: rules ?? airspace.rules, atMs: atMs, reusing: [airspace, permanentAirspace] + upperAirspaces)
+        city.wind = wind
+        return city
+    }
+
+    /// The next period of each area over a place in which no drone lands there, with the lead time.
+    package func closedPeriodsMs(at point: GeoPoint, fromMs: Int64) -> [Range<Int64>] {
+        let rules = airspace.rules
+        return areas.compactMap { area in
+            guard let startMs = area.validity.nextActive(fromMs: fromMs), startMs > fromMs,
+                rules.effect(of: area.band) != .none, area.contains(point)
+            else { return nil }
+            return startMs - rules.leadMs..<(area.validity.nextInactive(fromMs: startMs, leadMs: rules.leadMs) ?? .max)
+        }
     }
 
     /// Whether an area that matters to the fleet is in force and will open again.
@@ -228,7 +265,7 @@ extension City: Hashable {
     package static func == (a: City, b: City) -> Bool {
         a.bounds == b.bounds && a.zones == b.zones && a.chargePoints == b.chargePoints && a.areas == b.areas
             && a.inForce == b.inForce && a.permanentAirspace.areas.count == b.permanentAirspace.areas.count
-            && a.airspace.rules == b.airspace.rules
+            && a.airspace.rules == b.airspace.rules && a.wind == b.wind
     }
 
     /// Hashes only a few parts, because the areas can be large.

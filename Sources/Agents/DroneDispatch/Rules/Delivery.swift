@@ -21,6 +21,7 @@ package enum DeliveryEventKind: String, Sendable, Hashable, CaseIterable {
     case created, waiting, assigned, reassigned
     case pickedUp = "picked_up"
     case late, delivered, cancelled, failed
+    case corrected, returning
 
     /// The usual way to a status.
     package init(reaching status: DeliveryStatus, revision: Int) {
@@ -75,6 +76,8 @@ package struct Delivery: Sendable, Hashable {
     package var terms = DeliveryTerms()
     /// Whether its latest time passed before the drop-off.
     package var isLate = false
+    /// Whether the parcel goes back to its origin. Its drop-off there cancels the delivery.
+    package var isReturning = false
     /// The path of its tracking link; nil for an order that was placed without one.
     package var trackingPath: String?
     /// The drone that has it, from `assigned` on.

@@ -19,6 +19,11 @@ package enum DeliveryChange: Sendable, Hashable {
     /// Its drone is lost to it before the pick-up: it waits for another; `refusedBy` is a drone that did not want it.
     case release(reason: String, refusedBy: String? = nil)
 
+    /// Its sender has changed its places or terms.
+    case correct(DeliveryCorrection)
+    /// Its parcel is to be flown back to the origin.
+    case sendBack
+
     /// Drones that are remembered as having refused a delivery.
     static let refusalsMax = 16
 
@@ -34,6 +39,8 @@ package enum DeliveryChange: Sendable, Hashable {
         case .cancel: "cancel"
         case .fail: "fail"
         case .release: "release"
+        case .correct(let correction): correction.concernsPickUp ? "change the pick-up of" : "change"
+        case .sendBack: "return"
         }
     }
 
@@ -42,6 +49,8 @@ package enum DeliveryChange: Sendable, Hashable {
         switch self {
         case .reassign: .reassigned
         case .markLate: .late
+        case .correct: .corrected
+        case .sendBack: .returning
         default: nil
         }
     }
@@ -69,8 +78,8 @@ extension Delivery {
     /// The delivery after a change, with the change's event added to `events`.
     ///
     /// `pending → assigned → in_flight → delivered`; `cancelled` from the first two, `failed` from the first three, and
-    /// `assigned → pending` when a drone is lost. Everything else is refused. Three changes keep the status: why a pending one
-    /// waits, which drone has an assigned one, and that an open one is late.
+    /// `assigned → pending` when a drone is lost. Everything else is refused. The other changes keep the status.
+    /// A parcel that is returned goes from `in_flight` to `cancelled`.
     /// - Parameters:
     ///   - change: what happens.
     ///   - nowMs: when, milliseconds since 1970.
@@ -83,7 +92,9 @@ extension Delivery {
             switch change {
             case .assign, .wait: [.pending]
             case .pickUp, .release, .reassign: [.assigned]
-            case .deliver: [.inFlight]
+            case .deliver, .sendBack: [.inFlight]
+            case .correct(let correction):
+                correction.concernsPickUp ? [.pending, .assigned] : [.pending, .assigned, .inFlight]
             case .cancel: [.pending, .assigned]
             case .fail, .markLate: [.pending, .assigned, .inFlight]
             }
@@ -108,6 +119,12 @@ extension Delivery {
         case .pickUp:
             next.status = .inFlight
             next.pickedUpAtMs = nowMs
+        case .correct(let correction):
+            next = correction.applied(to: self)
+        case .sendBack:
+            next.isReturning = true
+        case .deliver where isReturning:
+            (next.status, next.reason, next.etaMs) = (.cancelled, "returned_to_sender", nil)
         case .deliver:
             next.status = .delivered
             next.deliveredAtMs = nowMs
@@ -140,7 +157,8 @@ extension Delivery {
     package func isCarried(by droneID: String) -> Bool {
         switch status {
         case .assigned, .inFlight, .delivered: self.droneID == droneID
-        case .pending, .cancelled, .failed: false
+        case .cancelled: isReturning && self.droneID == droneID
+        case .pending, .failed: false
         }
     }
 

@@ -53,6 +53,6 @@ extension Delivery {
 
     /// Whether the delivery is open, past its latest time, and not yet marked as late.
     package func isOverdue(nowMs: Int64) -> Bool {
-        !status.isClosed && !isLate && nowMs > terms.latestMs ?? .max
+        !status.isClosed && !isLate && !isReturning && nowMs > terms.latestMs ?? .max
     }
 }

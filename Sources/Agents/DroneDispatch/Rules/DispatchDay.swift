@@ -45,6 +45,16 @@ package struct DispatchDay: Sendable {
         }
     }
 
+    /// The circumstances of a day that is flown second by second.
+    package struct Traffic: Sendable {
+        /// Areas that become known only when they begin.
+        package var closures: [NoFlyArea] = []
+        /// By a drone's index: the share of the planned speeds at which it flies, and how long it dawdles before each take-off.
+        package var laggards: [Int: (pace: Double, delayMs: Int64)] = [:]
+
+        package init() {}
+    }
+
     private let city: City
     private let settings: FleetSettings
     private let orders: [RecordedOrder]
@@ -69,8 +79,13 @@ package struct DispatchDay: Sendable {
     }
 
     /// Plays the day until all orders are delivered, or for at most `hours` after the last one.
-    package func run(_ policy: Policy, hours: Int64 = 24) -> Outcome {
-        var run = Run(policy, city: city, settings: settings, drones: drones)
+    /// - Parameters:
+    ///   - traffic: without it, drones are not separated.
+    ///   - observe: gets the time and the fleet after each step.
+    package func run(
+        _ policy: Policy, hours: Int64 = 24, traffic: Traffic? = nil, observe: (Int64, [Drone]) -> Void = { _, _ in }
+    ) -> Outcome {
+        var run = Run(policy, city: city, settings: settings, drones: drones, traffic: traffic)
         var next = 0
         let endMs = (orders.last?.timeMs ?? 0) + hours * 3_600_000
         while next < orders.count || (!run.orderedMs.isEmpty && run.nowMs < endMs) {
@@ -79,7 +94,9 @@ package struct DispatchDay: Sendable {
                 run.place(orders[next], number: next)
                 next += 1
             }
-            run.dispatch()
+            if run.nowMs % Run.roundMs == 0 { run.dispatch() }
+            run.separate()
+            observe(run.nowMs, run.drones)
         }
         var outcome = run.outcome
         outcome.left = run.orderedMs.count
@@ -92,17 +109,25 @@ package struct DispatchDay: Sendable {
 /// A day in progress.
 private struct Run {
     /// The dispatcher decides more often. The step adds about five seconds to every delivery, under every policy.
-    private static let stepMs: Int64 = 5_000
+    static let roundMs: Int64 = 5_000
+    /// As many as the dispatcher makes in a second.
+    private static let searchesPerStep = 320
 
     private let kind: DispatchDay.Policy
-    private let city: City
+    private var city: City
     private let settings: FleetSettings
-    private let motion: DroneMotion
+    private var motion: DroneMotion
     private let size: FleetSize
+    private let stepMs: Int64
+    private var traffic: DispatchDay.Traffic
+    private var control: TrafficControl?
+    private var plans: [FlightPlan?]
+    /// How long each drone has put off its take-off.
+    private var dawdledMs: [Int64]
     private var policy: DispatchPolicy
     private var baseline: Baseline
-    private var drones: [Drone]
-    /// The drones that have become idle in this step.
+    private(set) var drones: [Drone]
+    /// The drones that have become idle since the last round.
     private var freed: [Int] = []
 
     private(set) var nowMs: Int64 = 0
@@ -110,7 +135,13 @@ private struct Run {
     private(set) var orderedMs: [String: Int64] = [:]
     private(set) var outcome = DispatchDay.Outcome()
 
-    init(_ kind: DispatchDay.Policy, city: City, settings: FleetSettings, drones: [Drone]) {
+    init(
+        _ kind: DispatchDay.Policy, city: City, settings: FleetSettings, drones: [Drone], traffic: DispatchDay.Traffic?
+    ) {
+        stepMs = traffic == nil ? Self.roundMs : 1_000
+        self.traffic = traffic ?? DispatchDay.Traffic()
+        control = traffic != nil && settings.separates ? TrafficControl(settings: settings, city: city) : nil
+        (plans, dawdledMs) = (drones.map { _ in nil }, drones.map { _ in 0 })
         self.kind = kind
         self.city = city
         self.settings = settings
@@ -122,13 +153,26 @@ private struct Run {
     }
 
     mutating func fly() {
-        nowMs += Self.stepMs
-        freed = []
+        nowMs += stepMs
+        updateCity()
         let charging = drones.filter { $0.isAtCharge && ($0.status == .charging || $0.status == .retiring) }
         let queues = ChargeQueues(charging, city: city, settings: settings, fleet: drones.count)
         for index in drones.indices where drones[index].isUnderWay || drones[index].isQueued {
             let old = drones[index]
-            var (moved, events) = motion.step(old, milliseconds: Self.stepMs, mayCharge: queues.mayCharge(old))
+            let (pace, delayMs) = traffic.laggards[index] ?? (1, 0)
+            var plan = plans[index]
+            var (moved, events) = motion.step(
+                old, following: &plan, milliseconds: Int64(Double(stepMs) * (old.isAirborne ? pace : 1)),
+                mayCharge: queues.mayCharge(old), mayPickUp: true, endMs: nowMs)
+            moved.speed *= pace
+            if delayMs > 0, moved.isAirborne, !old.isAirborne || events.contains(.reachedOrigin) {
+                dawdledMs[index] += stepMs
+                if dawdledMs[index] > delayMs {
+                    dawdledMs[index] = 0
+                } else {
+                    (moved.altitudeM, moved.battery) = (0, old.battery)
+                }
+            }
             if moved.position != old.position { outcome.flownM += old.position.distance(to: moved.position) }
             outcome.energyWh += max(0, old.battery - moved.battery) / 100 * settings.profile(of: old).batteryWh
             outcome.lowestBattery = min(outcome.lowestBattery, moved.battery)
@@ -139,6 +183,25 @@ private struct Run {
                 moved = moved.freed()
             }
             write(events.contains(.outOfReach) ? moved.stopped(by: .outOfReach) : moved.checked(), at: index)
+            if moved.isAirborne { plans[index] = plan }
+        }
+    }
+
+    private mutating func updateCity() {
+        let begun = traffic.closures.filter { $0.validity.isActive(atMs: nowMs) }
+        guard !begun.isEmpty || nowMs >= city.nextChangeMs ?? .max else { return }
+        traffic.closures.removeAll(where: begun.contains)
+        city = city.with(areas: city.areas + begun, atMs: nowMs)
+        motion = DroneMotion(settings: settings, city: city)
+        policy.change(city: city)
+        control?.change(city: city)
+        plans = plans.map { _ in nil }
+    }
+
+    mutating func separate() {
+        let judged = drones
+        for (index, instruction) in control?.decide(judged, nowMs: nowMs, searchesMax: Self.searchesPerStep) ?? [] {
+            if let next = instruction.applied(to: drones[index], judged: judged[index]) { write(next, at: index) }
         }
     }
 
@@ -176,6 +239,7 @@ private struct Run {
             }
         }
         if kind == .leastCost, round.unserved.isEmpty, round.deferred.isEmpty { relieve() }
+        freed = []
     }
 
     private mutating func relieve() {
@@ -194,7 +258,8 @@ private struct Run {
             policy.observe(drone.id, old: drones[index].status, new: drone.status)
             if drone.status == .idle { freed.append(index) }
         }
-        drones[index] = drone
+        (drones[index], plans[index]) = (drone, nil)
+        drones[index].needsClearance = control != nil
         drones[index].updatedAtMs = nowMs
     }
 }

@@ -54,6 +54,8 @@ package struct Mission: Sendable, Hashable {
     package var givenAtMs: Int64
     /// Whether the drone takes it; simulated ones always do.
     package var isAccepted: Bool
+    /// The parcel is not picked up before this time, in milliseconds since 1970.
+    package var earliestMs: Int64?
 
     /// Makes a mission from its parts; it begins on the way to the origin.
     package init(
@@ -108,6 +110,14 @@ package struct Drone: Sendable, Hashable {
     package var alerts: [DroneAlert] = []
     /// The route that a vehicle was given for its present leg, beginning at its position at that time.
     package var route: [GeoPoint] = []
+    /// Whether it takes off only with a clearance. The dispatcher sets this, so no drone waits for a dispatcher that gives none.
+    package var needsClearance = false
+    /// The permission for its present or next flight.
+    package var clearance: Clearance?
+    /// The place at which an operator has told it to land at once, until it is down.
+    package var landingSite: GeoPoint?
+    /// What a vehicle's reports have shown of its flight.
+    package var log = FlightLog()
     /// A pick-up or drop-off that the vehicle's next report has to confirm.
     package var doubtfulStop: DoubtfulStop?
     /// The offers in a row that a vehicle has neither accepted nor refused in time.
@@ -165,12 +175,17 @@ package struct Drone: Sendable, Hashable {
         drone.mission = mission
         drone.token = token
         (drone.sentToID, drone.route) = (nil, [])
+        if !isAirborne { drone.clearance = nil }
         return drone
     }
 
     /// The drone without its mission: a busy one becomes idle, any other keeps its status.
     package func freed() -> Drone {
         var drone = self
+        if isVehicle, mission?.stage == .toDestination {
+            drone.raise(
+                .parcelOnBoard, "The delivery has ended with its parcel on board. Unload it.", atMs: updatedAtMs)
+        }
         if drone.status == .busy {
             // A vehicle that loses its mission in the air is sent to a charge point; simulated drones go there by themselves.
             // Not all of them report how high they are.
@@ -235,6 +250,7 @@ package struct Drone: Sendable, Hashable {
         } else if drone.fault == .batteryEmpty || (drone.fault == .outOfReach && drone.isAtCharge) {
             drone.fault = nil
         }
+        if landingSite != nil, !isAirborne { (drone.landingSite, drone.status) = (nil, .inactive) }
         drone.enforceWithdrawal()
         return drone
     }

@@ -14,6 +14,21 @@ package struct DroneAlert: Sendable, Hashable {
         case parcelOnBoard = "parcel_on_board"
         case batteryEmpty = "battery_empty"
         case outOfReach = "out_of_reach"
+        case tooClose = "too_close"
+        case wrongHeight = "wrong_height"
+        case outOfBounds = "out_of_bounds"
+        case stalled, congested, failsafe
+        case pilotControl = "pilot_control"
+        case armingRefused = "arming_refused"
+
+        /// Lists show lower ranks first: breaches, then other problems of drones, then waits.
+        package var rank: Int {
+            switch self {
+            case .tooClose, .noFly, .wrongHeight, .outOfBounds: 0
+            case .congested: 2
+            default: 1
+            }
+        }
 
         /// Whether no report can show that the problem is over, so that an operator has to clear the alert.
         package var needsAcknowledgement: Bool {
@@ -21,7 +36,9 @@ package struct DroneAlert: Sendable, Hashable {
         }
 
         /// Whether the drone gets no offers while the alert is open.
-        var suspends: Bool { [.batteryUnknown, .notAccepting, .parcelOnBoard].contains(self) }
+        var suspends: Bool {
+            [.batteryUnknown, .notAccepting, .parcelOnBoard, .failsafe, .pilotControl].contains(self)
+        }
     }
 
     /// The open alerts of one drone, at most. A further one clears the oldest that does not suspend the drone.
@@ -36,6 +53,8 @@ package struct DroneAlert: Sendable, Hashable {
     package var position: GeoPoint
     /// The drone's delivery at that time.
     package var deliveryID: String?
+    /// The id of the area that was entered, or of the drone that came too close.
+    package var subject: String?
 
     package init(_ kind: Kind, sinceMs: Int64, detail: String, position: GeoPoint, deliveryID: String?) {
         self.kind = kind
@@ -85,10 +104,14 @@ extension Drone {
     /// Opens an alert unless the same one is open. An alert that needs acknowledgement counts once for each delivery.
     mutating func raise(_ alert: DroneAlert) {
         let isOpen = alerts.contains {
-            $0.kind == alert.kind && (!alert.kind.needsAcknowledgement || $0.deliveryID == alert.deliveryID)
+            $0.kind == alert.kind && ($0.subject == alert.subject || $0.subject == nil || alert.subject == nil)
+                && (!alert.kind.needsAcknowledgement || $0.deliveryID == alert.deliveryID)
         }
         guard !isOpen else { return }
         if alerts.count >= DroneAlert.openMax { alerts.remove(at: alerts.firstIndex { !$0.kind.suspends } ?? 0) }
+        var alert = alert
+        // The kind and the time name an alert.
+        while alerts.contains(where: { $0.kind == alert.kind && $0.sinceMs == alert.sinceMs }) { alert.sinceMs += 1 }
         alerts.append(alert)
     }
 

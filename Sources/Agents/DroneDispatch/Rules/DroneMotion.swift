@@ -22,6 +22,7 @@ package struct DroneMotion: Sendable {
     private let settings: FleetSettings
     private let energy: EnergyModel
     private let planner: FlightPlanner
+    private let wind: Wind
 
     /// A step never loops longer than this: climb, the turns of a route, descend and charge, for each of two mission legs.
     private static let segmentsPerStep = 512
@@ -34,6 +35,7 @@ package struct DroneMotion: Sendable {
         self.settings = settings
         energy = EnergyModel(settings)
         planner = FlightPlanner(settings: settings, city: city)
+        wind = city.wind
     }
 
     /// The drone after `milliseconds` more, and what happened meanwhile, in order.
@@ -51,12 +53,14 @@ package struct DroneMotion: Sendable {
     }
 
     /// The same with the plan that the previous step left, which saves a search for the route.
+    /// - Parameter endMs: the real time at the end of the step, for clearances and earliest pick-ups.
     package func step(
-        _ drone: Drone, following plan: inout FlightPlan?, milliseconds: Int64, mayCharge: Bool, mayPickUp: Bool
+        _ drone: Drone, following plan: inout FlightPlan?, milliseconds: Int64, mayCharge: Bool, mayPickUp: Bool,
+        endMs: Int64 = 0
     ) -> (drone: Drone, events: [DroneEvent]) {
         var flight = Flight(
             drone: drone, plan: plan, secondsLeft: max(0, Double(milliseconds) / 1000), mayCharge: mayCharge,
-            mayPickUp: mayPickUp)
+            mayPickUp: mayPickUp, endMs: endMs)
         for _ in 0..<Self.segmentsPerStep {
             let progress = advance(&flight)
             if flight.drone.altitudeM <= 0 { flight.plan = nil }
@@ -74,6 +78,7 @@ package struct DroneMotion: Sendable {
         var secondsLeft: Double
         let mayCharge: Bool
         let mayPickUp: Bool
+        let endMs: Int64
         var events: [DroneEvent] = []
     }
 
@@ -91,10 +96,12 @@ package struct DroneMotion: Sendable {
         if let next = plan.waypoints.first,
             plan.waypoints.count > 1 || position.distance(to: next) > settings.arrivalToleranceM
         {
+            if let progress = awaitTakeOff(&flight, to: plan.waypoints.last ?? next) { return progress }
             return fly(&flight, to: next, distance: position.distance(to: next))
         }
         if flight.drone.altitudeM > 0 {
             let progress = descend(&flight)
+            if flight.drone.altitudeM <= 0 { flight.drone.clearance = nil }
             // Without an order to charge there is nothing left to do, but it stands there.
             if flight.drone.altitudeM <= 0, case .chargePoint(let id) = plan.goal { land(&flight, atCharge: id) }
             return progress
@@ -117,17 +124,39 @@ package struct DroneMotion: Sendable {
         flight.events.append(.reachedCharge(chargePointID: chargePointID))
     }
 
+    /// The seconds of flight from the present moment of the step until a real time; negative once that has passed.
+    private func seconds(until timeMs: Int64, _ flight: Flight) -> Double {
+        flight.secondsLeft + Double(timeMs - flight.endMs) * settings.flightSpeed / 1_000
+    }
+
+    /// Spends the time until the clearance begins. Returns nil if the drone may fly within this step.
+    private func awaitTakeOff(_ flight: inout Flight, to target: GeoPoint) -> Progress? {
+        guard flight.drone.needsClearance, flight.drone.altitudeM <= 0 else { return nil }
+        guard let window = flight.drone.clearance(to: target)?.departureMs, window.lowerBound < flight.endMs,
+            seconds(until: window.upperBound, flight) >= 0
+        else { return .done }
+        flight.secondsLeft -= max(0, seconds(until: window.lowerBound, flight))
+        return nil
+    }
+
     private func fly(_ flight: inout Flight, to target: GeoPoint, distance: Double) -> Progress {
         flight.drone.leaveCharge()
-        let climb = settings.cruiseAltitudeM - flight.drone.altitudeM
-        if climb > 0 {
+        let level = flight.plan?.altitudeM ?? settings.cruiseAltitudeM
+        let rise = level - flight.drone.altitudeM
+        if rise != 0 {
             flight.drone.speed = 0
-            return spend(&flight, phase: .climb, seconds: climb / settings.climbSpeedMps) { drone, seconds, isWhole in
-                drone.altitudeM =
-                    isWhole ? settings.cruiseAltitudeM : drone.altitudeM + seconds * settings.climbSpeedMps
+            let rate = rise > 0 ? settings.climbSpeedMps : -settings.descentSpeedMps
+            return spend(&flight, phase: rise > 0 ? .climb : .descent, seconds: rise / rate) {
+                drone, seconds, isWhole in
+                drone.altitudeM = isWhole ? level : drone.altitudeM + seconds * rate
             }
         }
-        let speed = settings.profile(of: flight.drone).cruiseSpeedMps
+        if let hover = flight.drone.clearance.map({ seconds(until: $0.departureMs.lowerBound, flight) }), hover > 1e-3 {
+            flight.drone.speed = 0
+            return spend(&flight, phase: .cruise, seconds: hover) { _, _, _ in }
+        }
+        let speed = wind.groundSpeed(
+            from: flight.drone.position, to: target, airspeed: settings.profile(of: flight.drone).cruiseSpeedMps)
         flight.drone.heading = flight.drone.position.bearing(to: target)
         flight.drone.speed = speed
         return spend(&flight, phase: .cruise, seconds: distance / speed) { drone, seconds, isWhole in
@@ -176,7 +205,9 @@ package struct DroneMotion: Sendable {
         flight.drone.leaveCharge()
         switch flight.drone.mission?.stage {
         case .toOrigin:
-            guard flight.mayPickUp else { return .done }
+            let wait = flight.drone.mission?.earliestMs.map { seconds(until: $0, flight) } ?? 0
+            guard flight.mayPickUp, wait <= flight.secondsLeft else { return .done }
+            flight.secondsLeft -= max(0, wait)
             flight.drone.mission?.stage = .toDestination
             flight.events.append(.reachedOrigin)
             return .goesOn

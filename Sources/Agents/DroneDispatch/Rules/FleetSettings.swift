@@ -15,6 +15,10 @@ package struct FleetSettings: Sendable, Hashable {
     package var airDensityKgPerM3 = 1.2
     /// Height of the cruise above ground in metres: over roofs, under the 120 m that open-category rules allow.
     package var cruiseAltitudeM = 60.0
+    /// The greatest height above ground that a flight is given, in metres.
+    package var ceilingM = 120.0
+    /// Whether the dispatcher keeps drones apart.
+    package var separates = true
     /// Metres that routes keep from every no-fly area: several times the error of satellite positioning.
     package var marginM = 30.0
     /// A no-fly area is avoided for this long before it becomes active, in ms: a drone flies 3 km or more in that time.
@@ -74,6 +78,8 @@ package struct FleetSettings: Sendable, Hashable {
     package var ignoredOffersMax = 3
     /// A vehicle this many metres from its route, or from a stop that it reports, raises an alert: far more than wind causes.
     package var offRouteM = 150.0
+    /// A vehicle that gets no nearer to its stop for this long, in ms, raises an alert: longer than loading and arming take.
+    package var stalledAfterMs: Int64 = 50_000
 
     // MARK: Fleet size
 

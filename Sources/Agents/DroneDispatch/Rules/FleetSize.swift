@@ -162,7 +162,7 @@ package struct FleetSize: Sendable {
         let energy = EnergyModel(settings)
         return idle.filter { $0.chargePointID != point.id && fliesFromThere($0) }
             .sorted { $0.position.distance(to: point.position) < $1.position.distance(to: point.position) }
-            .first { energy.distanceInReach(of: $0, to: point.position, through: city.airspace) != nil }
+            .first { energy.distanceInReach(of: $0, to: point.position, over: city) != nil }
             .map { DroneOrder(droneID: $0.id, status: .charging, chargePointID: point.id) }
     }
 

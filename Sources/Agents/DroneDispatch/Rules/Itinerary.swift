@@ -5,7 +5,7 @@ package struct Itinerary: Sendable {
         case pickUp = "pick_up"
         case dropOff = "drop_off"
         case charge
-        /// Land and wait until the airspace opens.
+        /// Land and wait until the mission changes.
         case hold
     }
 
@@ -17,16 +17,59 @@ package struct Itinerary: Sendable {
 
     /// A vehicle within this many metres of a stop or a charge point is there.
     static let arrivalM = 50.0
+    /// A gateway's clock may be this far behind the dispatcher's, in ms, without interrupting a flight at each new clearance.
+    private static let clockSkewMs: Int64 = 1_000
 
-    package let stops: [Stop]
+    package private(set) var stops: [Stop]
+    /// The height of the flight to the first stop.
+    package private(set) var altitudeM: Double
+    /// The clearance for the next flight.
+    package private(set) var clearance: Clearance?
+    /// Whether the vehicle stands and has no clearance for its next flight yet.
+    package private(set) var lacksClearance = false
+    private var isWaiting = false
     private let drone: Drone
-    private let airspace: Airspace
+    private let city: City
+
+    /// The routes at the height of the flight to the first stop.
+    package var airspace: Airspace { city.airspace(atM: altitudeM) }
 
     /// Finds the stops; routes are planned only on demand.
-    package init(of drone: Drone, in city: City) {
-        self.drone = drone
-        airspace = city.airspace
+    /// - Parameter nowMs: with a time, the itinerary includes the wait for a clearance or for the parcel.
+    package init(of drone: Drone, in city: City, nowMs: Int64? = nil) {
+        (self.drone, self.city) = (drone, city)
+        altitudeM = city.airspace.rules.cruiseAltitudeM
+        if let site = drone.landingSite {
+            stops = [Stop(action: .hold, position: site)]
+            if drone.altitudeM > 0 { altitudeM = drone.altitudeM }
+            return
+        }
         stops = drone.mission.map { Self.stops(of: $0, drone, city) } ?? Self.chargeStop(of: drone, city)
+        guard let stop = stops.first else { return }
+        clearance = drone.clearance(to: stop.position)
+        if let level = (drone.isAirborne ? drone.clearance : clearance)?.altitudeM,
+            city.layer(atM: level) == 0
+                || city.airspace(atM: level).route(from: drone.position, to: stop.position) != nil
+        {
+            altitudeM = level
+        }
+        if let nowMs, drone.mission?.isAccepted != false, !waits(at: stop) { addWait(before: stop, nowMs: nowMs) }
+    }
+
+    /// A wait on the ground is a `hold` stop, and one in the air an empty route. Programs that know no clearances obey both.
+    private mutating func addWait(before stop: Stop, nowMs: Int64) {
+        if drone.isAirborne {
+            isWaiting = nowMs + Self.clockSkewMs < clearance?.departureMs.lowerBound ?? .min
+            return
+        }
+        if drone.position.distance(to: stop.position) <= Drone.overheadM {
+            isWaiting = stop.action == .pickUp && nowMs < drone.mission?.earliestMs ?? .min
+        } else if drone.needsClearance {
+            (isWaiting, lacksClearance) = (
+                clearance?.departureMs.contains(nowMs + Self.clockSkewMs) != true, clearance == nil
+            )
+        }
+        if isWaiting { stops = [Stop(action: .hold, position: drone.position)] + (drone.mission == nil ? [] : stops) }
     }
 
     private static func stops(of mission: Mission, _ drone: Drone, _ city: City) -> [Stop] {
@@ -48,7 +91,8 @@ package struct Itinerary: Sendable {
 
     /// The waypoints from the vehicle's position to its next stop. Empty while it has to wait where it is.
     package func firstLeg() -> [GeoPoint] {
-        guard let stop = stops.first, !waits(at: stop) else { return [] }
+        if let site = drone.landingSite { return [site] }
+        guard let stop = stops.first, !isWaiting, !waits(at: stop) else { return [] }
         return airspace.route(from: drone.position, to: stop.position)
             ?? airspace.exit(from: drone.position).map { [$0] } ?? []
     }
@@ -57,7 +101,7 @@ package struct Itinerary: Sendable {
     package func route() -> [GeoPoint] {
         var route = firstLeg()
         for (from, to) in zip(stops, stops.dropFirst()) where route.last == from.position {
-            route += airspace.route(from: from.position, to: to.position) ?? []
+            route += city.airspace.route(from: from.position, to: to.position) ?? []
         }
         return route
     }

@@ -1,42 +1,12 @@
-/// Checks a vehicle's position against the no-fly areas, its route and its stops.
+/// Checks a vehicle's position against its route and its stops.
 struct PositionWatch: Sendable {
-    /// A vehicle must be this far outside an area before its alert is cleared, so that a flight along the border raises one alert.
-    private static let areaHysteresisM = 5.0
+    /// The metres towards the stop, or up or down, that count as progress: more than a standing receiver drifts.
+    private static let (progressM, climbM) = (20.0, 8.0)
     /// The distance between the points at which two routes are compared.
     private static let sampleM = 50.0
 
     let settings: FleetSettings
     let city: City
-
-    // MARK: No-fly areas
-
-    /// - Parameter earlier: the reports that arrived together with the last one. They show a violation during a lost connection.
-    func checkAirspace(_ drone: inout Drone, earlier: [VehicleReport], nowMs: Int64) {
-        let now = (position: drone.position, altitudeM: drone.altitudeM, atMs: nowMs)
-        let past = earlier.map { (position: $0.position, altitudeM: $0.altitudeM ?? 0, atMs: $0.atMs ?? nowMs) }
-        for (position, altitudeM, atMs) in past + [now] {
-            guard let area = area(at: position, altitudeM: altitudeM, atMs: atMs) else { continue }
-            let height = altitudeM > 0 ? " at a height of \(Int(altitudeM)) m" : ""
-            let detail = "The vehicle is inside the no-fly area \"\(area.name.prefix(100))\"\(height)."
-            return drone.raise(
-                DroneAlert(.noFly, sinceMs: nowMs, detail: detail, position: position, deliveryID: drone.deliveryID))
-        }
-        guard drone.has(.noFly), drone.fault != .inNoFlyArea else { return }
-        let near = city.airspace.nearestArea(to: drone.position, withinM: Self.areaHysteresisM)?.area
-        if near.map({ applies($0, altitudeM: drone.altitudeM, atMs: nowMs) }) != true { drone.clear(.noFly) }
-    }
-
-    private func area(at position: GeoPoint, altitudeM: Double, atMs: Int64) -> NoFlyArea? {
-        // The planner's index leaves out the areas above the cruise.
-        let isAboveCruise = altitudeM > settings.cruiseAltitudeM
-        let above = isAboveCruise ? city.inForce.filter { $0.band.lower != nil && $0.contains(position) } : []
-        return (city.airspace.areas(at: position) + above).first { applies($0, altitudeM: altitudeM, atMs: atMs) }
-    }
-
-    /// A vehicle that reports no height may be at any.
-    private func applies(_ area: NoFlyArea, altitudeM: Double, atMs: Int64) -> Bool {
-        area.validity.isActive(atMs: atMs) && (altitudeM <= 0 || area.band.contains(altitudeM: altitudeM))
-    }
 
     // MARK: The route
 
@@ -44,8 +14,10 @@ struct PositionWatch: Sendable {
     ///
     /// Every response plans anew from the vehicle's position, so the latest plan cannot show a deviation. It replaces the
     /// stored route only for a new stop, or if it leads a vehicle that is on its route away from that route.
-    func checkRoute(_ drone: inout Drone, nowMs: Int64) {
-        let leg = drone.mission?.isAccepted == false ? [] : Itinerary(of: drone, in: city).firstLeg()
+    func checkRoute(_ drone: inout Drone, of itinerary: Itinerary, nowMs: Int64) {
+        let leg = drone.mission?.isAccepted == false ? [] : itinerary.firstLeg()
+        let stored = drone.route
+        defer { checkProgress(&drone, along: leg, isNew: drone.route != stored, nowMs: nowMs) }
         let planned = leg.isEmpty ? [] : [drone.position] + leg
         guard let stop = planned.last, let storedStop = drone.route.last, stop.distance(to: storedStop) < 1 else {
             drone.route = planned
@@ -57,6 +29,23 @@ struct PositionWatch: Sendable {
         }
         if offM < settings.offRouteM * 2 / 3 { drone.clear(.offRoute) }
         if Self.strays(planned, from: drone.route, byM: max(offM + 1, settings.offRouteM / 2)) { drone.route = planned }
+    }
+
+    /// A vehicle that has been told to wait has no leg, and is not stalled.
+    private func checkProgress(_ drone: inout Drone, along leg: [GeoPoint], isNew: Bool, nowMs: Int64) {
+        let now = FlightLog.Progress(
+            remainingM: drone.position.length(along: leg).rounded(), altitudeM: drone.altitudeM, atMs: nowMs)
+        guard !leg.isEmpty, !isNew, let last = drone.log.progress, last.remainingM - now.remainingM < Self.progressM,
+            abs(last.altitudeM - now.altitudeM) < Self.climbM
+        else {
+            drone.log.progress = leg.isEmpty ? nil : now
+            return drone.clear(.stalled)
+        }
+        guard nowMs - last.atMs >= settings.stalledAfterMs else { return }
+        drone.raise(
+            .stalled,
+            "The vehicle has made no progress for \((nowMs - last.atMs) / 1_000) s, \(Int(now.remainingM)) m from its stop.",
+            atMs: nowMs)
     }
 
     private static func distanceM(of position: GeoPoint, from route: [GeoPoint]) -> Double {

@@ -1,9 +1,25 @@
+/// Whether a vehicle follows its missions, and if not, why.
+package enum VehicleState: String, Sendable, Hashable, CaseIterable {
+    case normal, failsafe
+    case pilotControl = "pilot_control"
+    case armingRefused = "arming_refused"
+
+    fileprivate var alert: (kind: DroneAlert.Kind, text: String)? {
+        switch self {
+        case .normal: nil
+        case .failsafe: (.failsafe, "A failsafe controls the vehicle")
+        case .pilotControl: (.pilotControl, "A pilot controls the vehicle")
+        case .armingRefused: (.armingRefused, "The vehicle does not start its flight")
+        }
+    }
+}
+
 /// The state that a real vehicle reports.
 package struct VehicleReport: Sendable, Hashable {
     package var position: GeoPoint
     /// Percent; nil if the vehicle does not know it.
     package var battery: Double?
-    /// Degrees clockwise from north. Nil keeps the last value, as it does for the speed and the altitude.
+    /// Degrees clockwise from north. Nil takes the direction of the last movement.
     package var heading: Double?
     /// Metres per second over ground.
     package var speed: Double?
@@ -15,6 +31,9 @@ package struct VehicleReport: Sendable, Hashable {
     package var atMs: Int64?
     /// Whether the sender has lost its link to the vehicle. The other values are then out of date.
     package var isLinkLost = false
+    package var state = VehicleState.normal
+    /// The autopilot's own words about its state.
+    package var stateDetail: String?
 
     package init(position: GeoPoint, battery: Double?) {
         self.position = position
@@ -31,6 +50,7 @@ package struct VehicleWatch: Sendable {
     private let city: City
     private let position: PositionWatch
     private let energy: EnergyWatch
+    private let breach: BreachWatch
 
     /// Makes the rules for the city that is in force.
     package init(settings: FleetSettings, city: City) {
@@ -38,6 +58,7 @@ package struct VehicleWatch: Sendable {
         self.city = city
         position = PositionWatch(settings: settings, city: city)
         energy = EnergyWatch(settings: settings, city: city)
+        breach = BreachWatch(settings: settings, city: city)
     }
 
     /// The vehicle after it has registered. A flight under way keeps its height, its route and its charge point.
@@ -50,7 +71,8 @@ package struct VehicleWatch: Sendable {
         (drone.type, drone.position, drone.isVehicle) = (joining.type, joining.position, true)
         (drone.payloadLimitKg, drone.cruiseSpeedMps) = (joining.payloadLimitKg, joining.cruiseSpeedMps)
         (drone.reportedMs, drone.behindSinceMs) = (nil, nil)
-        setBattery(of: &drone, to: joining.isBatteryUnknown ? nil : joining.battery, nowMs: nowMs)
+        let level = drone.isBatteryOnlyFalling ? min(drone.battery, joining.battery) : joining.battery
+        setBattery(of: &drone, to: joining.isBatteryUnknown ? nil : level, nowMs: nowMs)
         drone.clear(.notAccepting)
         // Only its next report tells whether a vehicle that fell silent in the air is still flying.
         if drone.fault == .outOfReach || (drone.fault == .silent && !drone.isAirborne) { drone.fault = nil }
@@ -64,10 +86,19 @@ package struct VehicleWatch: Sendable {
     }
 
     /// The vehicle after its reports. It loses its mission if its battery no longer lasts for it.
-    /// - Parameter reports: the current ones, oldest first. Even none are a sign of life.
-    package func applying(_ reports: [VehicleReport], to present: Drone, nowMs: Int64) -> Drone {
+    /// - Parameters:
+    ///   - reports: the current ones, oldest first. Even none are a sign of life.
+    ///   - outdated: the others, oldest first. They are only checked for breaches.
+    package func applying(_ reports: [VehicleReport], outdated: [VehicleReport] = [], to present: Drone, nowMs: Int64)
+        -> Drone
+    {
         var drone = present
-        if let report = reports.last { measure(&drone, report, nowMs: nowMs) }
+        var track: [Fix] = []
+        for report in reports {
+            measure(&drone, report, nowMs: nowMs)
+            track.append(Fix(drone.position, altitudeM: drone.altitudeM, atMs: report.atMs ?? nowMs))
+        }
+        var breaches = checkBacklog(outdated, of: &drone, nowMs: nowMs)
         drone.behindSinceMs = reports.isEmpty ? drone.behindSinceMs ?? nowMs : nil
         drone.clear(.silent)
         if drone.fault == .silent {
@@ -81,12 +112,41 @@ package struct VehicleWatch: Sendable {
             drone.sentToID = nil
         }
         guard let report = reports.last else { return drone.checked() }
+        setState(of: &drone, by: report, nowMs: nowMs)
         energy.check(&drone, isLanded: report.altitudeM != nil && !drone.isAirborne, nowMs: nowMs)
         drone = drone.checked()
         position.confirmStop(&drone)
-        position.checkAirspace(&drone, earlier: reports.dropLast(), nowMs: nowMs)
-        position.checkRoute(&drone, nowMs: nowMs)
+        let itinerary = Itinerary(of: drone, in: city, nowMs: nowMs)
+        position.checkRoute(&drone, of: itinerary, nowMs: nowMs)
+        let previous = present.reportedMs.map { Fix(present.position, altitudeM: present.altitudeM, atMs: $0) }
+        breaches += breach.breaches(along: track, after: previous, of: drone, nowMs: nowMs)
+        if drone.route == present.route,
+            let alert = breach.wrongHeight(along: track, of: drone, plannedM: itinerary.altitudeM, nowMs: nowMs)
+        {
+            breaches.append(alert)
+        }
+        breach.clearEnded(&drone, present: breaches, nowMs: nowMs)
+        for alert in breaches { drone.raise(alert) }
         return drone
+    }
+
+    /// Raises and returns the breaches in outdated reports, which may continue those of an earlier request.
+    private func checkBacklog(_ reports: [VehicleReport], of drone: inout Drone, nowMs: Int64) -> [DroneAlert] {
+        let track = reports.map { Fix($0.position, altitudeM: $0.altitudeM ?? 0, atMs: $0.atMs ?? nowMs) }
+        guard let first = track.first else { return [] }
+        let previous = drone.log.backlog.flatMap { abs(first.atMs - $0.atMs) <= settings.silentAfterMs ? $0 : nil }
+        let breaches = breach.breaches(along: track, after: previous, of: drone, nowMs: nowMs)
+        for alert in breaches { drone.raise(alert) }
+        drone.log.backlog = track.last
+        return breaches
+    }
+
+    private func setState(of drone: inout Drone, by report: VehicleReport, nowMs: Int64) {
+        for other in VehicleState.allCases where other != report.state {
+            if let kind = other.alert?.kind { drone.clear(kind) }
+        }
+        guard let (kind, text) = report.state.alert else { return }
+        drone.raise(kind, text + (report.stateDetail.map { ": \($0)" } ?? "."), atMs: nowMs)
     }
 
     /// The vehicle after its bridge has lost the link to it. A mission goes on until the vehicle's silence ends it.
@@ -111,24 +171,26 @@ package struct VehicleWatch: Sendable {
         }
         // A vehicle that reports the event before its position is given the next leg by that report.
         drone.route = []
-        if drone.doubtfulStop == nil { position.checkRoute(&drone, nowMs: nowMs) }
+        if drone.doubtfulStop == nil {
+            position.checkRoute(&drone, of: Itinerary(of: drone, in: city, nowMs: nowMs), nowMs: nowMs)
+        }
         return drone
     }
 
     private func measure(_ drone: inout Drone, _ report: VehicleReport, nowMs: Int64) {
-        if report.battery == nil {
-            drone.battery = max(0, drone.battery - energy.cruisePercent(of: drone, to: report.position))
-        }
+        let before = drone
         drone.position = report.position
         drone.reportedMs = report.atMs
-        setBattery(of: &drone, to: report.battery, nowMs: nowMs)
-        if let heading = report.heading { drone.heading = heading }
+        let hasMoved = before.position.distance(to: drone.position) > 1
+        drone.heading = report.heading ?? (hasMoved ? before.position.bearing(to: drone.position) : drone.heading)
         if let altitude = report.altitudeM { drone.altitudeM = altitude }
         drone.speed = report.speed ?? (report.altitudeM == 0 ? 0 : drone.speed)
         let (wasAtCharge, sinceMs) = (drone.isAtCharge, drone.atChargeSinceMs)
         drone = drone.awayFromCharge()
         drone.isAtCharge = report.isAtCharge ?? standsAtChargePoint(drone, stoodThere: wasAtCharge)
         if drone.isAtCharge { drone.atChargeSinceMs = sinceMs ?? nowMs }
+        energy.measure(&drone, after: before, reported: report.battery)
+        setBattery(of: &drone, to: report.battery == nil ? nil : drone.battery, nowMs: nowMs)
     }
 
     /// An estimate bridges a short gap. Without a level to start from, or for longer, the vehicle gets no offers.

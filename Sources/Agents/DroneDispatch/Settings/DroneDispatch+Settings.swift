@@ -18,6 +18,8 @@ extension FleetSettings {
         quietBeforeRetiringMs = Int64(clamping: try settings.value(DroneDispatchSettings.retireAfter))
         policy.repositions = try settings.value(DroneDispatchSettings.reposition)
         policy.lookAheadMs = Double(try settings.value(DroneDispatchSettings.lookAhead))
+        policy.overtakingMs = Double(try settings.value(DroneDispatchSettings.overtaking))
+        separates = try settings.value(DroneDispatchSettings.separation)
         // A gateway does not have the agents' `speed`.
         flightSpeed = (try? settings.flightSpeed()) ?? 1
         silentAfterMs = Int64(clamping: try settings.value(DroneDispatchSettings.silentAfter))

@@ -34,6 +34,13 @@ enum DroneDispatchSettings {
         "A delivery may wait for a better drone that will be free within this flight time. 0 assigns a free drone at once."
     )
 
+    static let overtaking = Setting.duration(
+        .fleet, "overtaking", default: "30m", in: 60_000...86_400_000,
+        "An order never loses a drone to one of its priority that was placed this much later, unless that one's window is closing."
+    )
+    static let separation = Setting.toggle(
+        .fleet, "separation", default: true,
+        "Keep drones apart: each flight gets a height and a time of departure, and waits on the ground until then.")
     static let silentAfter = Setting.duration(
         .fleet, "silent-after", default: "30s", in: 1_000...3_600_000,
         "A drone under way that has not reported for this long is out of service; what it has not picked up goes to another."
@@ -48,6 +55,7 @@ enum DroneDispatchSettings {
         + RoutingSettings.all
         + [
             wakeAfter.definition, retireAfter.definition, reposition.definition, lookAhead.definition,
+            overtaking.definition, separation.definition,
             silentAfter.definition, offRoute.definition,
         ]
 }

@@ -12,7 +12,8 @@ extension MapRoutes {
     ) { text throws(ValueProblem) in try TileTemplate(text) }
     private static let tilesAttribution = Setting.text(
         .fleet, "tiles-attribution",
-        "Credit for the map tiles of --tiles, shown on the map as plain text. Default: the tile server's host.")
+        "Credit for the map tiles of --tiles, shown on the map as plain text. Default: OpenStreetMap's for its own servers, else the host and a warning."
+    )
     private static let tilesMaxZoom = Setting.integer(
         .fleet, "tiles-max-zoom", default: 18, in: 1...18,
         "Highest zoom level that the tile server of --tiles has. The map enlarges those tiles for closer views.")

@@ -151,11 +151,11 @@ package final class DroneSimulator<Cluster: ApplicationCluster>: Service {
 
     /// Moves everything that moves in a part of the fleet, once.
     private func tick(part: Int, of parts: Int) async {
-        let now = monotonicMs()
+        let (now, wallMs) = (monotonicMs(), store.nowMs())
         // Read after the clock: no drone flies into an area that was closed before the moment to which it is moved.
         if let city = await store.refreshCity() { state.withLock { $0?.change(city: city) } }
         dropExpiredShares()
-        let moves = state.withLock { $0?.moves(nowMs: now, part: part, of: parts) ?? [] }
+        let moves = state.withLock { $0?.moves(nowMs: now, wallMs: wallMs, part: part, of: parts) ?? [] }
         if part == 0 { counters.add(.ticks) }
         guard !moves.isEmpty else { return }
         let workers = max(1, min(configuration.concurrency, moves.count))
@@ -229,7 +229,7 @@ package final class DroneSimulator<Cluster: ApplicationCluster>: Service {
         }
         let record = FleetEvent.record(
             droneID: move.new.id, document: document, version: version.version, publisher: configuration.name,
-            nowMs: move.new.updatedAtMs, movement: move.events.isEmpty ? FleetEvent.Movement(move.new) : nil)
+            nowMs: move.new.updatedAtMs, movement: move.isOnlyMovement ? FleetEvent.Movement(move.new) : nil)
         _ = outbox.withLock { $0.append(.init(record: record, isPositionOnly: move.events.isEmpty)) }
     }
 

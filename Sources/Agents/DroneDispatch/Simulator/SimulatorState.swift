@@ -17,6 +17,13 @@ package struct SimulatorState: Sendable {
         /// The plan by which `new` flies on.
         package var plan: FlightPlan?
 
+        /// Whether a ``FleetEvent/Movement`` says all that the dispatcher needs. To separate a drone it also needs height and speed.
+        var isOnlyMovement: Bool {
+            events.isEmpty
+                && (!new.needsClearance
+                    || (new.altitudeM == old.value.altitudeM && abs(new.speed - old.value.speed) < 0.1))
+        }
+
         /// The drone as it picks its parcel up, if it does.
         package var pickingUp: Drone? {
             guard events.contains(.reachedOrigin) else { return nil }
@@ -55,12 +62,16 @@ package struct SimulatorState: Sendable {
     private var othersCharging: [Drone] = []
     /// Who may charge, as of the beginning of this tick.
     private var queues: ChargeQueues?
+    /// The time of this tick in milliseconds since 1970, which clearances are given in.
+    private var wallMs: Int64 = 0
 
     /// Flies nothing yet.
     /// - Parameters:
     ///   - speedFactor: simulated milliseconds in one real one.
     ///   - slots: into how many shares the fleet is divided, the same for all processes.
     package init(settings: FleetSettings, city: City, speedFactor: Double, slots: Int) {
+        var settings = settings
+        settings.flightSpeed = speedFactor
         self.settings = settings
         self.city = city
         motion = DroneMotion(settings: settings, city: city)
@@ -136,7 +147,8 @@ package struct SimulatorState: Sendable {
     /// The writes that are due now, in the order the drones were first seen.
     /// - Parameters:
     ///   - part: which of the `parts` of the fleet it is the turn of, from 0 on.
-    package mutating func moves(nowMs: Int64, part: Int = 0, of parts: Int = 1) -> [Move] {
+    package mutating func moves(nowMs: Int64, wallMs: Int64 = 0, part: Int = 0, of parts: Int = 1) -> [Move] {
+        self.wallMs = wallMs
         let queues =
             (part == 0 ? nil : self.queues)
             ?? ChargeQueues(
@@ -194,7 +206,8 @@ package struct SimulatorState: Sendable {
         if isAtPointThatIsGone(start) { start = start.awayFromCharge() }
         var plan = plan
         var (new, events) = motion.step(
-            start, following: &plan, milliseconds: milliseconds, mayCharge: mayCharge, mayPickUp: mayPickUp)
+            start, following: &plan, milliseconds: milliseconds, mayCharge: mayCharge, mayPickUp: mayPickUp,
+            endMs: wallMs)
         // One that ran empty on its way to a charge point is out of service like any other.
         new = events.contains(.outOfReach) ? new.stopped(by: .outOfReach) : new.checked()
         guard new != stored.value else { return nil }

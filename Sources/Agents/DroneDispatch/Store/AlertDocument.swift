@@ -21,7 +21,7 @@ package struct AlertDocument: Encodable, Sendable, Hashable {
     package var id: String { "\(droneID):\(alert.kind.rawValue):\(alert.sinceMs)" }
 
     private enum CodingKeys: String, CodingKey {
-        case version, id, kind, since, detail, position
+        case version, id, kind, since, detail, position, subject
         case droneID = "drone_id"
         case deliveryID = "delivery_id"
         case needsAcknowledgement = "needs_acknowledgement"
@@ -39,6 +39,7 @@ package struct AlertDocument: Encodable, Sendable, Hashable {
         try members.encode(Moment(alert.sinceMs), forKey: .since)
         try members.encode(alert.detail, forKey: .detail)
         try members.encode(PositionDocument(alert.position), forKey: .position)
+        try members.encodeIfPresent(alert.subject, forKey: .subject)
         if alert.kind.needsAcknowledgement { try members.encode(true, forKey: .needsAcknowledgement) }
         try members.encodeIfPresent(clearedAtMs.map { Moment($0) }, forKey: .clearedAt)
     }
@@ -58,7 +59,8 @@ extension FieldReader {
         let deliveryID = has("delivery_id") ? text("delivery_id") : nil
         let clearedAtMs = has("cleared_at") ? moment("cleared_at") : nil
         guard let kind, let droneID, let sinceMs, let detail, let position, errors.isEmpty else { return nil }
-        let alert = DroneAlert(kind, sinceMs: sinceMs, detail: detail, position: position, deliveryID: deliveryID)
+        var alert = DroneAlert(kind, sinceMs: sinceMs, detail: detail, position: position, deliveryID: deliveryID)
+        if has("subject") { alert.subject = string("subject") }
         return AlertDocument(alert, of: droneID, clearedAtMs: clearedAtMs)
     }
 }

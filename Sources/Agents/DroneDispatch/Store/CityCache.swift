@@ -20,6 +20,7 @@ final class CityCache: Sendable {
         /// When the latest load may be repeated, if it has failed.
         var retryAtMs: Int64?
         var checkedAtMs: Int64?
+        var wind = Wind()
         var parts: (parts: StoredCity.Parts, areas: [NoFlyArea])?
     }
 
@@ -40,11 +41,19 @@ final class CityCache: Sendable {
         set { state.withLock { $0.parts = newValue } }
     }
 
+    /// The latest wind that was read.
+    var wind: Wind {
+        get { state.withLock { $0.wind } }
+        set { state.withLock { $0.wind = newValue } }
+    }
+
     /// The latest good version with the areas that are in force at a time.
     func entry(atMs nowMs: Int64) -> Entry? {
         state.withLock { state in
             if let city = state.good?.city, nowMs >= city.nextChangeMs ?? .max { state.good?.city = city.at(nowMs) }
-            return state.good
+            var entry = state.good
+            entry?.city.wind = state.wind
+            return entry
         }
     }
 

@@ -49,6 +49,7 @@ package struct DeliveryDocument: Sendable, Hashable {
                 writer.name("refused_by")
                 writer.array { for id in delivery.refusedBy { $0.string(id) } }
             }
+            if delivery.isReturning { writer.member("returning", true) }
             writer.member("revision", delivery.revision)
             writer.member("status", delivery.status.rawValue)
             writer.member("timestamp", text(delivery.timestampMs))
@@ -64,27 +65,9 @@ package struct DeliveryDocument: Sendable, Hashable {
 
 // For commands, which print it in their own form.
 extension DeliveryDocument: Encodable {
-    private struct Parsed: Encodable {
-        let json: JSONValue
-
-        func encode(to encoder: any Encoder) throws {
-            var container = encoder.singleValueContainer()
-            switch json {
-            case .null: try container.encodeNil()
-            case .bool(let flag): try container.encode(flag)
-            case .number(let number): try container.encode(number.double)
-            case .string(let text): try container.encode(text)
-            case .array(let elements): try container.encode(elements.map(Parsed.init))
-            case .object(let object):
-                let members = object.members.map { ($0.name, Parsed(json: $0.value)) }
-                try container.encode(Dictionary(uniqueKeysWithValues: members))
-            }
-        }
-    }
-
     /// Writes the members of ``bytes``.
     package func encode(to encoder: any Encoder) throws {
-        try Parsed(json: JSONValue(parsing: bytes)).encode(to: encoder)
+        try ParsedJSON(json: JSONValue(parsing: bytes)).encode(to: encoder)
     }
 }
 
@@ -134,6 +117,7 @@ extension FieldReader {
             priority: optional("priority") { $0.word($1, DeliveryPriority.self) } ?? .normal,
             earliestMs: optional("earliest") { $0.moment($1) }, latestMs: optional("latest") { $0.moment($1) })
         delivery.isLate = optional("late") { $0.flag($1) } ?? false
+        delivery.isReturning = optional("returning") { $0.flag($1) } ?? false
         delivery.trackingPath = optional("tracking_path") { $0.text($1) }
         return delivery
     }

@@ -39,15 +39,22 @@ package struct DroneDocument: Sendable, Hashable {
                 $0.member("battery_unknown_since", Moment(since).text)
             }
             if let id = drone.chargePointID { $0.member("charge_point", id) }
+            if let clearance = drone.clearance { $0.member(clearance) }
             if let speed = drone.cruiseSpeedMps { $0.member("cruise_speed", speed) }
             $0.member("delivery_id", drone.deliveryID)
             if let stop = drone.doubtfulStop { $0.member(stop, of: drone.id) }
             if let fault = drone.fault, fault != .suspended { $0.member("fault", fault.rawValue) }
+            if drone.log != FlightLog() {
+                $0.name("flight_log")
+                $0.raw(StoredJSON.encode(drone.log))
+            }
             if drone.isGrounded { $0.member("grounded", true) }
             $0.member("heading", drone.heading.rounded(decimals: 1))
             $0.member("id", drone.id)
             if drone.ignoredOffers > 0 { $0.member("ignored_offers", drone.ignoredOffers) }
+            if let site = drone.landingSite { $0.member("landing_site", site) }
             if let mission = drone.mission { $0.member(mission) }
+            if drone.needsClearance { $0.member("needs_clearance", true) }
             if let limit = drone.payloadLimitKg { $0.member("payload_kg", limit) }
             $0.member("position", drone.position)
             if drone.isQueued { $0.member("queued", true) }
@@ -94,11 +101,23 @@ extension JSONWriter {
         }
     }
 
+    fileprivate mutating func member(_ clearance: Clearance) {
+        name("clearance")
+        object {
+            $0.member("altitude", clearance.altitudeM)
+            $0.member("depart_at", Moment(clearance.departureMs.lowerBound).text)
+            $0.member("depart_by", Moment(clearance.departureMs.upperBound).text)
+            if let changed = clearance.heightChangedMs { $0.member("height_changed_at", Moment(changed).text) }
+            $0.member("to", clearance.target)
+        }
+    }
+
     fileprivate mutating func member(_ mission: Mission) {
         name("mission")
         object {
             if !mission.isAccepted { $0.member("accepted", false) }
             $0.member("destination", mission.destination)
+            if let earliest = mission.earliestMs { $0.member("earliest", Moment(earliest).text) }
             if mission.givenAtMs > 0 { $0.member("given", Moment(mission.givenAtMs).text) }
             $0.member("origin", mission.origin)
             $0.member("stage", mission.stage.rawValue)
@@ -174,7 +193,27 @@ extension FieldReader {
         if has("payload_kg") { drone.payloadLimitKg = number("payload_kg") }
         if has("cruise_speed") { drone.cruiseSpeedMps = number("cruise_speed") }
         readSupervision(into: &drone)
+        readFlight(into: &drone)
         return drone
+    }
+
+    /// Reads the members that release 0.2.0 does not write. An unreadable clearance or log is left out, and is made anew.
+    private mutating func readFlight(into drone: inout Drone) {
+        drone.needsClearance = has("needs_clearance") && flag("needs_clearance") == true
+        if has("landing_site") { drone.landingSite = point("landing_site") }
+        if has("clearance"), var fields = fields("clearance"), let target = fields.point("to"),
+            let altitudeM = fields.number("altitude"),
+            let fromMs = fields.moment("depart_at"), let toMs = fields.moment("depart_by"), fromMs <= toMs
+        {
+            drone.clearance = Clearance(
+                target: target, altitudeM: altitudeM, departureMs: fromMs...toMs,
+                heightChangedMs: fields.has("height_changed_at") ? fields.moment("height_changed_at") : nil)
+        }
+        if let log = object["flight_log"] {
+            drone.log =
+                (try? JSONDocument.decode(FlightLog.self, from: StoredJSON.encode(ParsedJSON(json: log))))
+                ?? FlightLog()
+        }
     }
 
     /// Reads the members that release 0.1.0 does not write. An alert of a later version is left out.
@@ -212,11 +251,14 @@ extension FieldReader {
         let weight = fields.number("weight")
         let stage = fields.word("stage", MissionStage.self)
         let givenAtMs = fields.has("given") ? fields.moment("given") ?? 0 : 0
+        let earliestMs = fields.has("earliest") ? fields.moment("earliest") : nil
         let isAccepted = fields.has("accepted") ? fields.flag("accepted") ?? true : true
         addErrors(of: fields)
         guard let deliveryID, let origin, let destination, let weight, let stage else { return nil }
-        return Mission(
+        var mission = Mission(
             deliveryID: deliveryID, origin: origin, destination: destination, weightKg: weight, stage: stage,
             givenAtMs: givenAtMs, isAccepted: isAccepted)
+        mission.earliestMs = earliestMs
+        return mission
     }
 }

@@ -44,3 +44,22 @@ extension FieldReader {
         return value
     }
 }
+
+/// Passes JSON that was parsed by hand to an encoder.
+struct ParsedJSON: Encodable {
+    let json: JSONValue
+
+    func encode(to encoder: any Encoder) throws {
+        var container = encoder.singleValueContainer()
+        switch json {
+        case .null: try container.encodeNil()
+        case .bool(let flag): try container.encode(flag)
+        case .number(let number): try container.encode(number.double)
+        case .string(let text): try container.encode(text)
+        case .array(let elements): try container.encode(elements.map(ParsedJSON.init))
+        case .object(let object):
+            let members = object.members.map { ($0.name, ParsedJSON(json: $0.value)) }
+            try container.encode(Dictionary(uniqueKeysWithValues: members))
+        }
+    }
+}

@@ -83,6 +83,14 @@ package enum FleetEvent: Sendable, Hashable {
         }
     }
 
+    /// The record of a new `eta`. It has no revision of its own and causes no webhook.
+    static func etaRecord(of delivery: Delivery, publisher: String, nowMs: Int64) -> Transaction.Publish {
+        let record = record(
+            key: delivery.id, value: DeliveryDocument.shown(delivery).bytes,
+            eventID: "\(delivery.id):\(delivery.revision):\(nowMs)", publisher: publisher, nowMs: nowMs)
+        return .init(FleetNames.deliveryStatus, record, versionOf: delivery.key)
+    }
+
     private static func record(
         key: String, value: [UInt8], eventID: String, publisher: String, nowMs: Int64
     ) -> Record {

@@ -7,9 +7,13 @@ extension StoredFormat {
     static let airspace = fleet("closures and published airspace")
     static let orderTerms = fleet("orders with a reference, a priority or a time window")
 
-    private static func fleet(_ name: String) -> StoredFormat {
+    /// Release 0.2.0 ignores these too.
+    static let corrections = fleet("corrections and returns of orders", since: .transactions)
+    static let wind = fleet("a wind", since: .transactions)
+
+    private static func fleet(_ name: String, since feature: ProtocolFeatures = .secondRelease) -> StoredFormat {
         StoredFormat(
-            name, feature: .secondRelease, roles: [.gateway], agents: ["dispatcher", "drone-sim", "order-gen"])
+            name, feature: feature, roles: [.gateway], agents: ["dispatcher", "drone-sim", "order-gen"])
     }
 }
 

@@ -45,6 +45,10 @@ package enum FleetNames {
 
     /// The city.
     package static let zonesConfig = Key("zones_config")
+    /// The wind that an operator has set.
+    static let wind = Key("fleet_wind")
+    /// The command that has stopped the whole fleet.
+    static let stop = Key("fleet_stop")
     /// The ids of the registered drones; nothing here reads it but the registration itself.
     package static let dronesIndex = Key("drones_index")
     /// The newest deliveries' ids; nothing here reads it.

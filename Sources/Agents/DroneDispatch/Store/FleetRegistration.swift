@@ -60,7 +60,8 @@ extension FleetStore {
         var plan = plan
         do { plan.drones = try await beginRegistration(of: plan.drones) } catch { throw .cluster(error) }
         guard plan.drones > 0 else { return 0 }
-        let drones = plan.make(city: try await zones(), nowMs: nowMs())
+        var drones = plan.make(city: try await zones(), nowMs: nowMs())
+        if try await isStopped() { drones = drones.map { $0.obeying(.ground, nowMs: nowMs()) } }
         let made = try await register(drones, concurrency: concurrency)
         let done = IDIndex(registering: nil, ids: drones.prefix(Self.indexedDronesMax).map(\.id))
         try await put(FleetNames.dronesIndex, done)

@@ -4,7 +4,7 @@ import StormoClient
 import Wire
 
 extension FleetStore {
-    /// The open alerts of all drones, newest first.
+    /// The open alerts of all drones: breaches first, and otherwise the newest.
     package func openAlerts(isPaced: Bool = false) async throws(FleetStoreError) -> [AlertDocument] {
         openAlerts(of: try await drones(isPaced: isPaced))
     }
@@ -14,7 +14,9 @@ extension FleetStore {
         let alerts = drones.flatMap { drone in
             reconcile.alerts(of: drone.value, nowMs: now).map { AlertDocument($0, of: drone.value.id) }
         }
-        return alerts.sorted { ($1.alert.sinceMs, $0.droneID) < ($0.alert.sinceMs, $1.droneID) }
+        return alerts.sorted {
+            ($0.alert.kind.rank, $1.alert.sinceMs, $0.droneID) < ($1.alert.kind.rank, $0.alert.sinceMs, $1.droneID)
+        }
     }
 
     /// Publishes the alerts that a write of a drone has raised or cleared. If the cluster does not take the events, the

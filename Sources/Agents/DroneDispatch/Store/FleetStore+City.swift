@@ -43,7 +43,9 @@ extension FleetStore {
     /// Reads the city again, and returns the last good one if that fails. It never stores the default.
     @discardableResult
     func refreshCity() async -> City? {
+        async let wind = try? self.wind()
         _ = try? await loadCity()
+        _ = await wind
         return lastCity
     }
 

@@ -1,5 +1,6 @@
 import ApplicationKit
 package import DroneDispatchRules
+import StormoClient
 import Wire
 
 /// The result of a command to several drones.
@@ -12,7 +13,24 @@ package struct CommandOutcome: Encodable, Sendable, Hashable {
     package var missing: [String] = []
 }
 
+/// The last command to the whole fleet, other than an acknowledgement.
+private struct FleetStop: Codable, StoredDocument {
+    var version = 1
+    var command: String
+}
+
 extension FleetStore {
+    /// Whether the whole fleet has been stopped and not resumed. A damaged document counts as a stop.
+    func isStopped() async throws(FleetStoreError) -> Bool {
+        guard let stored = try await get(FleetNames.stop) else { return false }
+        return (try? FleetStop.decode(stored.value, at: FleetNames.stop))?.command != DroneCommand.resume.rawValue
+    }
+
+    /// Stores a command to the whole fleet for the drones that join later.
+    func remember(_ command: DroneCommand) async throws(FleetStoreError) {
+        if command != .acknowledge { try await put(FleetNames.stop, FleetStop(command: command.rawValue)) }
+    }
+
     /// The drones that get a command at the same time.
     private static var commandsAtOnce: Int { 256 }
 
@@ -25,6 +43,7 @@ extension FleetStore {
     /// Gives several drones a command, or all for nil. A failure is thrown only after every other drone has had it.
     package func command(_ command: DroneCommand, to ids: [String]?) async throws(FleetStoreError) -> CommandOutcome {
         var outcome = CommandOutcome()
+        if ids == nil { try await remember(command) }
         var targets = ids == nil ? try await drones() : []
         for id in ids ?? [] {
             if let found = try await drone(id) { targets.append(found) } else { outcome.missing.append(id) }
@@ -72,7 +91,7 @@ extension FleetStore {
             _ = try await advanceDelivery(mission.deliveryID, by: start.value)
         }
         return try await updateDrone(start) { drone in
-            let next = drone.obeying(command, nowMs: nowMs())
+            let next = drone.obeying(command, nowMs: nowMs(), cruiseAltitudeM: rules.cruiseAltitudeM)
             return next == drone ? nil : next
         }
     }

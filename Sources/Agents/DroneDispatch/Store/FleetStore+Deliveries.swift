@@ -131,8 +131,11 @@ extension FleetStore {
             delivery = try await start.current(in: &attempt)
             for index in drones.indices { drones[index] = try await drones[index].current(in: &attempt) }
             next = drones.map(\.value)
+            let etaMs = delivery.value.etaMs
             try change(&delivery.value, &next)
-            if !delivery.value.events.isEmpty { try stage(&delivery.value, in: &attempt) }
+            if !delivery.value.events.isEmpty || delivery.value.etaMs != etaMs {
+                try stage(&delivery.value, in: &attempt)
+            }
             for index in next.indices where next[index] != drones[index].value {
                 try stage(&next[index], over: drones[index].value, in: &attempt)
             }
@@ -152,6 +155,9 @@ extension FleetStore {
         let ttlMs = delivery.status.isClosed ? settings.closedDeliveryTtlMs : nil
         try attempt.set(delivery.storedBytes(), formatVersion: Delivery.formatVersion, at: delivery.key, ttlMs: ttlMs)
         attempt.records += FleetEvent.records(of: delivery, publisher: publisher, nowMs: nowMs())
+        if delivery.events.isEmpty {
+            attempt.records.append(FleetEvent.etaRecord(of: delivery, publisher: publisher, nowMs: nowMs()))
+        }
         delivery.events = []
     }
 }

@@ -134,7 +134,8 @@ extension FleetStore {
             next.fault = nil
         }
         if let isGrounded = patch.isGrounded {
-            next = isGrounded ? next.stopped(by: .grounded) : next.obeying(.resume, nowMs: nowMs())
+            next = next.obeying(isGrounded ? .ground : .resume, nowMs: nowMs(), cruiseAltitudeM: rules.cruiseAltitudeM)
+            if isGrounded { next = next.stopped(by: .grounded) }
         }
         if let battery = patch.battery { next.setBattery(battery) }
         if let position = patch.position {

@@ -17,6 +17,7 @@ extension FleetStore {
     /// - Returns: how many drones there are.
     @discardableResult
     package func resetFleet() async throws(FleetStoreError) -> Int {
+        try await remember(.resume)
         let drones = try await drones()
         let city = try await zones()
         for (index, drone) in drones.enumerated() {

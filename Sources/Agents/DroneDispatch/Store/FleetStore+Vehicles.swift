@@ -26,11 +26,14 @@ extension FleetStore {
     package func putVehicle(_ drone: Drone) async throws(FleetStoreError) -> (vehicle: Versioned<Drone>, isNew: Bool) {
         let watch = try await watch()
         var vehicle = watch.registering(drone, over: nil, nowMs: nowMs())
+        if try await isStopped() { vehicle = vehicle.obeying(.ground, nowMs: nowMs()) }
         vehicle.updatedAtMs = nowMs()
         switch try await registerDrone(vehicle) {
         case .applied(let stored):
             await publishDrone(stored, document: stored.value.storedBytes())
             await publishAlerts(of: drone.id, from: [], to: vehicle.alerts)
+            // A stop between the first look and the write may have listed the fleet without this vehicle.
+            if !vehicle.isGrounded, try await isStopped() { return (try await command(.ground, to: drone.id), true) }
             return (stored, true)
         case .refused(.some(let found)):
             let stored = try await updateDrone(found) { present throws(FleetStoreError) in
@@ -63,7 +66,7 @@ extension FleetStore {
     }
 
     /// Takes in what a vehicle reports. Reports that are older than the last one, as after a lost connection, go to the fleet's
-    /// history only.
+    /// history, and are checked for breaches.
     /// - Throws: `notFound`; `notAVehicle` for a drone that a simulator flies.
     package func report(_ id: String, _ reports: [VehicleReport]) async throws(FleetStoreError) -> Versioned<Drone> {
         var vehicle = try await vehicle(id)
@@ -87,7 +90,7 @@ extension FleetStore {
         var mission: Mission?
         let stored = try await updateDrone(start) { drone in
             mission = drone.mission
-            return watch.applying(new, to: drone, nowMs: now)
+            return watch.applying(new, outdated: Array(ordered.dropLast(new.count)), to: drone, nowMs: now)
         }.drone
         // The vehicle is written by itself, so that its recall never waits for a transaction.
         if let mission, stored.value.mission == nil, let delivery = try await delivery(mission.deliveryID) {
@@ -171,7 +174,7 @@ extension FleetStore {
         switch event {
         case .refused:
             return delivery.refusedBy.contains(id) || (delivery.droneID == id && delivery.status == .failed)
-        case .accepted, .pickedUp, .delivered: return delivery.droneID == id && delivery.status == .delivered
+        case .accepted, .pickedUp, .delivered: return delivery.isCarried(by: id) && delivery.status.isClosed
         }
     }
 

@@ -37,6 +37,10 @@ package struct MissionDocument: Encodable, Sendable, Hashable {
     package var airspace: String
     /// Until when it should be accepted.
     package var acceptBy: Moment?
+    /// When a vehicle that waits for other traffic is expected to get its route.
+    package var departAt: Moment?
+    /// True if it has to descend where it is.
+    package var landNow: Bool?
 
     private enum CodingKeys: String, CodingKey {
         case stage, weight, stops, route, altitude, airspace
@@ -44,11 +48,13 @@ package struct MissionDocument: Encodable, Sendable, Hashable {
         case isAccepted = "accepted"
         case noFly = "no_fly"
         case acceptBy = "accept_by"
+        case departAt = "depart_at"
+        case landNow = "land_now"
     }
 
     /// The mission of a drone as it stands; nil when it has nothing to do.
-    package init?(_ drone: Drone, city: City, rules: FleetSettings) {
-        let itinerary = Itinerary(of: drone, in: city)
+    package init?(_ drone: Drone, city: City, rules: FleetSettings, nowMs: Int64? = nil) {
+        let itinerary = Itinerary(of: drone, in: city, nowMs: nowMs)
         guard drone.mission != nil || !itinerary.stops.isEmpty else { return nil }
         deliveryID = drone.deliveryID
         stage = drone.mission?.stage.rawValue ?? "to_charge"
@@ -58,26 +64,32 @@ package struct MissionDocument: Encodable, Sendable, Hashable {
         stops = itinerary.stops.map { Stop(action: $0.action.rawValue, position: PositionDocument($0.position)) }
         let waypoints = itinerary.route()
         route = waypoints.map { PositionDocument($0) }
-        altitude = rules.cruiseAltitudeM
-        noFly = Self.noFly(in: city, along: [drone.position] + waypoints)
-        airspace = Hex.fixed(city.airspace.fingerprint)
+        altitude = itinerary.altitudeM
+        departAt = itinerary.clearance.flatMap {
+            $0.departureMs.lowerBound > nowMs ?? .max ? Moment($0.departureMs.lowerBound) : nil
+        }
+        landNow = drone.landingSite == nil ? nil : true
+        noFly = Self.noFly(in: city, atM: altitude, along: [drone.position] + waypoints)
+        airspace = Hex.fixed(itinerary.airspace.fingerprint)
     }
 
     /// Programs written for release 0.1.0 expect every border, unchanged, of a city that the release could hold.
-    private static func noFly(in city: City, along path: [GeoPoint]) -> [[[Double]]] {
-        if let borders = city.plainBorders(cornersMax: StoredCity.releasedCornersMax) {
+    private static func noFly(in city: City, atM level: Double, along path: [GeoPoint]) -> [[[Double]]] {
+        if city.layer(atM: level) == 0, let borders = city.plainBorders(cornersMax: StoredCity.releasedCornersMax) {
             return borders.map { $0.corners.map { [$0.longitude, $0.latitude] } }
         }
-        return city.airspace.fences(near: path, withinM: fenceReachM, cornersMax: fenceCornersMax).prefix(fencesMax).map
-        {
+        return city.airspace(atM: level).fences(near: path, withinM: fenceReachM, cornersMax: fenceCornersMax).prefix(
+            fencesMax
+        ).map {
             $0.polygon.corners.map { [$0.longitude.rounded(decimals: 7), $0.latitude.rounded(decimals: 7)] }
         }
     }
 
-    /// What makes a mission another one: its stops and its airspace. The route changes with every report, and so does the
+    /// What makes a mission another one: its stops, its airspace, its height and whether it has a route. The route changes with every report, and so does the
     /// position of a vehicle that holds where it is.
     var identity: [UInt8] {
         let stops = stops.map { $0.action == Itinerary.Action.hold.rawValue ? $0.action : "\($0.position)" }
-        return Array("\(deliveryID ?? "") \(stage) \(stops) \(airspace)".utf8)
+        return Array(
+            "\(deliveryID ?? "") \(stage) \(stops) \(airspace) \(landNow == nil ? altitude : 0) \(route.isEmpty)".utf8)
     }
 }

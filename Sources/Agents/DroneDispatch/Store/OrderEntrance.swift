@@ -42,6 +42,27 @@ package struct OrderEntrance: Sendable {
         return all.compactMap { name, problem in problem.map { FieldError(field: name, detail: $0) } }
     }
 
+    /// The problems of a correction. An order that is late already may still get another address or priority.
+    func problems(of correction: DeliveryCorrection, leadingTo delivery: Delivery) -> [FieldError] {
+        let found = problems(
+            origin: correction.origin, destination: correction.destination, weightKg: nil, delivery.terms)
+        guard found.isEmpty else { return found }
+        var demand = DeliveryDemand(delivery)
+        if let city, correction.origin != nil || correction.destination != nil,
+            let reason = Assignment(settings: rules, city: city).impossibility(of: demand)
+        {
+            return [
+                FieldError(
+                    field: correction.destination == nil ? "origin" : "destination",
+                    detail: "no drone could fly the order: \(reason)")
+            ]
+        }
+        guard correction.earliestMs != nil || correction.latestMs != nil else { return [] }
+        // A parcel on board may be almost there.
+        if delivery.status == .inFlight { demand.origin = demand.destination }
+        return problem(ofMeeting: delivery.terms, with: demand).map { [FieldError(field: "latest", detail: $0)] } ?? []
+    }
+
     static func problem(ofReference reference: String) -> String? {
         guard (1...referenceBytesMax).contains(reference.utf8.count) else {
             return "expected 1 to \(referenceBytesMax) bytes, found \(reference.utf8.count)"

@@ -15,6 +15,7 @@ package struct ServiceLevels: Sendable {
         var etaMs: Int64?
         var droneID: String?
         var reason: String?
+        var reference: String?
         /// When it was last heard of.
         var heardMs: Int64
     }
@@ -40,6 +41,8 @@ package struct ServiceLevels: Sendable {
         package var sinceMs: Int64
         /// Why it waits, as far as that is known.
         package var reason: String?
+        /// The business's own name for the order.
+        package var reference: String?
     }
 
     /// What happened in a minute.
@@ -124,7 +127,7 @@ package struct ServiceLevels: Sendable {
             revision: delivery.revision, status: delivery.status, readyMs: delivery.readyMs,
             latestMs: delivery.terms.latestMs,
             assignedAtMs: delivery.assignedAtMs, deliveredAtMs: delivery.deliveredAtMs, etaMs: delivery.etaMs,
-            droneID: delivery.droneID, reason: delivery.reason, heardMs: nowMs)
+            droneID: delivery.droneID, reason: delivery.reason, reference: delivery.terms.reference, heardMs: nowMs)
         if known == nil { count(at: delivery.timestampMs, nowMs) { $0.placed += 1 } }
         if let atMs = delivery.assignedAtMs, known?.assignedAtMs == nil {
             count(at: atMs, nowMs) {
@@ -172,16 +175,21 @@ package struct ServiceLevels: Sendable {
         entries.compactMap { id, entry -> Alert? in
             if !entry.status.isClosed, let latestMs = entry.latestMs, nowMs > latestMs {
                 return Alert(
-                    kind: .windowMissed, deliveryID: id, droneID: entry.droneID, sinceMs: latestMs, reason: entry.reason
+                    kind: .windowMissed, deliveryID: id, droneID: entry.droneID, sinceMs: latestMs,
+                    reason: entry.reason, reference: entry.reference
                 )
             }
             return switch entry.status {
             case .pending where nowMs - entry.readyMs > Self.waitingMs:
-                Alert(kind: .waiting, deliveryID: id, droneID: nil, sinceMs: entry.readyMs, reason: entry.reason)
+                Alert(
+                    kind: .waiting, deliveryID: id, droneID: nil, sinceMs: entry.readyMs, reason: entry.reason,
+                    reference: entry.reference)
             case .assigned, .inFlight:
                 entry.etaMs.flatMap { eta in
                     nowMs - eta > Self.lateMs
-                        ? Alert(kind: .late, deliveryID: id, droneID: entry.droneID, sinceMs: eta, reason: nil) : nil
+                        ? Alert(
+                            kind: .late, deliveryID: id, droneID: entry.droneID, sinceMs: eta, reason: nil,
+                            reference: entry.reference) : nil
                 }
             default: nil
             }

@@ -7,6 +7,7 @@ import { DroneMotions } from "./drone-motions.js";
 import { Looks, Sheet } from "./drone-stamps.js";
 import { droneStatuses, droneTypes, paintSymbol } from "./drone-symbols.js";
 import { SILENT_AFTER_MS } from "./fleet-stores.js";
+import { isBreach } from "./fleet-words.js";
 
 /** How near a click must be to a drone, in pixels. */
 const REACH = 15;
@@ -14,6 +15,8 @@ const REACH = 15;
 const MARGIN = 0.06;
 /** With more drones than this in 100 by 100 pixels, on average, they are dots: symbols would hide each other. */
 const SYMBOLS_MAX = 8;
+/** Heights are written beside the drones while at most this many are in view. */
+const LABELS_MAX = 100;
 /** At most this share of the time is spent on drawing: with many drones the picture is drawn less often. */
 const DRAWING_SHARE = 0.5;
 /** The fastest drone moves by this many pixels from one drawing to the next, if that takes no longer than the pause. */
@@ -130,6 +133,7 @@ export class DroneLayer {
         this.#sheet.begin(context.canvas);
         this.#stampAll(ratio, look, silentLook);
         this.#sheet.show(context);
+        this.#annotate(context, shown <= LABELS_MAX);
         if (chosen >= 0) this.#drawChosen(context, view, chosen, started);
 
         const drawMs = performance.now() - started;
@@ -190,6 +194,26 @@ export class DroneLayer {
                 this.#sheet.put(its.picture(kinds[slot], this.#headings[slot], x, y), x, y);
             }
         }
+    }
+
+    /** Rings the drones that have a breach or a conflict, and writes the heights of those in the air. */
+    #annotate(context, hasLabels) {
+        context.save();
+        context.font = "10px system-ui, sans-serif";
+        context.fillStyle = themeColor("--text");
+        context.strokeStyle = themeColor("--bad");
+        context.lineWidth = 2;
+        for (const first of this.#first) {
+            for (let slot = first; slot >= 0; slot = this.#next[slot]) {
+                const { altitude, alerts } = this.#motions.records[slot].drone;
+                if (hasLabels && altitude >= 1) context.fillText(`${Math.round(altitude)} m`, this.#x[slot] + 16, this.#y[slot] + 4);
+                if (!alerts?.some(isBreach)) continue;
+                context.beginPath();
+                context.arc(this.#x[slot], this.#y[slot], 14, 0, Math.PI * 2);
+                context.stroke();
+            }
+        }
+        context.restore();
     }
 
     /** The chosen drone: larger, on a ring. */

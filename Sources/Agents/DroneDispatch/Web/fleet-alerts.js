@@ -5,7 +5,7 @@ import { age, number, shortId } from "./format.js";
 import { serverNow } from "./api.js";
 import { report, resolved } from "./problems.js";
 import { commandDrone } from "./fleet-commands.js";
-import { alertText } from "./fleet-words.js";
+import { alertText, isBreach } from "./fleet-words.js";
 import { keyedList } from "./keyed-list.js";
 
 /** Alerts that are listed; the heading counts all. */
@@ -19,7 +19,8 @@ const deliveryKinds = new Set(["late", "waiting", "window_missed"]);
  * and `onAcknowledged()` an acknowledgement.
  */
 export function alertList({ onSelect, onAcknowledged }) {
-    const showRows = keyedList(byId("alerts-list"), (alert) => `${alert.kind} ${alert.drone_id} ${alert.delivery_id}`, makeRow);
+    const key = (alert) => `${alert.kind} ${alert.drone_id} ${alert.delivery_id} ${alert.subject}`;
+    const showRows = keyedList(byId("alerts-list"), key, makeRow);
     return ({ count, items }) => {
         setText(byId("alerts-count"), count === 0 ? "Nothing needs attention" : `${number(count)} to look at`);
         byId("alerts").classList.toggle("some", count > 0);
@@ -35,7 +36,8 @@ export function alertList({ onSelect, onAcknowledged }) {
             node: el("li", {}, select, button),
             fill(alert) {
                 target = deliveryKinds.has(alert.kind) ? { deliveryId: alert.delivery_id } : { droneId: alert.drone_id };
-                setText(subject, target.droneId ?? shortId(target.deliveryId));
+                setText(subject, target.droneId ?? alert.reference ?? shortId(target.deliveryId));
+                select.classList.toggle("breach", isBreach(alert));
                 setText(text, ` ${alertText(alert)}, ${age(serverNow() - Date.parse(alert.since))}`);
                 setText(detail, alert.detail ?? "");
                 select.title = target.droneId ?? target.deliveryId;

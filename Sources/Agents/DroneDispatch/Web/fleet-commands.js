@@ -1,4 +1,4 @@
-// The buttons that ground, recall and release one drone or the whole fleet.
+// The buttons that ground, land, recall and release one drone or the whole fleet.
 
 import { byId, el, setText } from "./dom.js";
 import { call } from "./api.js";
@@ -10,6 +10,10 @@ const commands = {
     ground: {
         label: "Ground", done: "Grounded",
         effect: "A grounded drone gives up its delivery, lands at the nearest charge point, and stays out of service.",
+    },
+    land: {
+        label: "Land", done: "Landing",
+        effect: "The drone gives up its delivery, lands where it is, whatever is below, and stays out of service.",
     },
     recall: {
         label: "Recall", done: "Recalled",
@@ -42,10 +46,12 @@ export function setUpFleetCommands(allDrones) {
 export function setUpDroneCommands() {
     const message = byId("drone-commands-message");
     let shown = null;
-    const [ground, recall, release] = buttons("", async (command) => {
+    const [ground, land, recall, release] = buttons("", async (command) => {
         const { id } = shown;
-        const consequence = "It has a parcel on board, and that delivery fails. Recall lets it deliver the parcel first.";
-        if (failingParcels(command, [shown]) > 0 && !await confirmed({ question: `Ground ${id}?`, consequence, action: "Ground" })) {
+        const { label, effect } = commands[command];
+        const parcel = "It has a parcel on board, and that delivery fails. Recall lets it deliver the parcel first.";
+        const consequence = [command === "land" && effect, failingParcels(command, [shown]) > 0 && parcel].filter(Boolean).join(" ");
+        if (consequence && !await confirmed({ question: `${label} ${id}?`, consequence, action: label })) {
             return;
         }
         await showOutcome(message, async () => {
@@ -53,7 +59,7 @@ export function setUpDroneCommands() {
             return `${commands[command].done} ${id}.`;
         });
     });
-    byId("drone-commands").append(ground, recall, release);
+    byId("drone-commands").append(ground, land, recall, release);
     return (drone) => {
         if (drone.id !== shown?.id) setText(message, "");
         shown = drone;
@@ -68,7 +74,7 @@ function buttons(suffix, onClick) {
 }
 
 function failingParcels(command, drones) {
-    return command === "ground" ? drones.filter(({ mission }) => mission?.stage === "to_destination").length : 0;
+    return ["ground", "land"].includes(command) ? drones.filter(({ mission }) => mission?.stage === "to_destination").length : 0;
 }
 
 /** Shows in `message` the text that `request` resolves to, or the gateway's refusal. */

@@ -9,7 +9,7 @@ import { isSilent } from "./fleet-stores.js";
 import { symbolElement } from "./drone-symbols.js";
 import { setUpDroneCommands } from "./fleet-commands.js";
 import { distance } from "./fleet-geometry.js";
-import { alertText, batteryText, reasonText } from "./fleet-words.js";
+import { alertText, batteryText, clearanceText, reasonText } from "./fleet-words.js";
 
 const svg = "http://www.w3.org/2000/svg";
 
@@ -122,6 +122,8 @@ export class Details {
         const list = this.#drone.querySelector("dl");
         this.#set(list, "Flight", drone.speed > 0
             ? `${number(drone.speed, 1)} m/s to ${compass(drone.heading)} (${number(drone.heading)}°)` : "at rest");
+        this.#set(list, "Height", drone.altitude > 0 ? `${number(drone.altitude)} m` : null);
+        this.#set(list, "Cleared for", clearanceText(drone));
         const { lat, lon } = drone.position ?? {};
         this.#set(list, "Position", Number.isFinite(lat) ? `${lat.toFixed(5)}, ${lon.toFixed(5)}` : nothing);
         const at = drone.charge_point ?? "yes";
@@ -136,7 +138,7 @@ export class Details {
     #showDelivery(delivery, drone) {
         if (this.#shown?.id !== delivery.id) this.#ask(null);
         this.#shown = delivery;
-        // What is on board can only be delivered.
+        // A parcel on board cannot be cancelled.
         this.#cancel.hidden = delivery.status !== "pending" && delivery.status !== "assigned";
         const chip = byId("details-delivery-status");
         setText(chip, words(delivery.status));
@@ -148,6 +150,7 @@ export class Details {
         tracking.hidden = !delivery.tracking_path;
         if (delivery.tracking_path) tracking.pathname = delivery.tracking_path;
         this.#set(list, "Reference", delivery.reference ?? null);
+        this.#set(list, "Goes back", delivery.returning && isOpen(delivery) ? "to the sender at A" : null);
         this.#set(list, "Priority", delivery.priority ?? "normal");
         this.#set(list, "Reason", delivery.reason ? reasonText(delivery.reason) : null);
         this.#set(list, "Late", latenessText(delivery)).classList.add("alarm");

@@ -1,7 +1,7 @@
 // The page's words for the API's reasons, alerts, batteries and no-fly areas.
 
 import { serverNow } from "./api.js";
-import { localTime, number, parseTime, words } from "./format.js";
+import { age, localTime, number, parseTime, words } from "./format.js";
 
 /** A drone's `fault` is also the `reason` of the delivery that it lost. */
 const reasons = new Map(Object.entries({
@@ -15,6 +15,8 @@ const reasons = new Map(Object.entries({
     higher_priority_first: "orders of a higher priority go first",
     queued: "many orders are ahead of it",
     reassigned: "it goes to another drone",
+    corrected: "its pick-up was changed",
+    returned_to_sender: "its parcel was returned to the sender",
     refused: "a vehicle refused it",
     too_heavy: "it is too heavy for every drone",
     out_of_range: "it is beyond every drone's range",
@@ -38,6 +40,14 @@ const alerts = new Map(Object.entries({
     waiting: "waits for a drone",
     window_missed: "missed its latest time",
     no_fly: "is in a no-fly area",
+    too_close: "is too close to another drone",
+    wrong_height: "is at the wrong height",
+    out_of_bounds: "has left the city's bounds",
+    stalled: "makes no progress",
+    congested: "is held up by traffic",
+    failsafe: "is in a failsafe",
+    pilot_control: "is flown by a pilot",
+    arming_refused: "does not start",
     off_route: "is off its route",
     far_pick_up: "reported a pick-up far from the origin",
     far_drop_off: "reported a drop-off far from the destination",
@@ -51,6 +61,20 @@ const alerts = new Map(Object.entries({
 }));
 
 const altitudeReferences = { AGL: "above ground", AMSL: "above sea level", WGS84: "above the ellipsoid" };
+
+const breaches = new Set(["too_close", "no_fly", "wrong_height", "out_of_bounds"]);
+
+/** Whether an alert says that a drone is where it must not be. */
+export function isBreach({ kind }) {
+    return breaches.has(kind);
+}
+
+/** Returns the height that is reserved for a drone, and how long it still has to wait; null without a clearance. */
+export function clearanceText({ clearance }) {
+    if (!clearance) return null;
+    const waitMs = parseTime(clearance.depart_at) - serverNow();
+    return `${number(clearance.altitude)} m${waitMs > 0 ? `, waits ${age(waitMs)} for traffic` : ""}`;
+}
 
 /** Explains a delivery's `reason`. A vehicle's own text is returned unchanged. */
 export function reasonText(reason) {

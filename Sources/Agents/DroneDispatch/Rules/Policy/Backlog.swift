@@ -12,7 +12,14 @@ package struct Backlog: Sendable {
         /// When it first waited for a drone that was not free yet.
         var deferredSinceMs: Int64?
 
-        func isDue(_ nowMs: Int64) -> Bool { nowMs >= earliestMs ?? .min }
+        /// How long before its earliest time a drone may leave for it, in real time.
+        var leadMs: Int64 = 0
+        /// The coming periods in which its destination is closed.
+        var closedMs: [Range<Int64>] = []
+        /// Whether the destination closes before even the fastest drone could arrive.
+        var closesFirst = false
+
+        func isDue(_ nowMs: Int64) -> Bool { nowMs + leadMs >= earliestMs ?? .min }
     }
 
     /// The deliveries that a round works on.
@@ -27,6 +34,8 @@ package struct Backlog: Sendable {
 
     /// Each weight class may add this many deliveries to a full round, so that heavy parcels do not hide light ones.
     private static let consideredPerClass = 16
+    /// The deliveries ahead of their windows that a round considers beside the others.
+    private static let earlyMax = 64
 
     private let settings: FleetSettings
     private let limits: RoundLimits
@@ -45,18 +54,28 @@ package struct Backlog: Sendable {
         for index in entries.indices { entries[index].prospect = nil }
     }
 
-    /// Adds a pending delivery. Returns false if it is here already: its places and terms never change.
+    /// Adds a pending delivery. Returns false if it is here already; a corrected one replaces its entry.
     mutating func insert(_ delivery: Delivery) -> Bool {
         let (index, isFound) = search(delivery.id)
-        guard !isFound else { return false }
         var order = WaitingDelivery(DeliveryDemand(delivery))
         (order.id, order.priority) = (delivery.id, delivery.terms.priority)
-        let entry = Entry(
+        var entry = Entry(
             order: order, readyMs: delivery.readyMs, earliestMs: delivery.terms.earliestMs,
             latestMs: delivery.terms.latestMs,
             shortestMs: EnergyModel(settings).shortestFlightMs(delivery.origin.distance(to: delivery.destination)))
-        entries.insert(entry, at: index)
-        return true
+        if let earliestMs = entry.earliestMs, let latestMs = entry.latestMs,
+            Double(latestMs - earliestMs) * limits.speedFactor - entry.shortestMs < settings.policy.pressingMs
+        {
+            entry.leadMs = Int64(settings.policy.pressingMs / limits.speedFactor)
+        }
+        if !isFound {
+            entries.insert(entry, at: index)
+        } else if (entries[index].order, entries[index].earliestMs, entries[index].latestMs) != (
+            order, entry.earliestMs, entry.latestMs
+        ) {
+            entries[index] = entry
+        }
+        return !isFound
     }
 
     mutating func remove(_ id: String) {
@@ -65,7 +84,11 @@ package struct Backlog: Sendable {
 
     /// Whether a delivery was found to be blocked by temporary areas.
     package func isClosed(_ id: String) -> Bool {
-        if case (let index, true) = search(id) { entries[index].prospect == .closed } else { false }
+        if case (let index, true) = search(id) {
+            entries[index].prospect == .closed || entries[index].closesFirst
+        } else {
+            false
+        }
     }
 
     /// Records that a delivery waits for a drone that is not free yet.
@@ -81,7 +104,13 @@ package struct Backlog: Sendable {
     mutating func select(nowMs: Int64) -> Selection {
         let ranked = entries.indices.filter { entries[$0].isDue(nowMs) && entries[$0].prospect != .closed }
             .map { (rank: -settings.policy.precedenceMs(of: order(at: $0, nowMs: nowMs)), index: $0) }.sorted(by: <)
-        return select(ranked.map(\.1), nowMs: nowMs)
+        var selection = select(ranked.map(\.1), nowMs: nowMs)
+        let seniorities = selection.considered.map(settings.policy.seniorityMs)
+        let oldestMs = seniorities.max() ?? 0
+        for (index, ms) in seniorities.enumerated() {
+            selection.considered[index].cohort = ((oldestMs - ms) / settings.policy.overtakingMs).rounded(.down)
+        }
+        return selection
     }
 
     /// Selects one delivery unless it has been planned before. One that is impossible is reported even before it is due.
@@ -94,16 +123,21 @@ package struct Backlog: Sendable {
         var selection = Selection()
         var searchesLeft = limits.searchesMax
         var perClass = [0, 0, 0]
+        var early = 0
         for index in indices {
             let demand = entries[index].order.demand
             let weightClass = settings.weightClass(of: demand.weightKg)
-            guard selection.considered.count < limits.consideredMax || perClass[weightClass] < Self.consideredPerClass
-            else { continue }
+            let isEarly = nowMs < entries[index].earliestMs ?? .min
+            let hasRoom =
+                selection.considered.count - early < limits.consideredMax
+                || perClass[weightClass] < Self.consideredPerClass
+            guard isEarly ? early < Self.earlyMax : hasRoom else { continue }
             if entries[index].prospect == nil {
                 selection.isComplete = searchesLeft > 0
                 guard selection.isComplete else { break }
                 if !assignment.city.airspace.isClear(demand.origin, demand.destination) { searchesLeft -= 1 }
                 entries[index].prospect = assignment.prospect(of: demand)
+                entries[index].closedMs = assignment.city.closedPeriodsMs(at: demand.destination, fromMs: nowMs)
             }
             var order = order(at: index, nowMs: nowMs)
             if case .open(let trip) = entries[index].prospect { order.trip = trip }
@@ -111,9 +145,11 @@ package struct Backlog: Sendable {
                 selection.impossible.append((order.id, reason))
                 (order.trip, order.mayDefer) = (trip, false)
             }
-            guard order.trip != nil, entries[index].isDue(nowMs) else { continue }
+            let soonestMs = order.startsInMs + entries[index].shortestMs
+            entries[index].closesFirst = order.closedMs.contains { $0.contains(soonestMs) }
+            guard order.trip != nil, !entries[index].closesFirst, entries[index].isDue(nowMs) else { continue }
             selection.considered.append(order)
-            perClass[weightClass] += 1
+            if isEarly { early += 1 } else { perClass[weightClass] += 1 }
         }
         return selection
     }
@@ -122,6 +158,10 @@ package struct Backlog: Sendable {
         func flightMs(from: Int64, to: Int64) -> Double { Double(to - from) * limits.speedFactor }
         var order = entries[index].order
         order.waitedMs = Int64(min(1e15, max(0, flightMs(from: entries[index].readyMs, to: nowMs))))
+        order.startsInMs = entries[index].earliestMs.map { max(0, flightMs(from: nowMs, to: $0)) } ?? 0
+        order.closedMs = entries[index].closedMs.map {
+            flightMs(from: nowMs, to: $0.lowerBound)..<flightMs(from: nowMs, to: $0.upperBound)
+        }
         order.dueInMs = entries[index].latestMs.map { flightMs(from: nowMs, to: $0) }
         order.spareMs = order.dueInMs.map { $0 - entries[index].shortestMs }
         // A drone that is always about to be free, such as a vehicle that never reports its drop-off, must not hold an order.

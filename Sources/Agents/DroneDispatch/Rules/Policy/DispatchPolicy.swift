@@ -134,6 +134,7 @@ package struct DispatchPolicy: Sendable {
             departures.append(departure)
         }
         lengths.beginRound(searches: limits.searchesMax)
+        let waiting = withoutPremature(waiting, among: departures)
         let offers = Matching(departures, of: drones, by: assignment, price: price(among: drones))
             .solve(waiting, lengths: &lengths)
         for (order, offer) in zip(waiting, offers) {
@@ -150,6 +151,31 @@ package struct DispatchPolicy: Sendable {
             }
         }
         return round
+    }
+
+    /// Leaves out each delivery ahead of its window for which a drone of its own could still leave later.
+    private mutating func withoutPremature(_ waiting: [WaitingDelivery], among departures: [Departure])
+        -> [WaitingDelivery]
+    {
+        guard waiting.contains(where: { $0.startsInMs > 0 }) else { return waiting }
+        var candidates = Candidates(departures, over: assignment.city)
+        return waiting.filter { order in
+            guard order.startsInMs > 0, let trip = order.trip else { return true }
+            let origin = order.demand.origin
+            let soonest = candidates.cheapest(1, for: origin, costPerMs: 1) { departure in
+                let emptyM = lengths.lowerBound(from: departure.position, to: origin)
+                return
+                    (try? assignment.estimate(departure, weightKg: order.demand.weightKg, trip, emptyM: emptyM).get())
+                    .map {
+                        Offer(departure: departure, estimate: $0, cost: departure.delayMs + $0.pickUpMs)
+                    }
+            }.first
+            // Without any drone, the delivery has to wake one. If others have taken them all, it waits for its time.
+            guard let soonest else { return candidates.departures.count == departures.count }
+            candidates.remove(index: soonest.departure.index)
+            lengths.plan(from: soonest.departure.position, to: origin)
+            return soonest.cost + settings.policy.earlyMs >= order.startsInMs
+        }
     }
 
     private mutating func renewStandings(of drones: [Drone], changed: Set<Int>?) {
@@ -334,7 +360,7 @@ package struct DispatchPolicy: Sendable {
                 best = (ms, drone, point)
             }
         }
-        guard let best, energy.distanceInReach(of: best.drone, to: best.point.position, through: city.airspace) != nil
+        guard let best, energy.distanceInReach(of: best.drone, to: best.point.position, over: city) != nil
         else { return nil }
         return DroneOrder(droneID: best.drone.id, status: .charging, chargePointID: best.point.id)
     }

@@ -94,7 +94,9 @@ package struct Matching {
                     emptyM: lengths.lowerBound(from: departure.position, to: origin))
             else { return nil }
             let flightMs = estimate.dropOffMs - shortestMs
-            let isLate = departure.delayMs + estimate.dropOffMs > order.dueInMs ?? .infinity
+            let arrivalMs = max(departure.delayMs, order.startsInMs - estimate.pickUpMs) + estimate.dropOffMs
+            guard !order.closedMs.contains(where: { $0.contains(arrivalMs) }) else { return nil }
+            let isLate = arrivalMs > order.dueInMs ?? .infinity
             let cost =
                 urgency * (departure.delayMs + flightMs) + policy.flightWeight * flightMs + price(departure, weightKg)
             return Offer(departure: departure, estimate: estimate, cost: cost + (isLate ? Self.lateMs : 0))

@@ -6,6 +6,10 @@ package struct PolicySettings: Sendable, Hashable {
     package var repositions = true
     /// A drone that will be free within this time is a candidate; 0 considers only the drones that are free now.
     package var lookAheadMs = 300_000.0
+    /// An order never loses a drone to one of its priority that became due this much later, unless that one is pressing.
+    package var overtakingMs = 1_800_000.0
+    /// A drone that leaves ahead of a window plans to be at the pick-up this much early.
+    let earlyMs = 30_000.0
 
     /// The cost that an order loses for each millisecond that it has waited, so that none waits forever. Under overload, less
     /// shortens the mean delivery time and lengthens the longest ones.
@@ -28,13 +32,21 @@ package struct PolicySettings: Sendable, Hashable {
     package init() {}
 
     /// One step of priority outweighs any flight and any realistic wait.
-    private static let priorityStepMs = 1e9
+    private static let priorityStepMs = 1e11
+    /// One cohort outweighs any flight, and all cohorts together weigh less than a pressing time.
+    private static let (cohortStepMs, cohortsMax) = (1e7, 4_000.0)
+
+    /// The wait by which an order ranks.
+    func seniorityMs(of order: WaitingDelivery) -> Double {
+        Double(order.waitedMs) - (order.priority == .low ? lowPriorityDelayMs : 0)
+    }
 
     /// How far an order is ahead of a new, normal one when both want the same drone.
     func precedenceMs(of order: WaitingDelivery) -> Double {
-        let waitedMs = Double(order.waitedMs) - (order.priority == .low ? lowPriorityDelayMs : 0)
-        let rankMs = Double(max(0, order.priority.rank)) * Self.priorityStepMs + waitedMs * ageing
-        guard let spareMs = order.spareMs, (0..<pressingMs).contains(spareMs) else { return rankMs }
+        let rankMs = Double(max(0, order.priority.rank)) * Self.priorityStepMs + seniorityMs(of: order) * ageing
+        guard let spareMs = order.spareMs, (0..<pressingMs).contains(spareMs) else {
+            return rankMs - min(order.cohort, Self.cohortsMax) * Self.cohortStepMs
+        }
         return rankMs + Self.priorityStepMs / 2 - spareMs
     }
 
