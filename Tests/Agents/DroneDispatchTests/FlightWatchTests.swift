@@ -50,11 +50,11 @@ struct FlightWatchTests {
 
     @Test func `leaving the bounds and a failsafe raise alerts`() {
         var vehicle = WatchedVehicle()
-        var report = vehicle.fix(6_100, 0)
+        var report = vehicle.fix(6_040, 0)
         report.state = .failsafe
         vehicle.send(report)
         #expect(vehicle.open == [.failsafe, .outOfBounds])
-        vehicle.send(vehicle.fix(5_900, 0))
+        vehicle.send(vehicle.fix(5_990, 0))
         #expect(vehicle.open.isEmpty)
     }
 

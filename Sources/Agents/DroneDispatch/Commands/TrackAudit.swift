@@ -14,6 +14,7 @@ package struct TrackAudit {
     package private(set) var losses = 0
     /// The least horizontal distance of two drones in the air within 10 m vertically; nil if none came within reach.
     package private(set) var closestM: Double?
+    /// The most drones that were in the air at once.
     package private(set) var airborneMax = 0
     private var previous: [Sample] = []
     private var tooClose: Set<[Int]> = []

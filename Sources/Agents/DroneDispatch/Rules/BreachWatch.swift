@@ -130,9 +130,15 @@ struct BreachWatch: Sendable {
     }
 
     private func mayHaveFlownAround(from: Fix, to: Fix, _ drone: Drone) -> Bool {
-        guard to.atMs - from.atMs > Self.straightMaxMs,
-            let metres = city.airspace.distance(from: from.position, to: to.position)
-        else { return false }
+        guard let metres = city.airspace.distance(from: from.position, to: to.position) else { return false }
+        let isOnRoute = [from, to].allSatisfy { fix in
+            zip(drone.route, drone.route.dropFirst()).contains {
+                fix.position.distance(toLineFrom: $0, to: $1) < settings.marginM
+            }
+        }
+        // The times cannot tell a slight detour that the vehicle was given from the straight line.
+        if isOnRoute, drone.route.count > 2, metres < 1.2 * from.position.distance(to: to.position) { return true }
+        guard to.atMs - from.atMs > Self.straightMaxMs else { return false }
         return metres <= Double(to.atMs - from.atMs) / 1_000
             * (1.1 * settings.profile(of: drone).cruiseSpeedMps + city.wind.speedMps)
     }

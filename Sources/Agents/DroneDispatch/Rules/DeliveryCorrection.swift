@@ -3,7 +3,9 @@ package struct DeliveryCorrection: Sendable, Hashable {
     package var origin: GeoPoint?
     package var destination: GeoPoint?
     package var priority: DeliveryPriority?
+    /// Unix milliseconds.
     package var earliestMs: Int64??
+    /// Unix milliseconds. A new value also removes the mark of being late.
     package var latestMs: Int64??
 
     package init() {}

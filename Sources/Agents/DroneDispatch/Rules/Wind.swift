@@ -7,6 +7,7 @@ package struct Wind: Sendable, Hashable {
     /// Keeps times finite in a wind that is faster than the drone.
     private static let groundSpeedMinMps = 0.5
 
+    /// The mean speed, without gusts.
     package let speedMps: Double
     /// The direction from which it blows, in degrees clockwise from north.
     package let fromDegrees: Double

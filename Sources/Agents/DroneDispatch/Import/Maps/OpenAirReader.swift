@@ -22,7 +22,7 @@ struct OpenAirReader {
     private var airway: [GeoPoint] = []
     private var circles: [GeoFeature.Part] = []
 
-    /// Returns nil for a text that has no record `AC`.
+    /// Returns nil for a text that has no airspace.
     static func features(in text: [UInt8]) throws(FileProblem) -> [GeoFeature]? {
         let lines = String(decoding: text, as: UTF8.self).split(
             omittingEmptySubsequences: false, whereSeparator: \.isNewline)
@@ -33,7 +33,7 @@ struct OpenAirReader {
             if code == "AC" { blocks.append([]) }
             blocks[blocks.count - 1].append((index + 1, code, words.dropFirst().joined(separator: " ")))
         }
-        guard blocks.count > 1 else { return nil }
+        guard blocks.dropFirst().contains(where: { $0.count > 1 }) else { return nil }
         if let stray = blocks[0].first {
             throw FileProblem("line \(stray.line) comes before the first OpenAir record AC: begin a comment with *")
         }
