@@ -104,7 +104,9 @@ struct SlotSearch {
         return (hoverMs > 0 ? [0, hoverMs] : [0]).map { delay in
             var hover = vertical(at: here, from: level, to: level, startMs: climb.endMs)
             hover.endMs += delay
-            var slot = slot(after: [climb, hover], departureMs: delay > 0 ? hover.endMs : startMs, delayMs: delay)
+            // A simulator's step can begin before its last write, and would hover until a departure at that time.
+            let departureMs = delay > 0 ? hover.endMs : startMs - (drone.isVehicle ? 0 : TrafficLimits.writeDelayMs)
+            var slot = slot(after: [climb, hover], departureMs: departureMs, delayMs: delay)
             slot.risk = risk(of: slot.passages) + max(0, leastMs - delay) / limits.horizonMs
             slot.costMs += delay
             return slot
@@ -114,6 +116,8 @@ struct SlotSearch {
     /// No drone lingers in an area, and a vehicle's mission cannot express a change of height without a route.
     private func hoverMaxMs(before route: [GeoPoint], at level: Double) -> Double {
         if city.airspace(atM: level).exit(from: drone.position) != nil { return 0 }
+        // A very fast simulator would turn a delay of milliseconds into minutes of hovering.
+        if !drone.isVehicle, limits.vacateMs < TrafficLimits.writeDelayMs { return 0 }
         if drone.isVehicle, abs(level - heightM) > AirspaceRules.levelStepM / 2 { return 0 }
         return min(
             limits.horizonMs, limits.ms(spareSeconds(after: route, at: level, keeping: settings.reservePercent / 3)))
