@@ -90,8 +90,21 @@ extension FleetStore {
         if let mission = start.value.mission, mission.stage == .arrived {
             _ = try await advanceDelivery(mission.deliveryID, by: start.value)
         }
+        // A simulator writes a pick-up to the delivery first, so only the delivery can tell whether the parcel is on board.
+        var loadedID: String?
+        if command == .recall, !start.value.isVehicle, let id = start.value.deliveryID,
+            let found = try? await delivery(id)
+        {
+            let settled = try? await updateDelivery(found) { delivery throws(DeliveryRefusal) in
+                guard delivery.status == .assigned, delivery.droneID == start.value.id else { return nil }
+                return try delivery.applying(.release(reason: DroneFault.grounded.rawValue), nowMs: nowMs())
+            }
+            if settled?.value.isCarried(by: start.value.id) == true { loadedID = id }
+        }
         return try await updateDrone(start) { drone in
-            let next = drone.obeying(command, nowMs: nowMs(), cruiseAltitudeM: rules.cruiseAltitudeM)
+            var next = drone
+            if drone.deliveryID == loadedID, drone.mission?.stage == .toOrigin { next.mission?.stage = .toDestination }
+            next = next.obeying(command, nowMs: nowMs(), cruiseAltitudeM: rules.cruiseAltitudeM)
             return next == drone ? nil : next
         }
     }
