@@ -136,7 +136,9 @@ def main() -> None:
             # Waits on the server until there is something to do.
             gateway.call("GET", f"{path}/mission?wait_ms=10000")
             continue
-        if not mission["accepted"] and not event(mission, "accepted"):
+        if not mission["accepted"]:
+            # Only an accepted mission has the height and the departure that keep the vehicle clear of others.
+            event(mission, "accepted")
             continue
         # The route leads around the no-fly areas, and by way of each stop. Without one the vehicle has to wait.
         place = mission["route"][0] if mission["route"] else None

@@ -22,7 +22,6 @@ struct ClosureAgentTests {
             return FleetStore(cluster: cluster, publisher: name, logger: logger, settings: settings)
         }
         var deciding = DispatcherConfiguration(name: "dispatcher")
-        deciding.limits.speedFactor = speedFactor
         (deciding.roundMs, deciding.housekeepingMs, deciding.rescanMs) = (20, 50, 200)
         var flying = SimulatorConfiguration(name: "sim", drones: 4)
         (flying.tickMs, flying.speedFactor, flying.rescanMs) = (20, speedFactor, 300)

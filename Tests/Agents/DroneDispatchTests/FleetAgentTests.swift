@@ -18,7 +18,6 @@ struct FleetAgentTests {
 
     func dispatcher(_ cluster: MemoryCluster, _ name: String) -> Dispatcher<MemoryCluster> {
         var configuration = DispatcherConfiguration(name: name)
-        configuration.limits.speedFactor = 1_500
         configuration.roundMs = 20
         configuration.housekeepingMs = 50
         configuration.rescanMs = 200

@@ -178,6 +178,13 @@ struct VehicleTests {
             }
         }
         #expect(haveLanded)
+        // The dispatcher takes a lost delivery's reason from its drone, which forgets it when it resumes.
+        let areSettled = try await eventually {
+            try await fleet.deliveries().deliveries.allSatisfy {
+                $0.value.status == .pending || $0.value.status.isClosed
+            }
+        }
+        #expect(areSettled)
         let outcome = try await fleet.command(command, to: ["d00001", "none"])
         #expect(outcome.drones == 1 && outcome.changed == 0 && outcome.missing == ["none"])
         #expect(try await fleet.command(.resume, to: nil).changed == 6)

@@ -44,9 +44,13 @@ package struct SeparationTrial {
     }
 
     /// Flies the day, and also counts the drones that raised the alert `congested`.
-    package func fly(separated: Bool) -> (outcome: DispatchDay.Outcome, audit: TrackAudit, congested: Int) {
+    package func fly(separated: Bool, mutation: TrafficMutation? = nil) -> (
+        outcome: DispatchDay.Outcome, audit: TrackAudit, congested: Int
+    ) {
         var settings = FleetSettings()
         settings.separates = separated
+        var traffic = traffic
+        traffic.mutation = mutation
         var (audit, congested) = (TrackAudit(), Set<String>())
         let outcome = DispatchDay(city: city, settings: settings, drones: drones, orders: orders).run(
             .leastCost, hours: 4, traffic: traffic

@@ -79,7 +79,7 @@ extension Dispatcher {
     /// The write that sends a drone off also makes it wait for its clearance.
     private func controlled(_ drone: Drone) -> Drone {
         var drone = drone
-        drone.needsClearance = store.rules.separates
+        drone.needsClearance = store.rules.separates(drone)
         return drone
     }
 

@@ -232,9 +232,10 @@ package struct Assignment: Sendable {
             nowMs, drone.clearance?.departureMs.lowerBound ?? nowMs,
             city.blockage(at: mission.destination)?.untilMs ?? nowMs)
         if mission.stage == .toOrigin, let earliestMs = mission.earliestMs {
-            startMs = max(startMs, earliestMs - Int64(durationMs(of: drone, to: mission.origin) / settings.flightSpeed))
+            startMs = max(
+                startMs, earliestMs - Int64(durationMs(of: drone, to: mission.origin) / settings.timeScale(of: drone)))
         }
-        return startMs + Int64(remainingMs / settings.flightSpeed)
+        return startMs + Int64(remainingMs / settings.timeScale(of: drone))
     }
 
     private func durationMs(of drone: Drone, to place: GeoPoint) -> Double {

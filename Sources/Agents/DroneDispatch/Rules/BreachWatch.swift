@@ -138,8 +138,10 @@ struct BreachWatch: Sendable {
         }
         // The times cannot tell a slight detour that the vehicle was given from the straight line.
         if isOnRoute, drone.route.count > 2, metres < 1.2 * from.position.distance(to: to.position) { return true }
-        guard to.atMs - from.atMs > Self.straightMaxMs else { return false }
-        return metres <= Double(to.atMs - from.atMs) / 1_000
+        // Buffered reports can come newest first.
+        let gapMs = abs(to.atMs - from.atMs)
+        guard gapMs > Self.straightMaxMs else { return false }
+        return metres <= Double(gapMs) / 1_000
             * (1.1 * settings.profile(of: drone).cruiseSpeedMps + city.wind.speedMps)
     }
 }

@@ -1,11 +1,16 @@
 /// Which charge point a drone is sent to: the nearest open one with a free place that it reaches. Counts those that stand there and
 /// those that are on their way.
 struct ChargePlaces {
+    /// Each drone on its way to a pad makes it count as this much farther, in metres, for a drone that would have to wait its turn.
+    private static let turnM = 700.0
+
     private let city: City
     private let energy: EnergyModel
     private let points: [ChargePoint]
     /// Free places of each point; below 0 so many wait there.
     private var free: [Int]
+    /// The drones on their way to each point.
+    private var inbound: [Int]
 
     /// The places of a moment.
     init(_ drones: [Drone], city: City, settings: FleetSettings) {
@@ -13,8 +18,9 @@ struct ChargePlaces {
         energy = EnergyModel(settings)
         points = city.openChargePoints
         free = points.map { settings.chargingPlaces(at: $0, in: city, fleet: drones.count) }
+        inbound = points.map { _ in 0 }
         for drone in drones where drone.status == .charging || drone.status == .retiring {
-            if let point = city.likelyChargePoint(of: drone) { take(at: point.id) }
+            if let point = city.likelyChargePoint(of: drone) { take(at: point.id, isInbound: drone.isTraffic) }
         }
     }
 
@@ -25,8 +31,10 @@ struct ChargePlaces {
     var withFreePlace: [ChargePoint] { points.indices.filter { free[$0] > 0 }.map { points[$0] } }
 
     /// Takes a place at a charge point, or one in its queue.
-    mutating func take(at id: String) {
-        if let index = points.firstIndex(where: { $0.id == id }) { free[index] -= 1 }
+    mutating func take(at id: String, isInbound: Bool = true) {
+        guard let index = points.firstIndex(where: { $0.id == id }) else { return }
+        free[index] -= 1
+        if isInbound { inbound[index] += 1 }
     }
 
     /// Takes a place for a drone: at the nearest point with a free one, else where the queue is shortest. Nil when it reaches no
@@ -37,7 +45,7 @@ struct ChargePlaces {
             if let point = city.likelyChargePoint(of: drone) { take(at: point.id) }
             return nil
         }
-        free[index] -= 1
+        take(at: points[index].id)
         return points[index]
     }
 
@@ -45,14 +53,15 @@ struct ChargePlaces {
     mutating func change(_ drone: Drone) -> ChargePoint? {
         let others = points.indices.filter { free[$0] > 0 && points[$0].id != drone.chargePointID }
         guard let index = best(for: drone, among: others, bonusM: { _ in 0 }) else { return nil }
-        free[index] -= 1
+        take(at: points[index].id)
         if let old = points.firstIndex(where: { $0.id == drone.chargePointID }) { free[old] += 1 }
         return points[index]
     }
 
     private func best(for drone: Drone, among indices: [Int], bonusM: (ChargePoint) -> Double) -> Int? {
         let bounds = indices.map { index in
-            let (straightM, bonusM) = (drone.position.distance(to: points[index].position), bonusM(points[index]))
+            let straightM = drone.position.distance(to: points[index].position)
+            let bonusM = bonusM(points[index]) - (drone.needsClearance ? Double(inbound[index]) * Self.turnM : 0)
             return (queue: max(0, 1 - free[index]), metres: straightM - bonusM, index: index, bonusM: bonusM)
         }
         var best = (queue: Int.max, metres: Double.infinity, index: Int?.none)

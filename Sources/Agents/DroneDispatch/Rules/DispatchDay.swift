@@ -51,6 +51,8 @@ package struct DispatchDay: Sendable {
         package var closures: [NoFlyArea] = []
         /// By a drone's index: the share of the planned speeds at which it flies, and how long it dawdles before each take-off.
         package var laggards: [Int: (pace: Double, delayMs: Int64)] = [:]
+        /// The rule of separation to break.
+        package var mutation: TrafficMutation?
 
         package init() {}
     }
@@ -122,8 +124,8 @@ private struct Run {
     private var traffic: DispatchDay.Traffic
     private var control: TrafficControl?
     private var plans: [FlightPlan?]
-    /// How long each drone has put off its take-off.
-    private var dawdledMs: [Int64]
+    /// When each drone that has put off its take-off will be ready.
+    private var readyMs: [Int64?]
     private var policy: DispatchPolicy
     private var baseline: Baseline
     private(set) var drones: [Drone]
@@ -140,8 +142,10 @@ private struct Run {
     ) {
         stepMs = traffic == nil ? Self.roundMs : 1_000
         self.traffic = traffic ?? DispatchDay.Traffic()
-        control = traffic != nil && settings.separates ? TrafficControl(settings: settings, city: city) : nil
-        (plans, dawdledMs) = (drones.map { _ in nil }, drones.map { _ in 0 })
+        control =
+            traffic != nil && settings.separates
+            ? TrafficControl(settings: settings, city: city, mutation: traffic?.mutation) : nil
+        (plans, readyMs) = (drones.map { _ in nil }, drones.map { _ in nil })
         self.kind = kind
         self.city = city
         self.settings = settings
@@ -166,12 +170,9 @@ private struct Run {
                 mayCharge: queues.mayCharge(old), mayPickUp: true, endMs: nowMs)
             moved.speed *= pace
             if delayMs > 0, moved.isAirborne, !old.isAirborne || events.contains(.reachedOrigin) {
-                dawdledMs[index] += stepMs
-                if dawdledMs[index] > delayMs {
-                    dawdledMs[index] = 0
-                } else {
-                    (moved.altitudeM, moved.battery) = (0, old.battery)
-                }
+                let ready = readyMs[index] ?? nowMs + delayMs
+                readyMs[index] = nowMs < ready ? ready : nil
+                if nowMs < ready { (moved.altitudeM, moved.battery) = (0, old.battery) }
             }
             if moved.position != old.position { outcome.flownM += old.position.distance(to: moved.position) }
             outcome.energyWh += max(0, old.battery - moved.battery) / 100 * settings.profile(of: old).batteryWh

@@ -112,6 +112,8 @@ package struct Drone: Sendable, Hashable {
     package var route: [GeoPoint] = []
     /// Whether it takes off only with a clearance. The dispatcher sets this, so no drone waits for a dispatcher that gives none.
     package var needsClearance = false
+    /// How much faster than real time its simulator flies it; nil for a vehicle, and until a simulator has said so.
+    package var timeScale: Double?
     /// The permission for its present or next flight.
     package var clearance: Clearance?
     /// The place at which an operator has told it to land at once, until it is down.

@@ -107,7 +107,8 @@ package struct FleetSettings: Sendable, Hashable {
     package func profile(of drone: Drone) -> ClassProfile {
         var profile = profile(of: drone.type)
         if let limit = drone.payloadLimitKg { profile.payloadLimitKg = limit }
-        if let speed = drone.cruiseSpeedMps { profile.cruiseSpeedMps = speed }
+        // The floor keeps every time of flight within the range of integers.
+        if let speed = drone.cruiseSpeedMps { profile.cruiseSpeedMps = max(0.01, speed) }
         return profile
     }
 

@@ -19,7 +19,7 @@ package struct SimulatorState: Sendable {
 
         /// Whether a ``FleetEvent/Movement`` says all that the dispatcher needs. To separate a drone it also needs height and speed.
         var isOnlyMovement: Bool {
-            events.isEmpty
+            events.isEmpty && new.timeScale == old.value.timeScale
                 && (!new.needsClearance
                     || (new.altitudeM == old.value.altitudeM && abs(new.speed - old.value.speed) < 0.1))
         }
@@ -185,7 +185,7 @@ package struct SimulatorState: Sendable {
     private static func isWorthWriting(_ move: Move) -> Bool {
         let (old, new) = (move.old.value, move.new)
         guard move.events.isEmpty, old.isAtCharge, new.isAtCharge, old.status == new.status,
-            old.isQueued == new.isQueued
+            old.isQueued == new.isQueued, old.timeScale == new.timeScale
         else { return true }
         return new.battery - old.battery >= chargedStepPercent
     }
@@ -198,6 +198,7 @@ package struct SimulatorState: Sendable {
     ) -> Move? {
         guard milliseconds > 0, !stored.value.isVehicle else { return nil }
         var start = stored.value
+        start.setTimeScale(speedFactor)
         if start.fault == .silent {
             // It reports again.
             start.fault = nil

@@ -69,6 +69,7 @@ package struct DroneDocument: Sendable, Hashable {
             $0.member("status", drone.status.rawValue)
             if drone.fault == .suspended { $0.member("suspended", true) }
             if let token = drone.token { $0.member("token", token) }
+            if let scale = drone.timeScale { $0.member("time_scale", scale) }
             $0.member("type", drone.type.rawValue)
             $0.member("updated_at", Moment(drone.updatedAtMs).text)
             if drone.isVehicle { $0.member("vehicle", true) }
@@ -200,9 +201,10 @@ extension FieldReader {
     /// Reads the members that release 0.2.0 does not write. An unreadable clearance or log is left out, and is made anew.
     private mutating func readFlight(into drone: inout Drone) {
         drone.needsClearance = has("needs_clearance") && flag("needs_clearance") == true
+        if has("time_scale") { drone.timeScale = number("time_scale").map { max(0.01, $0) } }
         if has("landing_site") { drone.landingSite = point("landing_site") }
         if has("clearance"), var fields = fields("clearance"), let target = fields.point("to"),
-            let altitudeM = fields.number("altitude"),
+            let altitudeM = fields.number("altitude"), (0...10_000).contains(altitudeM),
             let fromMs = fields.moment("depart_at"), let toMs = fields.moment("depart_by"), fromMs <= toMs
         {
             drone.clearance = Clearance(

@@ -84,28 +84,38 @@ extension FleetStore {
     }
 
     private func send(
-        _ command: DroneCommand, to start: Versioned<Drone>
+        _ command: DroneCommand, to start: Versioned<Drone>, attemptsLeft: Int = 3
     ) async throws(FleetStoreError) -> (drone: Versioned<Drone>, isChanged: Bool) {
         // A delivery that has arrived must say so before its drone loses the mission.
         if let mission = start.value.mission, mission.stage == .arrived {
             _ = try await advanceDelivery(mission.deliveryID, by: start.value)
         }
-        // A simulator writes a pick-up to the delivery first, so only the delivery can tell whether the parcel is on board.
-        var loadedID: String?
-        if command == .recall, !start.value.isVehicle, let id = start.value.deliveryID,
-            let found = try? await delivery(id)
-        {
-            let settled = try? await updateDelivery(found) { delivery throws(DeliveryRefusal) in
-                guard delivery.status == .assigned, delivery.droneID == start.value.id else { return nil }
-                return try delivery.applying(.release(reason: DroneFault.grounded.rawValue), nowMs: nowMs())
-            }
-            if settled?.value.isCarried(by: start.value.id) == true { loadedID = id }
-        }
-        return try await updateDrone(start) { drone in
+        let isRecalledInSimulator = command == .recall && !start.value.isVehicle
+        let loadedID = isRecalledInSimulator ? await releaseUnlessLoaded(start.value) : nil
+        var isStale = false
+        let result = try await updateDrone(start) { drone in
+            // The steps above must be repeated for a mission that they have not seen.
+            isStale =
+                attemptsLeft > 0 && drone.mission != start.value.mission
+                && (isRecalledInSimulator || drone.mission?.stage == .arrived)
+            guard !isStale else { return nil }
             var next = drone
             if drone.deliveryID == loadedID, drone.mission?.stage == .toOrigin { next.mission?.stage = .toDestination }
             next = next.obeying(command, nowMs: nowMs(), cruiseAltitudeM: rules.cruiseAltitudeM)
             return next == drone ? nil : next
         }
+        if isStale { return try await send(command, to: result.drone, attemptsLeft: attemptsLeft - 1) }
+        return result
+    }
+
+    /// Takes a delivery from a simulated drone, or returns its id if the parcel is on board. A simulator writes a pick-up to the
+    /// delivery first, so the drone cannot tell.
+    private func releaseUnlessLoaded(_ drone: Drone) async -> String? {
+        guard let id = drone.deliveryID, let found = try? await delivery(id) else { return nil }
+        let settled = try? await updateDelivery(found) { delivery throws(DeliveryRefusal) in
+            guard delivery.status == .assigned, delivery.droneID == drone.id else { return nil }
+            return try delivery.applying(.release(reason: DroneFault.grounded.rawValue), nowMs: nowMs())
+        }
+        return settled?.value.isCarried(by: drone.id) == true ? id : nil
     }
 }

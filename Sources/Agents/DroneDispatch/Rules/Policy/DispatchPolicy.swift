@@ -29,6 +29,7 @@ package struct DispatchPolicy: Sendable {
         var departure: Departure?
         var status: DroneStatus
         var type: DroneClass
+        var padUse: PadUse?
     }
 
     /// The orders from which demand is learned: the latest so many, and none older than two hours.
@@ -187,7 +188,9 @@ package struct DispatchPolicy: Sendable {
     }
 
     private func standing(of drone: Drone, index: Int) -> Standing {
-        Standing(departure: departure(of: drone, index: index), status: drone.status, type: drone.type)
+        Standing(
+            departure: departure(of: drone, index: index), status: drone.status, type: drone.type,
+            padUse: PadUse(of: drone, settings: settings, city: assignment.city))
     }
 
     /// Nil unless the drone is free now or within the look-ahead.
@@ -212,10 +215,13 @@ package struct DispatchPolicy: Sendable {
     }
 
     /// What later orders lose when a drone takes a parcel: the cover that it gave, and a payload that they might need.
+    /// The price includes the wait for a busy pad.
     private func price(among drones: [Drone]) -> (Departure, _ weightKg: Double) -> Double {
         // By Little's law, about as many orders arrive during a drone's absence as drones are absent now.
         var (absent, heavy, absentHeavy) = (0.0, 0.0, 0.0)
+        var padWaitsMs: [String: Double] = [:]
         for standing in standings {
+            if let use = standing.padUse { padWaitsMs[use.chargePointID, default: 0] += use.waitMs }
             let absence = standing.status == .busy || standing.status == .charging ? 1.0 : 0
             absent += absence
             if standing.type == .heavy { (heavy, absentHeavy) = (heavy + 1, absentHeavy + absence) }
@@ -225,10 +231,11 @@ package struct DispatchPolicy: Sendable {
         let rarity = (count - absent + 1) / (count + 1) * (heavy + 1) / (heavy - absentHeavy + 1)
         let oversizeMs = settings.policy.oversizeMs * absent / count * max(1, rarity)
         let lossMs = coverage?.lossMs ?? [:]
-        return { [settings, absent] departure, weightKg in
+        return { [settings, absent, padWaitsMs, city = assignment.city] departure, weightKg in
             let oversize =
                 settings.weightClass(of: departure.profile.payloadLimitKg) - settings.weightClass(of: weightKg)
-            return Double(oversize) * oversizeMs
+            let waitMs = padWaitsMs.isEmpty ? nil : city.pad(at: departure.position).flatMap { padWaitsMs[$0.id] }
+            return Double(oversize) * oversizeMs + (1 + settings.policy.flightWeight) * (waitMs ?? 0)
                 + settings.policy.coverageWeight * absent * (lossMs[drones[departure.index].id] ?? 0)
         }
     }

@@ -48,14 +48,16 @@ package enum TrafficInstruction: Sendable, Hashable {
     }
 }
 
-/// The parts of a drone that decide where it lands next. Comparing them needs no route.
+/// The parts of a drone that decide where and when it lands next. Comparing them needs no route.
 struct Errand: Sendable, Equatable {
     private let status: DroneStatus
     private let stop: GeoPoint?
     private let chargePointID: String?
+    private let timeScale: Double?
 
     init(_ drone: Drone) {
         (status, stop, chargePointID) = (drone.status, drone.landingSite ?? drone.mission?.nextLanding, drone.sentToID)
+        timeScale = drone.timeScale
     }
 }
 

@@ -10,18 +10,24 @@ struct PointGrid<Element: Sendable>: Sendable {
 
     mutating func insert(_ element: Element, at place: Vector) { cells[cell(place), default: []].append(element) }
 
-    mutating func remove(at place: Vector, where isRemoved: (Element) -> Bool) {
-        let key = cell(place)
-        cells[key]?.removeAll(where: isRemoved)
-        if cells[key]?.isEmpty == true { cells[key] = nil }
+    /// Searches the cell of each place once for each run of places in it.
+    mutating func remove(at places: [Vector], where isRemoved: (Element) -> Bool) {
+        var last: Int?
+        for key in places.map(cell) where key != last {
+            cells[key]?.removeAll(where: isRemoved)
+            if cells[key]?.isEmpty == true { cells[key] = nil }
+            last = key
+        }
     }
 
     func elements(near place: Vector, where isIncluded: (Element) -> Bool) -> [Element] {
         // Cells are twice as wide as the reach, so four of them cover it.
         let first = cell(place - Vector(x: reachM, y: reachM))
         var found: [Element] = []
-        for key in [first, first + 1, first + Self.columns, first + Self.columns + 1] {
-            if let elements = cells[key] { found += elements.filter(isIncluded) }
+        for corner in 0..<4 {
+            for element in cells[first + corner % 2 + corner / 2 * Self.columns] ?? [] where isIncluded(element) {
+                found.append(element)
+            }
         }
         return found
     }

@@ -12,7 +12,10 @@ package enum ProximityWatch {
         .Decision]
     {
         let plane = Plane(over: city.bounds)
-        let watchesAll = settings.separates && settings.flightSpeed <= 1
+        func isWatched(_ drone: Drone) -> Bool {
+            drone.isAirborne && nowMs - drone.updatedAtMs < memoryMs
+                && (drone.isVehicle || (settings.separates && settings.timeScale(of: drone) <= 1))
+        }
         func place(_ drone: Drone, atMs: Int64) -> Vector {
             let seconds = Double(min(projectionMaxMs, max(0, atMs - drone.updatedAtMs))) / 1_000
             return plane.vector(drone.position) + Vector(angle: (90 - drone.heading).radians) * (drone.speed * seconds)
@@ -23,9 +26,7 @@ package enum ProximityWatch {
         var grid = PointGrid<Int>(reachM: 4 * horizontalM)
         var partners: [Int: Int] = [:]
         for index in drones.indices
-        where (watchesAll || drones[index].isVehicle) && drones[index].isAirborne
-            && nowMs - drones[index].updatedAtMs < memoryMs
-        {
+        where isWatched(drones[index]) {
             let drone = drones[index]
             let close = grid.elements(near: plane.vector(drone.position)) {
                 abs(drones[$0].altitudeM - drone.altitudeM) < verticalM && metres(drone, drones[$0]) < horizontalM

@@ -23,10 +23,27 @@ struct Passage: Sendable {
         return passage
     }
 
-    /// The delays of this passage with which it would be flown at the same time as the other.
+    /// The delays of this passage with which it would be near the other while that one is near it.
     func delaysMs(meeting other: Passage) -> Range<Double> {
-        let slack = slackMs + other.slackMs
-        return other.startMs - endMs - slack..<other.endMs - startMs + slack
+        let (own, others, slack) = (timesMs(near: other), other.timesMs(near: self), slackMs + other.slackMs)
+        return others.start - own.end - slack..<others.end - own.start + slack
+    }
+
+    /// Climbs and descents meet each other as a whole, so that one drone at a time uses a site.
+    private func timesMs(near other: Passage) -> (start: Double, end: Double) {
+        let along = track.b - track.a
+        var (ends, margin) = ((0.0, 1.0), 0.0)
+        if levelM != nil, along.dot(along) > 1 {
+            let scale = 1 / along.dot(along)
+            ends = ((other.track.a - track.a).dot(along) * scale, (other.track.b - track.a).dot(along) * scale)
+            margin = Reservations.horizontalM / along.length
+        } else if levelM == nil, let level = other.levelM, level > 0 {
+            let rise = heightsM.end - heightsM.start
+            let share = (level - heightsM.start) / rise
+            (ends, margin) = ((share, share), AirspaceRules.levelStepM / abs(rise))
+        }
+        func timeMs(_ share: Double) -> Double { startMs + (endMs - startMs) * min(1, max(0, share)) }
+        return (timeMs(min(ends.0, ends.1) - margin), timeMs(max(ends.0, ends.1) + margin))
     }
 
     /// The part that is flown within a span of time; nil if there is none.
@@ -49,7 +66,7 @@ struct Passage: Sendable {
     }
 }
 
-/// The passages of all flights, indexed by place.
+/// The passages of all flights, indexed by height and place.
 struct Reservations: Sendable {
     struct Entry: Sendable {
         let droneID: String
@@ -57,31 +74,66 @@ struct Reservations: Sendable {
     }
 
     /// Reservations keep more than the minima of ``ProximityWatch``, because no drone flies exactly.
-    private static let (horizontalM, verticalM) = (45.0, 13.0)
+    fileprivate static let (horizontalM, verticalM) = (45.0, 13.0)
 
-    private var grid = PointGrid<Entry>(reachM: Passage.lengthMaxM + horizontalM)
-    private var flights: [String: [Passage]] = [:]
+    /// One grid for each level, and one for all climbs and descents. A number names the drone, because it is cheaper to copy.
+    private var layers: [(levelM: Double?, grid: PointGrid<(number: Int, passage: Passage)>)] = []
+    private var flights: [String: (number: Int, passages: [Passage])] = [:]
+    private var droneIDs: [Int: String] = [:]
+    private var lastNumber = 0
 
-    func passages(of droneID: String) -> [Passage] { flights[droneID] ?? [] }
+    func passages(of droneID: String) -> [Passage] { flights[droneID]?.passages ?? [] }
 
     /// Replaces a drone's passages.
     mutating func reserve(_ passages: [Passage], for droneID: String) {
-        for old in self.passages(of: droneID) { grid.remove(at: old.track.middle) { $0.droneID == droneID } }
-        for new in passages { grid.insert(Entry(droneID: droneID, passage: new), at: new.track.middle) }
-        flights[droneID] = passages.isEmpty ? nil : passages
-    }
-
-    /// The reserved passages that must not be flown at the same time as this one.
-    func entries(near passage: Passage) -> [Entry] {
-        grid.elements(near: passage.track.middle) { entry in
-            switch (passage.kind, entry.passage.kind) {
-            case (.takeOff, .turnaround), (.turnaround, .takeOff): false
-            default:
-                passage.gapM(to: entry.passage.heightsM) < Self.verticalM
-                    && passage.track.distance(to: entry.passage.track) < Self.horizontalM
+        if let old = flights.removeValue(forKey: droneID) {
+            droneIDs[old.number] = nil
+            for index in layers.indices {
+                let places = old.passages.filter { $0.levelM == layers[index].levelM }.map(\.track.middle)
+                layers[index].grid.remove(at: places) { $0.number == old.number }
             }
         }
+        guard !passages.isEmpty else { return }
+        lastNumber += 1
+        (flights[droneID], droneIDs[lastNumber]) = ((lastNumber, passages), droneID)
+        for passage in passages {
+            let index = layers.firstIndex { $0.levelM == passage.levelM } ?? layers.count
+            if index == layers.count {
+                layers.append((passage.levelM, PointGrid(reachM: Passage.lengthMaxM + Self.horizontalM)))
+            }
+            layers[index].grid.insert((lastNumber, passage), at: passage.track.middle)
+        }
     }
+
+    /// The reserved passages that this one meets if it is flown with one of the delays.
+    /// - Parameter comparisons: grows by the number of passages that were examined.
+    func entries(meeting passage: Passage, delaysMs: ClosedRange<Double>, comparisons: inout Int) -> [Entry] {
+        let middle = passage.track.middle
+        let reachM = (middle - passage.track.a).length + Self.horizontalM + Passage.lengthMaxM / 2
+        var entries: [Entry] = []
+        for (levelM, grid) in layers where levelM.map({ passage.gapM(to: ($0, $0)) < Self.verticalM }) ?? true {
+            let found = grid.elements(near: middle) { _, other in
+                comparisons += 1
+                let offset = other.track.middle - middle
+                guard offset.dot(offset) <= reachM * reachM, passage.delaysMs(meeting: other).overlaps(delaysMs) else {
+                    return false
+                }
+                return switch (passage.kind, other.kind) {
+                case (.takeOff, .turnaround), (.turnaround, .takeOff): false
+                default:
+                    passage.gapM(to: other.heightsM) < Self.verticalM
+                        && passage.track.distance(to: other.track) < Self.horizontalM
+                }
+            }
+            for (number, other) in found { entries.append(Entry(droneID: droneIDs[number] ?? "", passage: other)) }
+        }
+        return entries
+    }
+}
+
+extension Passage {
+    /// Nil for a climb or a descent.
+    fileprivate var levelM: Double? { heightsM.start == heightsM.end ? heightsM.start : nil }
 }
 
 extension Capsule {

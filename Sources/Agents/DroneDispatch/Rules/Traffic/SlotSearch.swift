@@ -19,16 +19,17 @@ struct SlotSearch {
     let startMs: Double
     /// The landing site is occupied until then.
     let descentMinMs: Double
-    /// Returns the reserved passages near a passage to which this flight gives way.
-    let obstacles: (Passage) -> [Passage]
+    /// Returns the reserved passages to which a passage of this flight gives way, if it is flown with one of the delays.
+    let obstacles: (Passage, _ delaysMs: ClosedRange<Double>) -> [Passage]
 
-    private var limits: TrafficLimits { TrafficLimits(settings) }
+    private var limits: TrafficLimits { TrafficLimits(of: drone, settings) }
     private var heightM: Double { drone.isAirborne ? drone.altitudeM : 0 }
     private var here: Vector { plane.vector(drone.position) }
 
     /// A drone on the ground gets a free slot or none. One in the air gets the slot with the least risk.
     func best() -> Slot? {
         if drone.isOver(target, settings) || drone.landingSite != nil { return landing() }
+        guard drone.position.distance(to: target) <= TrafficLimits.routeMaxM else { return nil }
         let present = city.airspace.rules.level(nearest: drone.clearance?.altitudeM ?? heightM)
         var best: Slot?
         var planned: (layer: Int, route: [GeoPoint]?)?
@@ -96,11 +97,17 @@ struct SlotSearch {
                 costMs: costMs + delayMs)
         }
         guard drone.isAirborne else {
-            let delay = freeDelayMs(of: [climb] + rest + [turnaround(after: descent)], from: leastMs)
-            return delay > limits.horizonMs
-                ? [] : [slot(after: [climb.delayed(byMs: delay)], departureMs: startMs + delay, delayMs: delay)]
+            let (ends, mostMs) = (
+                [climb, descent, turnaround(after: descent)], min(limits.horizonMs, boundMs - costMs)
+            )
+            // In a dense city most searches fail at a pad, and need not examine the cruise.
+            guard let soonestMs = freeDelayMs(of: ends, from: leastMs, to: mostMs),
+                let delay = freeDelayMs(of: ends + cruise, from: soonestMs, to: mostMs)
+            else { return [] }
+            return [slot(after: [climb.delayed(byMs: delay)], departureMs: startMs + delay, delayMs: delay)]
         }
-        let hoverMs = min(freeDelayMs(of: rest, from: leastMs), hoverMaxMs(before: route, at: level))
+        let mostMs = hoverMaxMs(before: route, at: level)
+        let hoverMs = freeDelayMs(of: rest, from: leastMs, to: mostMs) ?? mostMs
         return (hoverMs > 0 ? [0, hoverMs] : [0]).map { delay in
             var hover = vertical(at: here, from: level, to: level, startMs: climb.endMs)
             hover.endMs += delay
@@ -116,8 +123,7 @@ struct SlotSearch {
     /// No drone lingers in an area, and a vehicle's mission cannot express a change of height without a route.
     private func hoverMaxMs(before route: [GeoPoint], at level: Double) -> Double {
         if city.airspace(atM: level).exit(from: drone.position) != nil { return 0 }
-        // A very fast simulator would turn a delay of milliseconds into minutes of hovering.
-        if !drone.isVehicle, limits.vacateMs < TrafficLimits.writeDelayMs { return 0 }
+
         if drone.isVehicle, abs(level - heightM) > AirspaceRules.levelStepM / 2 { return 0 }
         return min(
             limits.horizonMs, limits.ms(spareSeconds(after: route, at: level, keeping: settings.reservePercent / 3)))
@@ -133,20 +139,21 @@ struct SlotSearch {
 
     // MARK: Conflicts
 
-    private func freeDelayMs(of passages: [Passage], from leastMs: Double) -> Double {
-        let taken = passages.flatMap { passage in obstacles(passage).map(passage.delaysMs) }
+    private func freeDelayMs(of passages: [Passage], from leastMs: Double, to mostMs: Double) -> Double? {
+        guard leastMs <= mostMs else { return nil }
+        let taken = passages.flatMap { passage in obstacles(passage, leastMs...mostMs).map(passage.delaysMs) }
         // The hundredth of a millisecond absorbs the rounding of Unix times.
-        return taken.sorted { $0.lowerBound < $1.lowerBound }.reduce(leastMs) {
+        let delay = taken.sorted { $0.lowerBound < $1.lowerBound }.reduce(leastMs) {
             $1.contains($0) ? $1.upperBound + 0.01 : $0
         }
+        return delay <= mostMs ? delay : nil
     }
 
     private func risk(of passages: [Passage]) -> Double {
         var risk = 0.0
         for passage in passages where passage.kind != .turnaround {
-            for other in obstacles(passage) where other.endMs + other.slackMs > startMs {
+            for other in obstacles(passage, 0...0) where other.endMs + other.slackMs > startMs {
                 let delays = passage.delaysMs(meeting: other)
-                guard delays.contains(0) else { continue }
                 let leadMs = max(passage.startMs, other.startMs) - startMs + passage.slackMs
                 let urgency = min(-delays.lowerBound, delays.upperBound) / leadMs
                 risk += urgency * urgency
@@ -161,7 +168,7 @@ struct SlotSearch {
         let seconds = abs(to - from) / (to > from ? settings.climbSpeedMps : settings.descentSpeedMps)
         return Passage(
             track: Capsule(at: place), heightsM: (from, to), startMs: startMs, endMs: startMs + limits.ms(seconds),
-            slackMs: limits.slackMs(of: drone))
+            slackMs: limits.slackMs)
     }
 
     private func turnaround(after descent: Passage) -> Passage {
@@ -179,7 +186,7 @@ struct SlotSearch {
         let expected = city.wind.groundSpeed(from: drone.position, to: route.first ?? target, airspeed: airspeed)
         let pace = drone.isAirborne && drone.speed >= expected / 4 ? min(2, drone.speed / expected) : 1
         var (passages, timeMs) = ([Passage](), startMs)
-        let slackMs = limits.slackMs(of: drone)
+        let slackMs = limits.slackMs
         for (from, to) in zip([drone.position] + route, route) {
             let metres = from.distance(to: to)
             let count = max(1, (metres / Passage.lengthMaxM).rounded(.up))

@@ -24,20 +24,27 @@ package struct TrafficControl: Sendable {
         var checkedMs: Int64?
     }
 
+    /// The searches are made in this order.
+    private typealias Turn = (urgency: Int, searchedMs: Double, index: Int)
+
+    /// How often landing sites and long waits are checked, in flight time.
+    private static let sitesEveryMs = 5_000.0
+
     private let settings: FleetSettings
-    private let limits: TrafficLimits
+    private let mutation: TrafficMutation?
     private var city: City
     private var plane: Plane
     private var reservations = Reservations()
     private var flights: [String: Flight] = [:]
     /// The keys of `flights`, in the fleet's order.
     private var flightIDs: [String] = []
+    /// The reserved passages that the present call has examined.
+    private var comparisons = 0
     private var sitesCheckedMs = -Double.infinity
 
     /// Starts without reservations.
-    package init(settings: FleetSettings, city: City) {
-        (self.settings, self.city) = (settings, city)
-        limits = TrafficLimits(settings)
+    package init(settings: FleetSettings, city: City, mutation: TrafficMutation? = nil) {
+        (self.settings, self.city, self.mutation) = (settings, city, mutation)
         plane = Plane(over: city.bounds)
     }
 
@@ -50,37 +57,39 @@ package struct TrafficControl: Sendable {
 
     /// Returns the instructions that are due. One that is not carried out is decided again.
     /// - Parameters:
-    ///   - searchesMax: the flights for which this call searches a slot; the others wait for the next call.
+    ///   - searchesMax: the flights for which this call searches a slot; the others wait for the next call. It also bounds the
+    ///     other instructions, so that they leave room for assignments.
     ///   - isHeld: whether the drone at an index is being written, and so can take no instruction.
     package mutating func decide(
         _ drones: [Drone], nowMs: Int64, searchesMax: Int, isHeld: (Int) -> Bool = { _ in false }
     ) -> [Decision] {
-        guard settings.separates else {
-            return drones.indices.filter { drones[$0].needsClearance }.map { ($0, .exempt) }
-        }
         let now = Double(nowMs)
-        let traffic = drones.indices.filter { drones[$0].isTraffic }
-        track(traffic, of: drones, now: now)
-        let due = traffic.compactMap { index -> (rank: Int, searchedMs: Double, index: Int)? in
-            guard let flight = flights[drones[index].id],
-                flight.dueMs <= now || !Self.holds(drones[index], flight.clearance),
-                now - flight.searchedMs >= TrafficLimits.reactionMs, !isHeld(index)
-            else { return nil }
-            return (flight.isAirborne ? 0 : 1, flight.searchedMs, index)
-        }.sorted(by: <).prefix(searchesMax).map(\.index)
+        let traffic = drones.indices.filter { settings.separates(drones[$0]) && drones[$0].isTraffic }
+        let due = track(traffic, of: drones, now: now).filter { !isHeld($0.index) }.sorted(by: <).prefix(searchesMax)
+            .map(\.index)
+
         var decisions: [Decision] = []
         // Few calls need the sites, and finding them takes a pass over the whole fleet.
         var sites: LandingSites?
-        for index in due { decisions += search(for: index, of: drones, sites: &sites, now: now) }
-        guard abs(now - sitesCheckedMs) >= limits.retryMs else { return decisions }
+        comparisons = 0
+        for index in due where comparisons < searchesMax * TrafficLimits.comparisonsPerSearch {
+            decisions += search(for: index, of: drones, sites: &sites, now: now)
+        }
+        guard abs(now - sitesCheckedMs) >= max(TrafficLimits.reactionMs, Self.sitesEveryMs / settings.flightSpeed)
+        else { return decisions }
         sitesCheckedMs = now
         if !traffic.isEmpty { decisions += vacate(sites ?? landingSites(drones), for: traffic, of: drones, now: now) }
-        return decisions + drones.indices.compactMap { index in tidy(drones[index], nowMs: nowMs).map { (index, $0) } }
+        let upkeep = drones.indices.compactMap { index in tidy(drones[index], nowMs: nowMs).map { Decision(index, $0) }
+        }
+        return decisions + upkeep.prefix(4 * searchesMax)
     }
+
+    private func limits(_ drone: Drone) -> TrafficLimits { TrafficLimits(of: drone, settings) }
 
     // MARK: Following flights
 
-    private mutating func track(_ traffic: [Int], of drones: [Drone], now: Double) {
+    /// Compares the drones with their reservations, and returns those that need a search.
+    private mutating func track(_ traffic: [Int], of drones: [Drone], now: Double) -> [Turn] {
         let ids = traffic.map { drones[$0].id }
         if ids != flightIDs {
             let present = Set(ids)
@@ -90,31 +99,46 @@ package struct TrafficControl: Sendable {
             }
             flightIDs = ids
         }
+        var due: [Turn] = []
         for index in traffic {
-            let (drone, errand) = (drones[index], Errand(drones[index]))
-            var flight = flights[drone.id].flatMap { $0.errand == errand ? $0 : nil } ?? Flight(errand: errand)
+            let (errand, known) = (Errand(drones[index]), flights[drones[index].id])
+            // Most drones of a large fleet have not changed since the last call.
+            if let known, known.errand == errand, known.dueMs > now, known.checkedMs == drones[index].updatedAtMs,
+                known.isAirborne || known.clearance == nil, Self.holds(drones[index], known.clearance)
+            {
+                continue
+            }
+            let drone = drones[index]
+            var flight = known.flatMap { $0.errand == errand ? $0 : nil } ?? Flight(errand: errand)
             if flight.dueMs > now, deviates(drone, from: flight, now: now) { flight.dueMs = now }
             (flight.isAirborne, flight.isDelivery, flight.checkedMs) = (
                 drone.isAirborne, drone.mission != nil, drone.updatedAtMs
             )
             if drone.isAirborne { flight.waitsSinceMs = nil }
             flights[drone.id] = flight
+            guard flight.dueMs <= now || !Self.holds(drone, flight.clearance),
+                now - flight.searchedMs >= TrafficLimits.reactionMs
+            else { continue }
+            // A drone with a clearance may take off, so it must not queue behind the drones that have none.
+            due.append((drone.isAirborne ? 0 : drone.clearance != nil ? 1 : 2, flight.searchedMs, index))
         }
+        return due
     }
 
     private static func holds(_ drone: Drone, _ clearance: Clearance?) -> Bool {
-        clearance == nil
+        // A withdrawal whose write has failed is repeated at once, like a clearance.
+        (clearance == nil && drone.isAirborne)
             || (drone.clearance?.departureMs == clearance?.departureMs
                 && drone.clearance?.altitudeM == clearance?.altitudeM)
     }
 
     private func deviates(_ drone: Drone, from flight: Flight, now: Double) -> Bool {
-        let toleranceMs = limits.toleranceMs(of: drone)
+        let toleranceMs = limits(drone).toleranceMs
         guard drone.isAirborne else {
             let graceMs = toleranceMs + (drone.isVehicle ? 0 : TrafficLimits.writeDelayMs)
             return flight.clearance.map { now > Double($0.departureMs.lowerBound) + graceMs } ?? false
         }
-        guard drone.updatedAtMs != flight.checkedMs else { return false }
+        guard drone.updatedAtMs != flight.checkedMs, mutation != .ignoresDeviations else { return false }
         let (atMs, place) = (Double(drone.updatedAtMs), plane.vector(drone.position))
         return !reservations.passages(of: drone.id).contains { passage in
             guard let part = passage.part(fromMs: atMs - toleranceMs, toMs: atMs + toleranceMs) else { return false }
@@ -135,7 +159,8 @@ package struct TrafficControl: Sendable {
         guard var flight = flights[drone.id] else { return [] }
         defer { flights[drone.id] = flight }
         reservations.reserve([], for: drone.id)
-        (flight.searchedMs, flight.dueMs, flight.lacksPlace) = (now, now + limits.retryMs, false)
+        let retryMs = limits(drone).retryMs(afterWaitingMs: now - (flight.waitsSinceMs ?? now))
+        (flight.searchedMs, flight.dueMs, flight.lacksPlace) = (now, now + retryMs, false)
         (flight.clearance, flight.descentMs, flight.isBlocked) = (nil, .infinity, false)
         // A drone in the air keeps its old clearance for the height in it.
         let denial: [Decision] =
@@ -183,14 +208,19 @@ package struct TrafficControl: Sendable {
         return target.flatMap { drone.isAirborne || !drone.isOver($0, settings) ? $0 : nil }
     }
 
-    private func slot(for drone: Drone, to target: GeoPoint, isOccupied: Bool, now: Double) -> SlotSearch.Slot? {
+    private mutating func slot(for drone: Drone, to target: GeoPoint, isOccupied: Bool, now: Double) -> SlotSearch.Slot?
+    {
         let startMs =
             drone.isAirborne ? min(now, max(Double(drone.updatedAtMs), now - TrafficLimits.writeDelayMs)) : now
+        var count = 0
+        defer { comparisons += count }
         return SlotSearch(
             drone: drone, target: target, settings: settings, city: city, plane: plane, startMs: startMs,
-            descentMinMs: isOccupied ? now + limits.vacateMs : 0
-        ) { passage in
-            reservations.entries(near: passage).filter { !yields($0, to: drone, now: now) }.map(\.passage)
+            descentMinMs: isOccupied ? now + limits(drone).vacateMs : 0
+        ) { [self] passage, delaysMs in
+            reservations.entries(meeting: passage, delaysMs: delaysMs, comparisons: &count).filter {
+                !yields($0, to: drone, now: now)
+            }.map(\.passage)
         }.best()
     }
 
@@ -207,7 +237,7 @@ package struct TrafficControl: Sendable {
     private func clearance(of drone: Drone, to target: GeoPoint, in slot: SlotSearch.Slot, now: Double) -> Clearance {
         // A vehicle's clearance is renewed after the tolerance, well before it ends.
         let windowMs =
-            drone.isVehicle ? max(limits.slackMs(of: drone), TrafficLimits.writeDelayMs) : limits.toleranceMs(of: drone)
+            drone.isVehicle ? max(limits(drone).slackMs, TrafficLimits.writeDelayMs) : limits(drone).toleranceMs
         let changedMs =
             slot.altitudeM == drone.clearance?.altitudeM ?? settings.cruiseAltitudeM
             ? drone.clearance?.heightChangedMs : Int64(now)
@@ -222,15 +252,17 @@ package struct TrafficControl: Sendable {
         guard drone.isAirborne, drone.fault != .silent else { return }
         let column = Passage(
             track: Capsule(at: plane.vector(drone.position)), heightsM: (0, drone.altitudeM), startMs: now,
-            endMs: now + limits.vacateMs, slackMs: limits.slackMs(of: drone))
+            endMs: now + limits(drone).vacateMs, slackMs: limits(drone).slackMs)
         reserve([column], for: drone.id, now: now)
     }
 
     /// Every flight that the passages meet has to search again.
     private mutating func reserve(_ passages: [Passage], for droneID: String, now: Double) {
-        for passage in passages where passage.kind != .turnaround {
-            for entry in reservations.entries(near: passage)
-            where entry.passage.kind != .turnaround && passage.delaysMs(meeting: entry.passage).contains(0) {
+        let passages =
+            mutation == .reservesOnlyCruise ? passages.filter { min($0.heightsM.start, $0.heightsM.end) > 0 } : passages
+        for passage in passages where passage.kind != .turnaround && mutation != .keepsDisplacedClearances {
+            for entry in reservations.entries(meeting: passage, delaysMs: 0...0, comparisons: &comparisons)
+            where entry.passage.kind != .turnaround {
                 flights[entry.droneID]?.dueMs = now
             }
         }
@@ -265,10 +297,10 @@ package struct TrafficControl: Sendable {
         var decisions: [Decision] = []
         for drone in traffic.lazy.map({ drones[$0] }) {
             guard let flight = flights[drone.id], let target = flight.clearance?.target,
-                flight.descentMs - now < 2 * limits.vacateMs
+                flight.descentMs - now < 2 * limits(drone).vacateMs
             else { continue }
             for index in sites.occupants(of: target, except: drone) {
-                if drone.isVehicle, drones[index].isVehicle, flight.descentMs - now < limits.vacateMs / 3 {
+                if drone.isVehicle, drones[index].isVehicle, flight.descentMs - now < limits(drone).vacateMs / 3 {
                     flights[drone.id]?.dueMs = now
                 }
                 guard drones[index].status == .idle else { continue }
@@ -281,6 +313,7 @@ package struct TrafficControl: Sendable {
 
     /// Raises and clears the alert about a long wait, and removes a clearance that has lost its flight.
     private func tidy(_ drone: Drone, nowMs: Int64) -> TrafficInstruction? {
+        guard settings.separates(drone) else { return drone.needsClearance || drone.has(.congested) ? .exempt : nil }
         if drone.isVehicle, flights[drone.id]?.isBlocked == true {
             let alert = DroneAlert(
                 .congested, of: drone, "Another vehicle stands on its landing site. Move that vehicle.", atMs: nowMs)
@@ -292,7 +325,7 @@ package struct TrafficControl: Sendable {
         }
         let departureMs = flight.clearance?.departureMs.lowerBound
         guard !drone.has(.congested), departureMs ?? .max > nowMs,
-            Double(departureMs ?? nowMs) - sinceMs > limits.congestedMs
+            Double(departureMs ?? nowMs) - sinceMs > limits(drone).congestedMs
         else { return nil }
         let detail =
             flight.lacksPlace
