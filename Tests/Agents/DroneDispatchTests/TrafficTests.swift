@@ -1,6 +1,7 @@
 import DroneDispatch
 import DroneDispatchRules
 import Testing
+import Wire
 
 struct TrafficTests {
     private static let nowMs: Int64 = 1_000_000
@@ -88,11 +89,59 @@ struct TrafficTests {
         #expect(audit.closestM?.rounded() == 11)
     }
 
-    @Test func `a crowded day with closures and late drones has losses only without separation`() throws {
+    @Test(arguments: [10.0, 300]) func `a drone flies although its simulator is faster than the dispatcher expects`(
+        speed: Double
+    ) {
+        var drone = vehicle("a", at: 0, to: 1_000)
+        (drone.isVehicle, drone.needsClearance) = (false, true)
+        var control = TrafficControl(settings: FleetSettings(), city: city)
+        var simulator = SimulatorState(settings: FleetSettings(), city: city, speedFactor: speed, slots: 1)
+        simulator.own(slot: 0)
+        var heightsM: Set<Double> = []
+        for nowMs in stride(from: Self.nowMs, to: Self.nowMs + 1_000 + Int64(130_000 / speed), by: 100) {
+            for (_, instruction) in control.decide([drone], nowMs: nowMs, searchesMax: 1) {
+                drone = instruction.applied(to: drone, judged: drone) ?? drone
+            }
+            let version = Ballot(time: HybridTime(UInt64(nowMs)), node: NodeID(1))
+            simulator.see(Versioned(drone, version: version), nowMs: nowMs)
+            guard let move = simulator.moves(nowMs: nowMs, wallMs: nowMs).first else { continue }
+            drone = move.new
+            drone.updatedAtMs = nowMs
+            simulator.written(Versioned(drone, version: version), at: nowMs)
+            if let clearance = drone.clearance { heightsM.insert(clearance.altitudeM) }
+        }
+        #expect(drone.mission?.stage == .arrived)
+        #expect(heightsM == (speed == 10 ? [60] : []))
+    }
+
+    @Test func `a new leader reviews the clearances in force before it gives others`() {
+        var fleet = [vehicle("a", at: 0, to: 1_000), vehicle("b", at: 0, to: -1_000)]
+        fleet[1].clearance = Clearance(
+            target: WatchedVehicle.place(-1_000, 0), altitudeM: 60, departureMs: Self.nowMs...Self.nowMs + 1)
+        var control = TrafficControl(settings: FleetSettings(), city: city)
+        #expect(control.decide(fleet, nowMs: Self.nowMs, searchesMax: 1).map(\.index) == [1])
+    }
+
+    @Test func `a vehicle that registers an absurd speed in flight still has an estimate`() {
+        var drone = vehicle("a", at: 0, to: 1_000)
+        drone.cruiseSpeedMps = 1e-300
+        #expect(Assignment(settings: FleetSettings(), city: city).etaMs(of: drone, nowMs: 0) ?? 0 > 86_400_000)
+    }
+
+    /// Every mutant causes a loss on the day of this seed.
+    private var crowdedDay: SeparationTrial {
         let zone = Zone(id: "z", name: "z", polygon: WatchedVehicle.square(0, 0, half: 900))
         let town = City(bounds: city.bounds, zones: [zone], chargePoints: [], areas: [])
-        let trial = SeparationTrial(
-            city: town, drones: 24, orders: 60, perMinute: 5, pads: 8, closures: 1, lateShare: 0.25, seed: 1)
+        return SeparationTrial(
+            city: town, drones: 24, orders: 60, perMinute: 5, pads: 8, closures: 1, lateShare: 0.25, seed: 39)
+    }
+
+    @Test(arguments: TrafficMutation.allCases) func `the audit notices a broken rule`(mutation: TrafficMutation) {
+        #expect(crowdedDay.fly(separated: true, mutation: mutation).audit.losses > 0)
+    }
+
+    @Test func `a crowded day with closures and late drones has losses only without separation`() {
+        let trial = crowdedDay
         #expect(trial.fly(separated: false).audit.losses > 5)
         let (outcome, audit, _) = trial.fly(separated: true)
         #expect([audit.losses, outcome.left, outcome.emptied] == [0, 0, 0])

@@ -36,7 +36,7 @@ struct TrafficLimits: Sendable {
     var vacateMs: Double { ms(90) }
 
     /// How early or late a drone may be within its reservation.
-    var slackMs: Double { ms(isVehicle ? 15 : 4) }
+    var slackMs: Double { ms(isVehicle ? 15 : 3) }
 
     /// The deviation at which a flight is reserved anew, before it has used up its slack.
     var toleranceMs: Double { max(Self.reactionMs, slackMs / 2) }

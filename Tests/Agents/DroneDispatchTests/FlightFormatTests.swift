@@ -1,0 +1,31 @@
+import ApplicationKit
+import ApplicationTestKit
+import DroneDispatch
+import DroneDispatchRules
+import Foundation
+import StormoClient
+import Testing
+import Wire
+
+struct FlightFormatTests {
+    @Test func `clearances, flight logs, the wind and a stop of version 1 open whole`() async throws {
+        let file = URL(filePath: #filePath).appending(path: "../../../Process/Released/fleet-flights-1.json")
+            .standardized
+        let documents = try JSONDecoder().decode([String: String].self, from: Data(contentsOf: file))
+        let cluster = MemoryCluster()
+        for (key, text) in documents {
+            _ = try await cluster.put(Key(key), Array(text.utf8), ttlMs: nil, consistency: .quorum)
+        }
+        let fleet = memoryStore(cluster)
+        let drones = try await fleet.drones().map(\.value)
+        #expect(drones.map(\.clearance?.departureMs) == [1_770_000_000_000...1_770_000_015_000, nil])
+        for drone in drones {
+            #expect(
+                String(decoding: drone.storedBytes(), as: UTF8.self) == documents[FleetNames.dronePrefix + drone.id])
+        }
+        try await fleet.wind()
+        #expect(try await fleet.zones().wind == Wind(speedMps: 8, fromDegrees: 270))
+        let joining = Drone(id: "new", type: .light, status: .idle, battery: 100, position: City.rome.bounds.center)
+        #expect(try await fleet.putVehicle(joining).vehicle.value.isGrounded)
+    }
+}
