@@ -25,12 +25,14 @@ struct FleetAgentTests {
         return Dispatcher(store: store(cluster, name), configuration: configuration, logger: logger)
     }
 
-    func simulator(_ cluster: MemoryCluster, _ name: String, drones: Int) -> DroneSimulator<MemoryCluster> {
+    func simulator(_ cluster: MemoryCluster, _ name: String, drones: Int, leaseMs: UInt64 = 1_500)
+        -> DroneSimulator<MemoryCluster>
+    {
         var configuration = SimulatorConfiguration(name: name, drones: drones)
         configuration.tickMs = 20
         configuration.speedFactor = 1_500
         configuration.rescanMs = 300
-        configuration.leaseMs = 1_500
+        configuration.leaseMs = leaseMs
         return DroneSimulator(store: store(cluster, name), configuration: configuration, logger: logger)
     }
 

@@ -165,7 +165,8 @@ struct VehicleTests {
     func aCommandToAllTakesSimulatedDronesOutOfServiceUntilTheyResume(command: DroneCommand) async throws {
         let (agents, cluster) = (FleetAgentTests(), MemoryCluster())
         let (fleet, dispatcher) = (agents.store(cluster, "gateway"), agents.dispatcher(cluster, "dispatcher"))
-        let simulator = agents.simulator(cluster, "sim", drones: 6)
+        // Locks in memory never expire, so a simulator that stalls beyond its lease would never get its drones back.
+        let simulator = agents.simulator(cluster, "sim", drones: 6, leaseMs: 600_000)
         let work = [Task { await dispatcher.run() }, Task { await simulator.run() }]
         defer { for task in work { task.cancel() } }
         for demand in agents.demands(12, seed: 3) { _ = try await fleet.createDelivery(demand) }
