@@ -62,6 +62,10 @@ import Testing
     @Test func aSignatureIsWhatOthersWorkOut() {
         let signature = WebhookRequest(body: Array(#"{"a":1}"#.utf8)).signature(secret: "key", atSeconds: 12)
         #expect(signature == "t=12,v1=7212380e67628554ba59ab20028b53b99d4c7716394eface6e2635bfa1665878")
+        let both = WebhookRequest(body: Array(#"{"a":1}"#.utf8)).signature(
+            secret: "key", further: ["next"], atSeconds: 12)
+        #expect(
+            both == "t=12,v1=ed9cf629e067fedd8ec3fe146e62f923ee1224736fd4a001da59926490ecc817\(signature.dropFirst(4))")
     }
 
     @Test func onlyARefusedBodyIsNotRetried() throws {

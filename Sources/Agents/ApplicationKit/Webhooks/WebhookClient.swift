@@ -11,6 +11,7 @@ package struct WebhookClient: Sendable {
     private typealias Connection = NIOAsyncChannel<HTTPClientResponsePart, HTTPClientRequestPart>
 
     private let secret: String?
+    private let furtherSecrets: [String]
     private let policy: WebhookPolicy
     private let trust: WebhookTrust
     private let access: WebhookAccess
@@ -18,10 +19,12 @@ package struct WebhookClient: Sendable {
     /// A client that signs with `secret`, if there is one, and also trusts the authorities in the PEM file `authoritiesPath`.
     /// Errors name `authoritiesFlag` as the way to give that file. Throws if it cannot be read.
     package init(
-        secret: String?, authoritiesPath: String? = nil, authoritiesFlag: String = "--webhook-ca",
+        secret: String?, furtherSecrets: [String] = [], authoritiesPath: String? = nil,
+        authoritiesFlag: String = "--webhook-ca",
         policy: WebhookPolicy = WebhookPolicy(), access: WebhookAccess = WebhookAccess()
     ) throws {
         self.secret = secret
+        self.furtherSecrets = furtherSecrets
         self.policy = policy
         self.access = access
         trust = WebhookTrust(
@@ -74,7 +77,9 @@ package struct WebhookClient: Sendable {
         for (name, value) in request.headers { headers.add(name: name, value: value) }
         if let secret {
             let seconds = Int64(SystemClock.wallMs / 1_000)
-            headers.add(name: "Stormo-Signature", value: request.signature(secret: secret, atSeconds: seconds))
+            headers.add(
+                name: "Stormo-Signature",
+                value: request.signature(secret: secret, further: furtherSecrets, atSeconds: seconds))
         }
         if let value = access.authorization(for: url) { headers.add(name: "Authorization", value: value) }
         // A proxy forwards plain HTTP itself, and tunnels HTTPS.

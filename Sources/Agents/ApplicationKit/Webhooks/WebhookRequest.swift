@@ -13,8 +13,11 @@ package struct WebhookRequest: Equatable, Sendable {
     }
 
     /// The value of `Stormo-Signature`: `t=SECONDS,v1=CODE`, with the hexadecimal HMAC-SHA-256 of `SECONDS.BODY`.
-    func signature(secret: String, atSeconds seconds: Int64) -> String {
-        let code = Digests.hmacSHA256(Array("\(seconds).".utf8) + body, key: Array(secret.utf8))
-        return "t=\(seconds),v1=\(Hex.text(code))"
+    /// Each further secret adds a `v1`. That of `secret` comes last, where receivers that expect only one find it.
+    func signature(secret: String, further: [String] = [], atSeconds seconds: Int64) -> String {
+        let codes = (further + [secret]).map {
+            Digests.hmacSHA256(Array("\(seconds).".utf8) + body, key: Array($0.utf8))
+        }
+        return "t=\(seconds)" + codes.map { ",v1=\(Hex.text($0))" }.joined()
     }
 }

@@ -4,6 +4,7 @@ package import Settings
 package struct WebhookSettings: Sendable {
     /// The key of the signatures.
     package let secret: Setting<String>
+    private let furtherSecrets: Setting<String>
     private let authorities: Setting<String>
     private let authorization: Setting<String>
     private let proxy: Setting<String>
@@ -14,6 +15,10 @@ package struct WebhookSettings: Sendable {
         secret = .text(
             section, "\(name)-secret", channels: .secret,
             "Key of the signature in the header Stormo-Signature of webhook requests.")
+        furtherSecrets = .text(
+            section, "\(name)-further-secrets", channels: .secret,
+            "More keys, separated by commas, that each add a signature: one for each receiver, or the next key during a change."
+        )
         authorities = .path(
             section, "\(name)-ca",
             "File with certificate authorities (PEM) that webhooks are verified with, beside those of the system.")
@@ -30,11 +35,12 @@ package struct WebhookSettings: Sendable {
 
     /// In the order of the reference.
     package var definitions: [SettingDefinition] {
-        [secret, authorities, authorization, proxy, noProxy].map(\.definition)
+        [secret, furtherSecrets, authorities, authorization, proxy, noProxy].map(\.definition)
     }
 
     /// Throws if a setting is malformed, or the file of authorities cannot be read.
     package func client(_ settings: ResolvedSettings) throws(ConfigurationError) -> WebhookClient {
+        let further = try settings.optional(furtherSecrets)?.split(separator: ",").map(String.init) ?? []
         let (key, path) = (try settings.optional(secret), try settings.optional(authorities))
         var access = WebhookAccess()
         let direct = try settings.optional(noProxy) ?? ""
@@ -50,7 +56,8 @@ package struct WebhookSettings: Sendable {
         }
         do {
             return try WebhookClient(
-                secret: key, authoritiesPath: path, authoritiesFlag: authorities.definition.flag, access: access)
+                secret: key, furtherSecrets: further, authoritiesPath: path,
+                authoritiesFlag: authorities.definition.flag, access: access)
         } catch {
             throw .refused(
                 "\(authorities.definition.key): expected certificates in PEM format in \(path ?? ""): \(error)")
