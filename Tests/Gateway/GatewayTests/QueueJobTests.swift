@@ -19,9 +19,8 @@ import Wire
             }
             _ = try await clients.a.alterTopic("jobs", TopicConfiguration(partitions: 1, retentionMs: 1_000))
             try await eventually("retention has removed both, and neither is lost") {
-                let (first, lost) = (
-                    try await clients.a.find("jobs", partition: 0, .earliest).offset, try await clients.info().lost
-                )
+                let first = try await clients.a.find("jobs", partition: 0, .earliest).offset
+                let lost = try await clients.info().lost
                 return first == 2 && lost == 0
             }
             #expect(try await clients.a.peek("q", .delayed).items.map(\.record?.value) == [Array("k:first".utf8)])

@@ -52,7 +52,11 @@ extension ProcessTests {
 
             /// Receives and acknowledges messages.
             func work(_ count: Int, in queue: String) async throws -> [Int?] {
-                let messages = try await client.receive(from: queue, max: count, waitMs: 5_000)
+                var messages = try await client.receive(from: queue, max: count, waitMs: 5_000)
+                // A batch does not wait for a slow fetch.
+                if messages.count < count {
+                    messages += try await client.receive(from: queue, max: count - messages.count)
+                }
                 try await client.ack(messages.map(\.receipt), in: queue)
                 return messages.map { Self.number($0.record) }
             }

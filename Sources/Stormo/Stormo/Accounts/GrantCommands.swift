@@ -92,7 +92,8 @@ struct GrantArguments: ParsableArguments {
                     try Holder.changeGrants(of: name, change, in: &accounts)
                 )
             }
-            return (after, await Self.openQueues(before: before, after: after, in: client))
+            let open = await Self.openQueues(before: before, after: after, in: client)
+            return (after, open)
         }
         let warnings = open.map {
             "\(name) still reads topic '\($0.configuration.topic)' through queue '\($0.name)': remove its grant for that queue too"

@@ -137,8 +137,9 @@ struct QueueLane {
     // MARK: Rounds
 
     private mutating func startRound(mayDeal: Bool, _ context: inout QueueContext) {
+        let nowMs = context.nowMs
         let mustWrite = !commands.isEmpty || cache.register.isInDoubt
-        guard context.nowMs >= resumeMs, !turns.blocksRounds(nowMs: context.nowMs),
+        guard nowMs >= resumeMs, !turns.blocksRounds(nowMs: nowMs),
             mustWrite || cache.mayHaveMessages(at: context.time)
         else { return }
         let claims = mayDeal && cache.isLoaded ? context.claims() : []
@@ -146,14 +147,14 @@ struct QueueLane {
         let round = cache.plan(commands.map(\.command), claims.map(\.claim), context)
         needsUpkeep = true
         let takers = zip(claims, round.deal.handouts).map { (waiter: $0.waiter, handouts: $1) }.filter { !$1.isEmpty }
-        for (waiter, handouts) in takers { context.updateWaiter(waiter) { $0.beginRound(handouts) } }
+        for (waiter, handouts) in takers { context.updateWaiter(waiter) { $0.beginRound(handouts, nowMs: nowMs) } }
         for (waiter, _) in claims.prefix(round.deal.current) { context.updateWaiter(waiter) { $0.stopGathering() } }
         guard let request = round.request else { return }
         var shelves = cache.register.state.shelves.map(\.id)
         for case .shelve(let shelving) in commands.lazy.map(\.command) { shelves.append(shelving.id) }
         flight = Flight(
             round: round, commands: exchange(&commands, with: []), takers: takers, shelves: shelves,
-            startedMs: context.nowMs)
+            startedMs: nowMs)
         send(.round(request), &context)
     }
 

@@ -12,7 +12,8 @@ struct QueueWaiter {
     private let max: Int
     private let ackWaitMs: UInt64?
     private let deadlineMs: UInt64
-    private var gatherEndMs: UInt64
+    /// A waiter with a ticket gathers more messages for a moment after its first ones.
+    private var gatherEndMs: UInt64 = 0
     /// Messages and their bytes, confirmed or in a round under way.
     private var count = 0
     private var bytes = 0
@@ -27,7 +28,6 @@ struct QueueWaiter {
         self.max = max
         self.ackWaitMs = ackWaitMs
         deadlineMs = nowMs + waitMs
-        gatherEndMs = ticket == 0 ? 0 : nowMs + QueueTuning.gatherMs
     }
 
     private var hasRoom: Bool { count < max && bytes < QueueTuning.batchBytesMax }
@@ -43,7 +43,8 @@ struct QueueWaiter {
         return claim
     }
 
-    mutating func beginRound(_ handouts: [QueueHandout]) {
+    mutating func beginRound(_ handouts: [QueueHandout], nowMs: UInt64) {
+        if count == 0, ticket != 0 { gatherEndMs = nowMs + QueueTuning.gatherMs }
         rounds += 1
         add(handouts, times: 1)
     }

@@ -1,6 +1,7 @@
 /// The validated arguments of a receive.
 package struct QueueDemand: Sendable {
     let max: Int
+    /// 0 for a receive that does not wait.
     package fileprivate(set) var waitMs: UInt64
     let ackWaitMs: UInt64?
 
@@ -56,7 +57,8 @@ extension StormoClient {
             for (rank, queue) in queues.enumerated() {
                 group.addTask {
                     do throws(QueueError) {
-                        return (rank, .success(try await self.receive(from: queue, demand).messages))
+                        let messages = try await self.receive(from: queue, demand).messages
+                        return (rank, .success(messages))
                     } catch {
                         return (rank, .failure(error))
                     }

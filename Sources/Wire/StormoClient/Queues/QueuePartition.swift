@@ -71,7 +71,8 @@ struct QueuePartition: Sendable {
         {
             let next = Array(attachments[loaded.count...].prefix(Self.attachmentsAtOnceMax))
             loaded += try await pipelined(next, inFlightMax: next.count) { attachment throws(ClientError) in
-                (attachment, try await client.get(key(of: attachment))?.value)
+                let found = try await client.get(key(of: attachment))
+                return (attachment, found?.value)
             }
         }
         return loaded
