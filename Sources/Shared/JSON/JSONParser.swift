@@ -201,7 +201,11 @@ struct JSONParser<Builder: JSONBuilder> {
                 hasEscapes = true
                 try escape()
             case 0..<0x20: throw failure("a control character in a string")
-            default: at += 1
+            default:
+                // A local position stays in a register.
+                var end = at + 1
+                while end < bytes.count, bytes[end] > UInt8(ascii: "\""), bytes[end] != UInt8(ascii: "\\") { end += 1 }
+                at = end
             }
         }
         throw failure("a string without end")

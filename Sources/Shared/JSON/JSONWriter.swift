@@ -22,9 +22,21 @@ package struct JSONWriter {
     }
 
     /// A whole number.
-    package mutating func integer(_ value: some BinaryInteger) {
+    @_specialize(where Number == Int) @_specialize(where Number == UInt64) @_specialize(where Number == UInt32)
+    package mutating func integer<Number: BinaryInteger>(_ value: Number) {
         separate()
-        bytes.append(contentsOf: String(value).utf8)
+        // Generic formatting is slow, and most numbers are counts or offsets.
+        guard var rest = UInt64(exactly: value) else { return bytes.append(contentsOf: String(value).utf8) }
+        let start = bytes.count
+        repeat {
+            bytes.append(UInt8(ascii: "0") + UInt8(rest % 10))
+            rest /= 10
+        } while rest > 0
+        var (low, high) = (start, bytes.count - 1)
+        while low < high {
+            bytes.swapAt(low, high)
+            (low, high) = (low + 1, high - 1)
+        }
     }
 
     /// The shortest text that reads back as `value`; `null` for what JSON cannot express.
