@@ -190,9 +190,7 @@ actor QueueEngine {
             case .received(let number, let result): receives.removeValue(forKey: number)?.resume(returning: result)
             case .settled(let number, let result): settlements.removeValue(forKey: number)?(result)
             case .request(let partition, let request):
-                // A round only waits, so it saves two changes of thread on the client's event loop.
-                let executor = if case .round = request { client.taskExecutor } else { (any TaskExecutor)?.none }
-                Task(executorPreference: executor) {
+                Task {
                     if let response = await perform(request, in: partition) {
                         handle(.response(partition: partition, response))
                     }
