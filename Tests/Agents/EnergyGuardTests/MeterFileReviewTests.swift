@@ -37,6 +37,16 @@ struct MeterFileReviewTests {
         #expect(daily.floors[0].kwh == 120 && daily.warnings.joined().contains("--unit kWh"))
     }
 
+    @Test func `a later block with another unit or medium does not continue the first`() throws {
+        func file(then header: String) -> String {
+            hours("Usage (kWh)") { "\($0 % 2).5" } + hours(header) { "\($0 % 2 + 1)500" }.replacing("-16", with: "-17")
+        }
+        #expect(MeterFiles.refusal(file(then: "Usage (Wh)")).contains("block 2' (48.0 kWh)"))
+        for header in ["Gas (m3)", "Export (kWh)"] {
+            #expect(try MeterFiles.read(file(then: header)).summary.floors[0].kwh == 24)
+        }
+    }
+
     @Test func `energy that is left out is named`() throws {
         let file = try MeterFiles.read(hours("Import (kWh),Heating (kWh)") { "\($0 % 2).5,\($0 % 3).5" })
         #expect(file.summary.warnings.joined().contains("looks like energy: \"Heating (kWh)\""))

@@ -18,6 +18,15 @@ struct PriceFileTests {
         #expect(file.startMs == EnergyTime.milliseconds("2026-10-24T23:00:00Z"))
     }
 
+    @Test(arguments: ["¢", "eurocent", "cts", "Rappen", "gr"])
+    func `hundredths are not taken for the currency`(unit: String) throws {
+        #expect(try read("Price \(unit)/kWh", ["08:00,12", "09:00,14"]).prices.first == 0.12)
+    }
+
+    @Test func `high prices for a kWh get a warning`() throws {
+        #expect(try read("Price bani/kWh", ["08:00,52", "09:00,64"]).understood.joined().contains("unit=cent"))
+    }
+
     @Test(arguments: [
         ("08:00,0.1 09:00,0.2 11:00,0.1", "gap from 2026-10-25T10:00"), ("08:00,0.1 08:15,0.2 08:45,0.1", "gap from"),
         ("08:00,0.1 09:00,0.2 09:00,0.3", "the same time"), ("08:00,80 09:00,90", "unit=mwh"),

@@ -78,7 +78,7 @@ package struct MeterFile: Sendable {
         return try archive.extract(paths[0], progress: progress)
     }
 
-    /// Reads a table as one run of rows. If that fails and it has blocks that cover the same time, they are series of their own.
+    /// Reads a table as one run of rows. Its blocks are series of their own if that fails, or if their headers disagree.
     private init(
         _ options: MeterFileOptions, nowMs: Int64, progress: ByteSource.Progress,
         record: (MeterFileOptions) throws -> Recording
@@ -87,6 +87,9 @@ package struct MeterFile: Sendable {
         options.separatesBlocks = options.selections.contains(where: TableBlocks.isName)
         let recording = try record(options)
         do {
+            guard options.separatesBlocks || !recording.hasUnlikeBlocks else {
+                throw MeterFileRefusal("the headers of the file's blocks disagree")
+            }
             self = try Self(recording, options, nowMs: nowMs, progress: progress)
         } catch is MeterFileRefusal where recording.hasBlocks && !options.separatesBlocks {
             options.separatesBlocks = true

@@ -19,6 +19,8 @@ struct PriceFile: Sendable {
     private static let quartersMax = 732 * 96
     private static let priceWords: Words.Vocabulary =
         "*price* *preis* prix prezzo precio preco *prijs* *pris hinta cena spot* mwh"
+    private static let hundredths: Words.Vocabulary =
+        "ct cts cent* eurocent* ore oere pence snt sent senti sentti* rp rappen grosz* gr_kwh c_kwh p_kwh"
     /// A mean above this is unlikely for a kWh, unless the file or the user says so.
     private static let plausiblePrice = 3.0
 
@@ -49,6 +51,9 @@ struct PriceFile: Sendable {
         startMs = rows[0].ms - (endsRows ? rows[1].ms - rows[0].ms : 0)
         prices = quarters.map { ($0 / unit.divisor * 1e8).rounded() / 1e8 }
         let per = unit == .cent ? "in hundredths per kWh" : unit == .kwh ? "per kWh" : "per MWh"
+        if given == nil, unit == .kwh, mean > Self.plausiblePrice {
+            findings.warnings.append("The prices are high for a kWh. If they are in hundredths, give unit=cent.")
+        }
         understood = findings.understood + ["Prices are from \(column.name.cited), \(per)."] + findings.warnings
     }
 
@@ -80,9 +85,10 @@ struct PriceFile: Sendable {
     private static func statedUnit(of column: TableColumn, in table: Table) -> Unit? {
         let cells = table.columns.filter { $0.values.count == 1 && Words($0.name).has(MeterVocabulary.unit) }.flatMap(
             \.values)
-        for words in ([column.name + " " + (column.unit ?? "")] + column.notes.prefix(1) + cells).map(Words.init) {
+        for text in [column.name + " " + (column.unit ?? "")] + column.notes.prefix(1) + cells {
+            let words = Words(text)
             if words.has("mwh") { return .mwh }
-            if words.has("ct cent* ore pence snt rp c_kwh p_kwh") { return .cent }
+            if words.has(hundredths) || text.contains("¢") { return .cent }
             if words.has("kwh") { return .kwh }
         }
         return nil

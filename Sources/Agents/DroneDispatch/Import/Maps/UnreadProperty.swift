@@ -4,7 +4,7 @@ import Tables
 /// A property without a known meaning that looks like a limit of its area, by its name or by its value.
 struct UnreadProperty {
     private static let lengths: Words.Vocabulary = """
-        *radius* radie *buffer* *puffer* dist* *abstand* *afstand* *avstand* raio straal sade promien polomer umkreis range reach diam*
+        *radius* radie *buffer* *puffer* dist distan* *abstand* *afstand* *avstand* raio straal sade promien polomer umkreis range reach diam*
         """
     private static let heights: Words.Vocabulary = """
         alt altitud* altura altezza *height* *ceil* *floor* lower* upper* bottom top base ele elev* vertical* *hohe* *hoehe* \
@@ -41,33 +41,39 @@ struct UnreadProperty {
         let suffixes = name.list.dropFirst().suffix(1).filter(Length.isQualifier)
         let whole = Length(
             FeatureProperties.Entry(key: key, value: entry.value, field: nil, suffixes: suffixes), unit: nil)
-        let length = whole ?? Self.length(within: text)
+        let namesLength = name.has(Self.lengths)
+        let isTime = name.has(Self.times) || Self.hasTime(text)
+        let length = whole ?? Self.length(within: text, suffixes: suffixes, needsUnit: !namesLength || isTime)
         if name.has(Self.heights) || length?.reference != nil {
             (kind, meanings) = ("height", "lower, upper")
-        } else if length?.unitM != nil || (whole != nil && name.has(Self.lengths)) {
+        } else if length?.unitM != nil || (length != nil && namesLength) {
             (kind, meanings) = ("length", "radius, radius_km")
-            if let length, !name.has(Self.sizes), text.count <= Self.valueCharactersMax {
+            if let length, namesLength || !name.has(Self.sizes), text.count <= Self.valueCharactersMax {
                 radiusM = length.value * (length.unitM ?? 1)
             }
-        } else if name.has(Self.times) || Self.hasTime(text) {
+        } else if isTime {
             (kind, meanings) = ("time", "start, end")
         } else {
             return nil
         }
     }
 
-    /// The first number with a unit in a text. `1.500 m` counts with its larger reading.
-    private static func length(within text: String) -> Length? {
-        let words = text.split { $0.isWhitespace || "()=:;".contains($0) }.map(String.init)
-        for (index, word) in words.enumerated() where word.first?.isNumber == true {
-            let pair = words[index...].prefix(2).joined(separator: " ")
-            for candidate in [pair, word, pair.filter { $0 != "." && $0 != "," }] {
-                let length = Length(
-                    FeatureProperties.Entry(key: "", value: .string(candidate), field: nil, suffixes: []), unit: nil)
-                if length?.unitM != nil { return length }
-            }
+    /// The largest length in a text. `1.500 m` and `1-3 km` count with their larger reading.
+    private static func length(within text: String, suffixes: [String], needsUnit: Bool) -> Length? {
+        let words = text.split { $0.isWhitespace || "()=:;".contains($0) }.flatMap { word -> [Substring] in
+            word.first?.isNumber == true ? word.split { "-–".contains($0) } : [word]
         }
-        return nil
+        func read(_ candidate: String) -> Length? {
+            Length(
+                FeatureProperties.Entry(key: "", value: .string(candidate), field: nil, suffixes: suffixes), unit: nil)
+        }
+        func metres(_ length: Length) -> Double { length.value * (length.unitM ?? 1) }
+        let found = words.indices.filter { words[$0].first?.isNumber == true }.compactMap { index in
+            // The longest form is `2 000 m`.
+            let phrases = [3, 2, 1].map { words[index...].prefix($0).joined(separator: " ") }
+            return phrases.compactMap { read($0) ?? read($0.filter { !".,".contains($0) }) }.first
+        }
+        return found.filter { !needsUnit || $0.unitM != nil }.max { metres($0) < metres($1) }
     }
 
     /// Whether a text has a date or a time of day, or is a Unix time in milliseconds.

@@ -24,6 +24,7 @@ struct TableRecorder {
     private var dayAbove: DateText.Day?
     /// Lines without a digit where the time is. They are a footer unless data follows.
     private var footer: [(line: Int, text: String)] = []
+    private var hasUnlikeHeader = false
     private var selected = 0
     private var blocks: TableBlocks?
 
@@ -93,6 +94,7 @@ struct TableRecorder {
         if recording.span == nil { recording.isInUTC = time.offsetSeconds.map { $0 == 0 } ?? (times.zone == .utc) }
         dayAbove = time.day
         if !footer.isEmpty { recording.hasBlocks = true }
+        recording.hasUnlikeBlocks = hasUnlikeHeader
         let block = try blocks?.series(atLocalMs: time.localMs)
         for (line, text) in footer where block == nil { recording.findings.skip(line: line, Self.notATime(text)) }
         footer = []
@@ -118,12 +120,20 @@ struct TableRecorder {
         else { return }
         guard text.first?.isNumber == true || footer.count >= TableLimits.headRows else {
             blocks?.add(heading: row)
+            if layout.values.contains(where: { Self.redefines($0.column, in: row) }) { hasUnlikeHeader = true }
             return footer.append((row.record.line, text))
         }
         guard row.record.isTerminated else {
             throw FileProblem.truncated("line \(row.record.line) ends in the middle of its time")
         }
         recording.findings.skip(line: row.record.line, Self.notATime(text))
+    }
+
+    private static func redefines(_ column: TableColumn, in row: TableRow) -> Bool {
+        guard row[column.index].first?.isLetter == true else { return false }
+        let (old, new) = (ChannelMeaning([column.name]), ChannelMeaning([row[column.index]]))
+        return new.isForeign && !old.isForeign
+            || new.unit != nil && (new.unit != old.unit || new.direction != old.direction)
     }
 
     private mutating func addValues(_ row: TableRow, _ time: RowTime, group: Int, floor: Int) throws {

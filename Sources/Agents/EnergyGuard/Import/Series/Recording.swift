@@ -43,6 +43,8 @@ struct Recording: Sendable {
     var selectors: [MeterFileRefusal.Choice] = []
     /// Whether titles or headers stand between the rows.
     var hasBlocks = false
+    /// Whether a header between the rows gives a column another unit, direction or medium.
+    var hasUnlikeBlocks = false
     /// The cells above the table.
     var titles: [Words] = []
     /// See ``ValueLayout/ignored``.
