@@ -49,7 +49,7 @@ SIMULATOR := .build/mutants/release/stormo-sim
 MUTANTS := $(SIMULATOR) mutants
 RECORDED := Tests/Simulation/SimulationTests/Fixtures/mutants.csv
 # The simulator's sources, and their checksum at the last run on this machine that caught every mutant.
-CORE := Sources/Shared/JSON Sources/Wire/Wire Sources/Wire/QueueCore Sources/Node/Membership Sources/Node/NodeCore Tests/Simulation/Simulation
+CORE := Sources/Shared/JSON Sources/Shared/TimeZones Sources/Wire/Wire Sources/Wire/QueueCore Sources/Node/Membership Sources/Node/NodeCore Tests/Simulation/Simulation
 CAUGHT := .build/mutants-caught
 
 # Suites that start whole clusters, break them, and open pages. `make test-slow` runs those that CONTRIBUTING.md names as slow, and
