@@ -161,7 +161,10 @@ import Wire
             let reads = ["POST /kv/batch/read", "POST /key/batch/read"]
             // A receipt makes these safe to repeat, and the messages of a lost receive come back.
             let work = ["receive", "ack", "nack", "extend", "release", "reject"].map { "POST /queues/x/\($0)" }
-            #expect(routes.count > 20 && ignoring == Set(["POST /login", "POST /logout"] + reads + work))
+            // Credentials are never stored.
+            let credentials = ["POST /login", "POST /logout", "POST /stream-tickets"]
+            #expect(routes.count > 20)
+            #expect(ignoring == Set(credentials + reads + work + ["POST /receive"]))
         }
     }
 
