@@ -61,7 +61,8 @@ package struct QueueDeal: Sendable {
         if entry.isHeld(atMs: nowMs), !(QueueMutation.queueIgnoresDeadline.isOn && entry.phase == .leased) {
             return keep(entry)
         }
-        if entry.offset < records.firstOffset, entry.copyExpiryMs <= nowMs {
+        // During a delay the record may still be copied from a client's cache.
+        if entry.offset < records.firstOffset, max(entry.copyExpiryMs, entry.dueMs) <= nowMs {
             if entry.phase == .dying { state.setReason(nil, at: entry.offset) }
             state.lost += entry.dropRecords(before: records.firstOffset)
             guard entry.count > 0 else { return }

@@ -9,7 +9,7 @@ extension QueueState {
             return settle(deliveries, as: verdict, policy, records: records, nowMs: nowMs)
         case .markCopied(let copies):
             for copy in copies { markCopied(copy) }
-            return QueueCommandResult()
+            return QueueCommandResult(stale: copies.filter(\.isIncomplete).compactMap(\.place))
         case .shelve(let shelving): return QueueCommandResult(stale: apply(shelving) ? [] : [0])
         }
     }
@@ -43,8 +43,9 @@ extension QueueState {
             }
             if case .extend = verdict, entry.dueMs <= nowMs { result.stale.append(place) }
             if entry.phase == .delayed, entry.count > 0,
-                let copy = policy.copy(of: entry, delayedBy: entry, nowMs: nowMs)
+                var copy = policy.copy(of: entry, delayedBy: entry, nowMs: nowMs)
             {
+                copy.place = place
                 result.copies.append(copy)
             }
             window[index] = entry

@@ -53,6 +53,18 @@ import Wire
         }
     }
 
+    @Test func `a nack is stale if no copy of its record is left`() async throws {
+        try await QueueClients.with { clients in
+            try await clients.publish(["slow"])
+            let receipts = try await clients.receive(1, through: clients.a, ackWaitMs: hourMs).map(\.receipt)
+            _ = try await clients.a.alterTopic("jobs", TopicConfiguration(partitions: 1, retentionMs: 1_000))
+            try await eventually("retention has removed it") {
+                try await clients.a.find("jobs", partition: 0, .earliest).offset == 1
+            }
+            #expect(try await clients.b.nack(receipts, in: "q", delayMs: hourMs) == receipts)
+        }
+    }
+
     @Test func `a deadly job takes no other to the dead letters`() async throws {
         try await QueueClients.with(QueueConfiguration(topic: "jobs", attemptsMax: 2)) { clients in
             try await clients.publish((0..<5).map(String.init))

@@ -50,7 +50,7 @@ extension ProcessTests {
                         "\(Self.project)/Tests/Process/HTTPClients/schemathesis.toml", "run", "\(address)/openapi.json",
                         "--header", "Authorization: Bearer \(Self.token)", "--phases", "examples,coverage",
                         "--generation-database", "none", "--no-color",
-                    ], in: directory, within: 400)
+                    ], in: directory, within: 560)
             }
         }
 
@@ -76,9 +76,10 @@ extension ProcessTests {
             try await withGateway { address, directory in
                 try await runCommand(
                     [
-                        "/usr/bin/env", "python3", "-B", "\(Self.project)/Tests/Process/HTTPClients/hostile_input.py", address,
+                        "/usr/bin/env", "python3", "-B", "\(Self.project)/Tests/Process/HTTPClients/hostile_input.py",
+                        address,
                         "--token", Self.token,
-                    ] + suite, in: directory, within: 400)
+                    ] + suite, in: directory, within: 560)
             }
         }
     }

@@ -9,7 +9,7 @@ package enum InternalVariables {
     /// Set for the command of `stormo queue work`: the queue and the facts of a message.
     static let ofMessages =
         ["STORMO_QUEUE"]
-        + ["TOPIC", "PARTITION", "OFFSET", "ATTEMPT", "TIMESTAMP", "KEY", "KEY_BASE64", "HEADERS"].map {
+        + ["ID", "TOPIC", "PARTITION", "OFFSET", "ATTEMPT", "TIMESTAMP", "KEY", "KEY_BASE64", "HEADERS"].map {
             "STORMO_MESSAGE_\($0)"
         }
     /// Those of the project's tests. Who has exported them for `make test` runs `make up` too.

@@ -7,6 +7,10 @@ package struct QueueCopy: Hashable, Sendable {
     package var previousExpiryMs: UInt64
     /// Names the new copies.
     package var expiryMs: UInt64
+    /// Whether the chore found a record gone. Its nack is then stale, since the worker has the last copy.
+    package var isIncomplete = false
+    /// The index of its delivery in the nack that asked for it.
+    var place: Int?
 
     /// The stored form of a copy. It is shorter than the record is in a batch, so every record fits into a value.
     package static func encode(_ record: Record) -> [UInt8] {

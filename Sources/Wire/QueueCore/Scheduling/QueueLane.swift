@@ -33,7 +33,7 @@ struct QueueLane {
     private var resumeMs: UInt64 = 0
     private var backoff = Backoff(pauseMs: QueueTuning.retryPauseMs)
 
-    private var chores: [UInt64: (chore: QueueChore, settlement: UInt64?)] = [:]
+    private var chores: [UInt64: (chore: QueueChore, settlement: UInt64?, places: [Int])] = [:]
     private var lastChore: UInt64 = 0
     /// The chore of `QueueUpkeep` that is under way.
     private var upkeep: UInt64?
@@ -74,7 +74,7 @@ struct QueueLane {
         }
         let shelf = QueueShelf(messages.map { $0.entry(context.definition.policy) })
         let shelving = QueueShelving(id: context.random.next() | 1, shelf: shelf, previousID: state.lastShelfID)
-        start(.shelve(shelving), for: id, &context)
+        start(.shelve(shelving), for: id, places: [0], &context)
     }
 
     mutating func handle(_ response: QueueResponse, _ context: inout QueueContext) {
@@ -175,7 +175,9 @@ struct QueueLane {
         let round = flight.round
         for (pending, result) in zip(flight.commands, round.results) {
             if !result.letters.isEmpty { start(.publish(result.letters), for: pending.settlement, &context) }
-            if !result.copies.isEmpty { start(.copy(result.copies), for: pending.settlement, &context) }
+            if !result.copies.isEmpty {
+                start(.copy(result.copies), for: pending.settlement, places: pending.places, &context)
+            }
             context.endPart(
                 of: pending.settlement, stale: result.stale.compactMap { pending.places.dropFirst($0).first })
         }
@@ -212,10 +214,11 @@ struct QueueLane {
 
     // MARK: Chores
 
-    private mutating func start(_ chore: QueueChore, for id: UInt64?, _ context: inout QueueContext) {
+    private mutating func start(_ chore: QueueChore, for id: UInt64?, places: [Int] = [], _ context: inout QueueContext)
+    {
         context.beginPart(of: id)
         lastChore += 1
-        chores[lastChore] = (chore, id)
+        chores[lastChore] = (chore, id, places)
         send(.chore(number: lastChore, chore, cached: cache.records.withoutShelves), &context)
     }
 
@@ -223,7 +226,7 @@ struct QueueLane {
         guard needsUpkeep, upkeep == nil, context.nowMs >= upkeepResumeMs else { return }
         needsUpkeep = false
         var copying: Set<Offset> = []
-        for case (.copy(let copies), _) in chores.values { copying.formUnion(copies.map(\.offsets.lowerBound)) }
+        for case (.copy(let copies), _, _) in chores.values { copying.formUnion(copies.map(\.offsets.lowerBound)) }
         guard
             let chore = QueueUpkeep.chore(
                 for: cache.register.state, cache.records.shelves, context.definition.policy, copying: copying,
@@ -237,14 +240,13 @@ struct QueueLane {
         _ number: UInt64, _ result: Result<(commands: [QueueCommand], firstOffset: Offset), QueueFault>,
         _ context: inout QueueContext
     ) {
-        guard let (chore, id) = chores.removeValue(forKey: number) else { return }
+        guard let (chore, id, places) = chores.removeValue(forKey: number) else { return }
         if upkeep == number { upkeep = nil }
         cache.invalidate()
         switch result {
         case .success(let (commands, firstOffset)):
             needsUpkeep = false
             cache.observe(firstOffset: firstOffset)
-            let places = if case .shelve = chore { [0] } else { [Int]() }
             for command in commands { enqueue(command, for: id, places: places, &context) }
             context.endPart(of: id)
         case .failure(let fault):

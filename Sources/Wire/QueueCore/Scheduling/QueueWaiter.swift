@@ -74,7 +74,7 @@ struct QueueWaiter {
     func dueMs(drainedTicket: UInt64, patienceMs: UInt64) -> UInt64 {
         guard rounds == 0 else { return QueueMutation.queueRoundHoldsReceive.isOn ? .max : deadlineMs + patienceMs }
         let isSwept = ticket <= drainedTicket
-        if count > 0 { return isSwept || !hasRoom ? 0 : gatherEndMs }
+        if count > 0 { return isSwept || !hasRoom ? 0 : min(gatherEndMs, deadlineMs + patienceMs) }
         return isSwept ? deadlineMs : deadlineMs + patienceMs
     }
 

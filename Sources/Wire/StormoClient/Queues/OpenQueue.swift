@@ -3,11 +3,18 @@ import Wire
 
 extension StoredFormat {
     /// Version 2 of a queue's definition and state, when an operator asks for it.
-    static let managedQueues = StoredFormat(
+    fileprivate static let managedQueues = StoredFormat(
         "pauses, run limits and redrives of queues", feature: .transactions, roles: [.gateway, .tool])
     /// Version 2 of a state, when a nack would cause it. That also waits for users' own programs, which may be workers.
     static let protectedDelays = StoredFormat(
         "long delays of queues", feature: .transactions, roles: [.gateway, .tool, .agent])
+}
+
+extension StormoClient {
+    /// Each queue has a version of its own, so an earlier permit does not count.
+    func requireManagedQueues() async throws(ClientError) {
+        if let refusal = await features().refusal(of: .managedQueues) { throw refusal }
+    }
 }
 
 /// A queue and its topic, as they were read at one moment.

@@ -18,8 +18,8 @@ struct QueueChores {
             for start in stride(from: 0, to: letters.count, by: QueueLimits.requestsAtOnceMax) {
                 commands += try await chores.publish(letters[start...].prefix(QueueLimits.requestsAtOnceMax))
             }
-        case .copy(let copies):
-            try await chores.store(copies)
+        case .copy(var copies):
+            try await chores.store(&copies)
             commands = [.markCopied(copies)]
         case .shelve(let shelving):
             try await partition.store([(.shelf(id: shelving.id), shelving.shelf.encoded)])
@@ -28,14 +28,17 @@ struct QueueChores {
         return (commands, chores.cache.firstOffset)
     }
 
-    private mutating func store(_ copies: [QueueCopy]) async throws(ClientError) {
+    private mutating func store(_ copies: inout [QueueCopy]) async throws(ClientError) {
         var values: [(QueueAttachment, [UInt8])] = []
-        for copy in copies {
+        for (index, copy) in copies.enumerated() {
             for offset in copy.offsets {
                 guard
                     let record = try await partition.record(
                         at: offset, copyExpiryMs: copy.previousExpiryMs, cache: &cache)
-                else { continue }
+                else {
+                    copies[index].isIncomplete = true
+                    continue
+                }
                 values.append((.copy(offset: offset, expiryMs: copy.expiryMs), QueueCopy.encode(record)))
                 if values.count == QueueLimits.requestsAtOnceMax {
                     try await partition.store(exchange(&values, with: []))

@@ -151,7 +151,7 @@ struct QueueDirectory: Sendable {
                 policy: wanted.policy,
                 starts: try await find(start, in: topic.partitions.map(\.index), of: topic).map(\.offset))
             do throws(ClientError) {
-                if definition.isExtended { try await client.require(.managedQueues) }
+                if definition.isExtended { try await client.requireManagedQueues() }
                 try await QueueLetters.closeEarlierLetters(of: name, definition, client: client)
                 let key = QueueKey.definition(queue: name).key
                 if try await client.compareAndSet(key, definition.encoded, if: .absent).applied { return true }
@@ -177,7 +177,7 @@ struct QueueDirectory: Sendable {
             next.policy.isPaused = isPaused ?? queue.definition.policy.isPaused
             guard next != queue.definition else { return }
             let answer = try await inCluster { () throws(ClientError) in
-                if next.isExtended { try await client.require(.managedQueues) }
+                if next.isExtended { try await client.requireManagedQueues() }
                 return try await client.compareAndSet(
                     QueueKey.definition(queue: name).key, next.encoded, if: .version(queue.version))
             }

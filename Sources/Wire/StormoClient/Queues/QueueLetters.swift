@@ -121,7 +121,7 @@ struct QueueLetters {
     ) async throws(QueueError) -> (count: Int, hasMore: Bool) {
         let (client, lease) = (queue.client, Key.system("queue-lease/\(Hex.fixed(queue.definition.id))"))
         let token = try await inCluster { () throws(ClientError) -> Ballot in
-            if action == .redrive { try await client.require(.managedQueues) }
+            if action == .redrive { try await client.requireManagedQueues() }
             let untilMs = SystemClock.monotonicMs + sliceMs
             while SystemClock.monotonicMs < untilMs {
                 let answer = try await client.compareAndSet(lease, [], if: .absent, ttlMs: leaseMs)
