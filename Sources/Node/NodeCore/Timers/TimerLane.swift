@@ -152,7 +152,9 @@ struct TimerLane {
         halvings = failure == nil ? max(halvings - 1, 0) : min(halvings + 1, 6)
         if hadConflict || failure != nil {
             (isTakingOver, free, held) = (false, Stall(), Stall())
-            extraPatienceMs = min(2 * extraPatienceMs + limits.pauseMs, 2 * context.limits.operationTimeoutMs)
+            // A conflict may only be a cancellation, and many of those must not add up to seconds.
+            let extraMsMax = failure == nil ? limits.pauseMs : 2 * context.limits.operationTimeoutMs
+            extraPatienceMs = min(2 * extraPatienceMs + limits.pauseMs, extraMsMax)
         } else {
             extraPatienceMs = 0
         }
