@@ -124,9 +124,10 @@ package struct WebhookClient: Sendable {
                 }
             }
         return try await connection.executeThenClose { responses, requests in
-            try await requests.write(.head(head(of: request, to: url)))
-            try await requests.write(.body(.byteBuffer(ByteBuffer(bytes: request.body))))
-            try await requests.write(.end(nil))
+            // A receiver may answer and close before the write returns, so only the read says how the request ended.
+            try? await requests.write(contentsOf: [
+                .head(head(of: request, to: url)), .body(.byteBuffer(ByteBuffer(bytes: request.body))), .end(nil),
+            ])
             for try await part in responses {
                 if case .head(let head) = part { return head }
             }
