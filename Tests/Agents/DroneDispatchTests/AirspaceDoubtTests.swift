@@ -9,7 +9,8 @@ struct AirspaceDoubtTests {
     @Test(arguments: [
         #""Zone":"1 km""#, #""Schutzabstand":1000"#, #""keep_km":1"#, #""rule":{"size":"ca. 1.000 m"}"#,
         #""Bufferzone":"1.500""#, #""Zone":"1-3 km""#, #""Bufferzone":"ca. 3000""#, #""Zone":"100 m / 3 km""#,
-        #""Zone":"ca. 2 000 m""#, #""buffer_width":"3 km""#,
+        #""Zone":"ca. 2 000 m""#, #""buffer_width":"3 km""#, #""Bufferzone":3,"unit":"km""#,
+        #""Bufferzone":3,"Enhed":"km""#, #""Bufferzone":"ca. 3","units":"NM""#,
     ])
     func `an unread length above the radius refuses the file`(property: String) {
         let error = #expect(throws: (any Error).self) {

@@ -24,6 +24,9 @@ struct Length {
     /// Whether a word at the end of a property's name qualifies a length, as in `radius_in_km`.
     static func isQualifier(_ word: String) -> Bool { word == "in" || unitsM[word] != nil || references[word] != nil }
 
+    /// Returns nil for a word that is not a unit.
+    static func metres(inUnit name: String) -> Double? { unitsM[name.lowercased()] }
+
     /// Reads a property. `unit` and `reference` apply where neither its value nor its name has one.
     /// Returns nil for an unknown word, and for a number such as `1.500` whose value depends on the locale.
     init?(_ entry: FeatureProperties.Entry, unit: FeatureProperties.Entry?, reference: FeatureProperties.Entry? = nil) {

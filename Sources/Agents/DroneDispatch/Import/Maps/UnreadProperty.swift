@@ -29,11 +29,17 @@ struct UnreadProperty {
     }
 
     static func all(in properties: FeatureProperties) -> [UnreadProperty] {
-        properties.entries.filter { $0.field == nil || $0.field == .unclearAltitude }.flatMap(\.leaves).compactMap(
-            UnreadProperty.init)
+        let unread = properties.entries.filter { $0.field == nil || $0.field == .unclearAltitude }.flatMap(\.leaves)
+        // In a property of another name, `NM` and `MI` are more often regions than units.
+        let units =
+            [properties.text(.unit), properties.text(.radiusUnit)]
+            + unread.map(\.text).filter { $0?.lowercased() == "km" }
+        let bareUnitM = units.compactMap { $0.flatMap(Length.metres(inUnit:)) }.reduce(1, max)
+        return unread.compactMap { UnreadProperty($0, bareUnitM: bareUnitM) }
     }
 
-    private init?(_ entry: FeatureProperties.Entry) {
+    /// `bareUnitM` is the largest unit that a number without one may have.
+    private init?(_ entry: FeatureProperties.Entry, bareUnitM: Double) {
         let text = String(((entry.value["value"] ?? entry.value).scalarText ?? entry.text ?? "").prefix(300))
         guard text.contains(where: \.isNumber) else { return nil }
         key = String(entry.key.prefix(80))
@@ -49,7 +55,7 @@ struct UnreadProperty {
         } else if length?.unitM != nil || (length != nil && namesLength) {
             (kind, meanings) = ("length", "radius, radius_km")
             if let length, namesLength || !name.has(Self.sizes), text.count <= Self.valueCharactersMax {
-                radiusM = length.value * (length.unitM ?? 1)
+                radiusM = length.value * (length.unitM ?? bareUnitM)
             }
         } else if isTime {
             (kind, meanings) = ("time", "start, end")
