@@ -58,12 +58,18 @@ package struct Words: Equatable, Sendable {
         }
     }
 
-    /// The text in small letters and without accents.
+    /// The text in small letters of ordinary width and without accents.
     package static func folded(_ text: String) -> String {
         let small = text.lowercased()
         guard small.utf8.contains(where: { $0 >= 0x80 }) else { return small }
-        return small.map { plainLetters[$0] ?? String($0) }.joined()
+        return small.map { plainLetters[$0] ?? narrowForms[$0] ?? String($0) }.joined()
     }
+
+    /// East Asian keyboards write ASCII's characters in full width, which Unicode keeps at a fixed distance from them.
+    private static let narrowForms: [Character: String] = Dictionary(
+        uniqueKeysWithValues: (UInt8(ascii: "!")...UInt8(ascii: "~")).compactMap { byte in
+            Unicode.Scalar(UInt32(byte) + 0xFEE0).map { (Character($0), String(Unicode.Scalar(byte))) }
+        })
 
     private static let plainLetters: [Character: String] = Dictionary(
         uniqueKeysWithValues: [

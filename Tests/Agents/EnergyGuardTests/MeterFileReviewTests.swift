@@ -47,6 +47,33 @@ struct MeterFileReviewTests {
         }
     }
 
+    @Test(arguments: ["Usage (kWh)", "Energy today (kWh)"])
+    func `a daily counter gets a warning unless its header or a flag announces it`(header: String) throws {
+        let rows = (0..<72).map { "2026-11-2\($0 / 24) \($0 % 24):00,\($0 % 24).5\n" }
+        let text = "Time,\(header)\n" + rows.joined()
+        let warnings = try MeterFiles.read(text).summary.warnings.joined()
+        #expect(warnings.contains("--usage") == header.hasPrefix("Usage"))
+        #expect(try !MeterFiles.read(text, ["energy": header]).summary.warnings.joined().contains("--usage"))
+        if header.hasPrefix("Usage") {
+            #expect(try MeterFiles.read(text, ["usage": header]).summary.floors[0].kwh == 864)
+        }
+    }
+
+    @Test func `no row of the grid in Home Assistant's download is passed over`() throws {
+        func file(_ labels: String) -> String {
+            """
+            entity_id,type,unit,2026-11-16T00:00:00.000Z,2026-11-16T01:00:00.000Z,2026-11-16T02:00:00.000Z
+            sensor.day,grid_consumption,kWh,1.5,0.5,2.0
+            sensor.night,\(labels),2.5,0.5,3.0
+
+            """
+        }
+        for labels in ["grid_consumption,kWh", "ｇｒｉｄ＿ｃｏｎｓｕｍｐｔｉｏｎ,ｋＷｈ"] {
+            #expect(try MeterFiles.read(file(labels)).summary.floors[0].kwh == 10)
+        }
+        #expect(MeterFiles.refusal(file("grid_consumption,MJ")).contains("line 3: \"MJ\" is not a known unit"))
+    }
+
     @Test func `energy that is left out is named`() throws {
         let file = try MeterFiles.read(hours("Import (kWh),Heating (kWh)") { "\($0 % 2).5,\($0 % 3).5" })
         #expect(file.summary.warnings.joined().contains("looks like energy: \"Heating (kWh)\""))

@@ -11,7 +11,7 @@ enum HomeAssistantRecorder {
     static func recognizes(_ head: [TableRow]) -> Bool { head.contains(where: isHeader) }
 
     private static func isHeader(_ row: TableRow) -> Bool {
-        row.record.fields.prefix(labels.count).map { $0.lowercased() } == labels && DateText(row[labels.count]) != nil
+        row.record.fields.prefix(labels.count).map(Words.folded) == labels && DateText(row[labels.count]) != nil
     }
 
     /// The rows of the grid are added up, as the dashboard does with tariffs. `--select` chooses any other entity.
@@ -23,8 +23,12 @@ enum HomeAssistantRecorder {
         try rows.scan(progress: progress) { row in
             if isHeader(row) {
                 startsMs = try row.record.fields.dropFirst(labels.count).filter { !$0.isEmpty }.map(moment)
-            } else if !startsMs.isEmpty, let unit = MeterUnit(symbol: row[2]) {
+            } else if !startsMs.isEmpty {
                 let direction = directions[Words(row[1]).list.joined(separator: "_")]
+                guard let unit = MeterUnit(symbol: row[2]) else {
+                    if direction == nil { return true }
+                    throw MeterFileRefusal("line \(row.record.line): \(row[2].cited) is not a known unit of energy")
+                }
                 let meaning = ChannelMeaning(
                     quantity: unit.quantity, unit: unit, direction: direction, form: .usage, isFormDefined: true,
                     tariff: direction == nil ? nil : row[0], isForeign: direction == nil && options.selections.isEmpty)

@@ -1,3 +1,5 @@
+import Tables
+
 /// A unit that meters report in.
 struct MeterUnit: Hashable, Sendable {
     enum Quantity: String, Sendable {
@@ -30,7 +32,7 @@ struct MeterUnit: Hashable, Sendable {
 
     /// The unit of a symbol in any case.
     init?(symbol: String) {
-        guard let unit = Self.bySymbol[symbol.lowercased()] else { return nil }
+        guard let unit = Self.bySymbol[Words.folded(symbol)] else { return nil }
         self = unit
     }
 

@@ -62,6 +62,7 @@ struct PlanReview {
                 "\(first.name) is zero in every night, like solar generation. It counts as consumption; --export names it as export."
             )
         }
+        warnOfUnannouncedCounter(&findings)
         warnOfUnusedEnergy(&findings)
         for part in roles.main + roles.exportedEnergy {
             let (totals, unexplainedLine, shortenedLine) = part.traits.overlaps
@@ -77,6 +78,17 @@ struct PlanReview {
                 findings.warnings.append("Line \(line) ends after the next row begins, and is taken to end there.")
             }
         }
+    }
+
+    /// A load that grows through each day has the same shape as a daily counter.
+    private func warnOfUnannouncedCounter(_ findings: inout Findings) {
+        let counters = roles.energy.filter {
+            $0.energyForm == .dailyCounter && [nil, .usage].contains($0.meaning.form)
+        }
+        guard !counters.isEmpty, !isDecided else { return }
+        findings.warnings.append(
+            "\(counters.names) only rises within each day, and is taken as a daily counter. --usage names it as the energy of each interval."
+        )
     }
 
     private func warnOfUnusedEnergy(_ findings: inout Findings) {
