@@ -37,6 +37,7 @@ COMPILE := LD_PRELOAD=$$(compgen -G /usr/lib/$$(uname -m)-linux-gnu/libjemalloc.
   swift build $(OPTIMISED)
 BUILD := PKG_CONFIG_PATH=$(STATIC) $(COMPILE) -Xcxx -gline-tables-only -Xcxx -include-pch -Xcxx $(CXX_HEADERS).pch
 # Package.swift reads these. Every target sets them, so that the program and its tests share one build.
+export STORMO_PINNED := 1
 export STORMO_TESTABLE := 1
 export STORMO_UNCHECKED_CORE := 1
 # Tests are compiled with what users run, and once: a second build with other options would take as long again.

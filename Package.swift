@@ -36,6 +36,22 @@ let selfContained: [LinkerSetting] = [
         ], .when(platforms: [.linux], configuration: .release))
 ]
 
+/// The Makefile builds with the tested version of each package. A package that depends on the client may choose newer ones.
+let isPinned = Context.environment["STORMO_PINNED"] != nil
+
+func dependency(_ repository: String, from oldest: Version, pinned: Version) -> Package.Dependency {
+    let url = "https://github.com/\(repository).git"
+    return isPinned ? .package(url: url, exact: pinned) : .package(url: url, from: oldest)
+}
+
+/// The packages that other packages link into the program. The program names their products, or SwiftPM warns that they are unused.
+let indirect: [(package: String, product: String, version: Version)] =
+    isPinned
+    ? [
+        ("swift-async-algorithms", "AsyncAlgorithms", "1.1.4"), ("swift-atomics", "Atomics", "1.3.0"),
+        ("swift-numerics", "Numerics", "1.1.1"),
+    ] : []
+
 // Products of other packages, named once.
 let nioCore = Target.Dependency.product(name: "NIOCore", package: "swift-nio")
 let nioPosix = Target.Dependency.product(name: "NIOPosix", package: "swift-nio")
@@ -119,16 +135,16 @@ let package = Package(
         .library(name: "StormoClient", targets: ["StormoClient", "Membership"]),
     ],
     dependencies: [
-        .package(url: "https://github.com/apple/swift-nio.git", from: "2.101.0"),
-        .package(url: "https://github.com/apple/swift-nio-ssl.git", from: "2.37.0"),
-        .package(url: "https://github.com/apple/swift-log.git", from: "1.14.0"),
-        .package(url: "https://github.com/apple/swift-collections.git", from: "1.3.0"),
-        .package(url: "https://github.com/apple/swift-argument-parser.git", from: "1.5.0"),
-        .package(url: "https://github.com/swift-server/swift-service-lifecycle.git", from: "2.8.0"),
-        .package(url: "https://github.com/apple/swift-http-types.git", from: "1.8.0"),
-        .package(url: "https://github.com/jpsim/Yams.git", from: "6.2.0"),
-        .package(url: "https://github.com/HdrHistogram/hdrhistogram-swift.git", from: "0.2.0"),
-    ],
+        dependency("apple/swift-nio", from: "2.101.0", pinned: "2.101.2"),
+        dependency("apple/swift-nio-ssl", from: "2.37.0", pinned: "2.37.6"),
+        dependency("apple/swift-log", from: "1.14.0", pinned: "1.16.2"),
+        dependency("apple/swift-collections", from: "1.3.0", pinned: "1.6.0"),
+        dependency("apple/swift-argument-parser", from: "1.5.0", pinned: "1.8.2"),
+        dependency("swift-server/swift-service-lifecycle", from: "2.8.0", pinned: "2.13.0"),
+        dependency("apple/swift-http-types", from: "1.8.0", pinned: "1.8.0"),
+        dependency("jpsim/Yams", from: "6.2.0", pinned: "6.2.2"),
+        dependency("HdrHistogram/hdrhistogram-swift", from: "0.2.0", pinned: "0.2.0"),
+    ] + indirect.map { dependency("apple/\($0.package)", from: $0.version, pinned: $0.version) },
     targets: (applications + examples).flatMap(targets(of:)) + [
         // Wire: bytes in, values out.
         .systemLibrary(name: "CLZ4", path: "Sources/Wire/CLZ4", pkgConfig: "liblz4", providers: [.apt(["liblz4-dev"])]),
@@ -234,9 +250,9 @@ let package = Package(
             name: "CJemalloc", path: "Sources/Stormo/CJemalloc", pkgConfig: "jemalloc",
             providers: [.apt(["libjemalloc-dev"])]),
         .executableTarget(
-            name: "StormoProgram", dependencies: ["Stormo", "CJemalloc"], path: "Sources/Stormo/Program",
-            swiftSettings: settings,
-            linkerSettings: selfContained),
+            name: "StormoProgram",
+            dependencies: ["Stormo", "CJemalloc"] + indirect.map { .product(name: $0.product, package: $0.package) },
+            path: "Sources/Stormo/Program", swiftSettings: settings, linkerSettings: selfContained),
 
         // The simulator: the core under faults on virtual time. Its own folder, since it is no production code.
         .target(
