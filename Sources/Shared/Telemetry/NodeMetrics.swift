@@ -1,3 +1,5 @@
+import Wire
+
 /// What nodes count.
 package enum NodeMetrics {
     /// The metrics of nodes, on their own endpoints and on those of gateways.
@@ -8,6 +10,7 @@ package enum NodeMetrics {
         $1
     }
     .merging(network) { $1 }.merging(process) { $1 }.merging(recent) { $1 }
+    .merging(Statistic.all.map { ($0.name, $0.help) }) { $1 }
 
     private static let recent: [String: String] = [
         "recent_pauses": "Pauses of the node's event loop of 200 ms or more in the last minute.",

@@ -1,0 +1,3 @@
+extension Statistic {
+    static let ofClocks: [Statistic] = []
+}

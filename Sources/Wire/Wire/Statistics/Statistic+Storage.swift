@@ -1,0 +1,3 @@
+extension Statistic {
+    static let ofStorage: [Statistic] = []
+}
