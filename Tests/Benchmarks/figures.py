@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures the figures of docs/benchmarks/README.md and prints its tables.
+"""Measures the figures of docs/benchmarks and prints their tables.
 
     Tests/Benchmarks/figures.py .build/release/stormo [SECTION...]
 
@@ -216,12 +216,13 @@ def simulator():
 
 
 def replace_in_page(table):
-    """Replaces the page's table that has the same header."""
+    """Replaces the one table in docs/benchmarks that has the same header."""
     header = table.partition("\n")[0]
-    text, count = re.subn(rf"(?m)^{re.escape(header)}\n(\|.*\n)+", lambda _: table, PAGE.read_text())
-    if count != 1:
-        raise SystemExit(f"{PAGE} has {count} tables with the header {header}")
-    PAGE.write_text(text)
+    pattern = re.compile(rf"(?m)^{re.escape(header)}\n(\|.*\n)+")
+    pages = [page for page in PAGE.parent.glob("*.md") for _ in pattern.finditer(page.read_text())]
+    if len(pages) != 1:
+        raise SystemExit(f"{PAGE.parent} has {len(pages)} tables with the header {header}")
+    pages[0].write_text(pattern.sub(lambda _: table, pages[0].read_text()))
 
 
 SECTIONS = {section.__name__: section for section in (keys, topics, gateway, failover, streams, alerts, fleet, simulator)}
