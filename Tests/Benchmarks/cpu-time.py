@@ -5,7 +5,7 @@
 
 Each program runs its own cluster and its own `stormo bench`. A shared machine's speed changes within seconds, so the load generators
 take turns of 60 ms, and are stopped in between. A ratio is the median over the rounds of a program's time divided by the first
-program's. wrk comes from the folder of `make bench-peers`. The Python client is this checkout's, and needs httpx."""
+program's. wrk comes from the folder of `make bench-peers`. The Python client is this checkout's, and needs httptools."""
 
 import argparse
 import collections

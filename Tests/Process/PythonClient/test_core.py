@@ -2,6 +2,7 @@
 
 import inspect
 import json
+import threading
 
 import pytest
 import stormo
@@ -26,6 +27,8 @@ def stream(*chunks):
 
 class Script:
     """A shell that answers each request with the next outcome, and repeats the last one."""
+
+    make_signal = threading.Event
 
     def __init__(self, *outcomes):
         self.outcomes, self.time, self.sent = list(outcomes), 0.0, []
@@ -73,8 +76,8 @@ def test_only_a_generated_key_lets_the_gateway_store_its_response_later():
     script = Script(WRITTEN)
     for key in (None, "mine", False):
         script.put(idempotency_key=key)
-    sent = [sorted(name for name in send.headers if "Idempotency" in name) for _, send in script.sent]
-    assert sent == [["Idempotency-Key", "Idempotency-Scope"], ["Idempotency-Key"], []]
+    sent = [("Idempotency-Key" in send.headers, send.headers["Idempotency-Scope"]) for _, send in script.sent]
+    assert sent == [(True, "retries"), (True, "caller"), (False, "caller")]
 
 
 @pytest.mark.parametrize("loss", [CUT, problem(504, "outcome_unknown"), Response(502, None, b"<html>")])

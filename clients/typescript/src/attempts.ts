@@ -1,22 +1,35 @@
 // Decides, without I/O, which gateway gets a request next and what its failures mean.
 
-import { Denied, errorOf, OutcomeUnknown, type StormoError, Unavailable } from "./errors.ts";
-import type { Document, Value } from "./json.ts";
+import { Denied, OutcomeUnknown, type StormoError, Unavailable } from "./errors.ts";
+import type { Gateway } from "./gateway.ts";
+import type { Document } from "./json.ts";
 import type { Request } from "./session.ts";
 import { backoff } from "./time.ts";
+import type { Disconnection, Incoming } from "./transport.ts";
 
 /** A repetition usually settles a 504. A gateway that says so this often cannot find out. */
 const UNKNOWN_RESPONSES_MAX = 3;
 
-/** Reads an error of `fetch`. Node and Deno tell when no connection came about; a browser never does. */
-function diagnose(error: Value): { reason: string; wasSent: boolean; isUntrusted: boolean } {
-  const cause = error?.cause?.errors?.[0] ?? error?.cause ?? error;
-  const reason = String(cause?.message ?? cause);
-  const isUntrusted = /CERT|UNABLE_TO_VERIFY/.test(cause?.code) || reason.includes("invalid peer certificate");
-  const isUnconnected = ["connect", "getaddrinfo"].includes(cause?.syscall) || cause?.code === "UND_ERR_CONNECT_TIMEOUT" ||
-    reason === "bad port" || reason.includes("client error (Connect)");
-  const advice = isUntrusted ? ": name the cluster's ca.crt in NODE_EXTRA_CA_CERTS or DENO_CERT" : "";
-  return { reason: reason + advice, wasSent: !isUnconnected && !isUntrusted, isUntrusted };
+/** Whether the request itself is refused, so that every attempt gets this error, from a gateway or from a proxy. */
+export function isInvalid({ status = 0, code }: StormoError): boolean {
+  return [400, 413, 414, 422, 431].includes(status) && code !== "idempotency_key_reused";
+}
+
+/** What a call knows after a first attempt that did not settle it. */
+export class Unsettled {
+  readonly mayHaveApplied: boolean;
+  /** The write id with which the call must be repeated. */
+  readonly retryId?: string;
+  readonly problem: Document;
+  /** The gateway and its failure. There is none after a refusal, which may be due to another call of the request. */
+  readonly outage?: [Gateway, Incoming | Disconnection];
+
+  constructor({ mayHaveApplied, retryId, problem = {}, outage }: Partial<Unsettled> & { mayHaveApplied: boolean }) {
+    this.mayHaveApplied = mayHaveApplied;
+    this.retryId = retryId;
+    this.problem = problem;
+    this.outage = outage;
+  }
 }
 
 /** The failed attempts of one request. Its methods throw the request's error once a further attempt is pointless. */
@@ -25,24 +38,31 @@ export class Attempts {
   readonly #key?: string;
   readonly #deadline: number;
   /** When each gateway may be asked again, in the order in which they are tried. */
-  readonly #readyAt: Map<string, number>;
-  readonly #reasons = new Map<string, string>();
-  readonly #untrusted = new Set<string>();
+  readonly #readyAt: Map<Gateway, number>;
+  readonly #reasons = new Map<Gateway, string>();
+  readonly #untrusted = new Set<Gateway>();
   #problem: Document = {};
   #retryAfter = 0;
   #count = 0;
   #unknownResponses = 0;
   #mayHaveApplied = false;
+  #isRetry = false;
 
-  constructor(gateways: string[], request: Request, key: string | undefined, deadline: number) {
+  constructor(gateways: Gateway[], request: Request, key: string | undefined, deadline: number) {
     this.#readyAt = new Map(gateways.map((gateway) => [gateway, -Infinity]));
     this.#request = request;
     this.#key = key;
     this.#deadline = deadline;
   }
 
+  resume({ mayHaveApplied, retryId, problem }: Unsettled): void {
+    this.#mayHaveApplied = mayHaveApplied;
+    this.#isRetry = retryId !== undefined;
+    if (mayHaveApplied) this.#problem = problem;
+  }
+
   /** Returns the next gateway and the pause before it. */
-  choose(now: number): [string, number] {
+  choose(now: number): [Gateway, number] {
     const [gateway, readyAt] = [...this.#readyAt].reduce((best, other) => other[1] < best[1] ? other : best);
     const start = Math.max(now, readyAt);
     const couldApplyTwice = this.#isUnknown && this.#request.idempotencyKey === false;
@@ -50,16 +70,14 @@ export class Attempts {
     return [gateway, start - now];
   }
 
-  recordDisconnection(gateway: string, error: unknown, now: number): void {
-    const { reason, wasSent, isUntrusted } = diagnose(error);
+  recordDisconnection(gateway: Gateway, { reason, wasSent, isUntrusted }: Disconnection, now: number): void {
     this.#mayHaveApplied ||= wasSent;
     this.#postpone(gateway, reason, now);
     if (isUntrusted && this.#untrusted.add(gateway).size === this.#readyAt.size) throw this.#failure();
   }
 
-  recordProblem(gateway: string, response: Response, problem: Document, now: number): void {
-    const error = errorOf(response.status, problem);
-    const delay = Number(response.headers.get("Retry-After")?.match(/^\d+$/) ?? 0);
+  recordProblem(gateway: Gateway, response: Incoming, error: StormoError, now: number): void {
+    const delay = Number(response.retryAfter?.match(/^\d+$/) ?? 0);
     this.#postpone(gateway, error.message, now + delay);
     if (error instanceof OutcomeUnknown) {
       this.#mayHaveApplied = true;
@@ -74,11 +92,13 @@ export class Attempts {
     } else {
       error.followsLostAttempt = this.#mayHaveApplied;
       // A gateway checks the token before it looks for an earlier attempt, so a denial says nothing about one.
-      throw error instanceof Denied && this.#isUnknown ? this.#failure() : error;
+      // Nor does the refusal of a valid retry by write id, whose topic may have been deleted since.
+      const settlesNothing = error instanceof Denied || (this.#isRetry && !isInvalid(error));
+      throw settlesNothing && this.#isUnknown ? this.#failure() : error;
     }
   }
 
-  #postpone(gateway: string, reason: string, earliest: number): void {
+  #postpone(gateway: Gateway, reason: string, earliest: number): void {
     this.#reasons.set(gateway, reason);
     this.#readyAt.set(gateway, earliest + backoff(Math.floor(this.#count++ / this.#readyAt.size)));
   }
@@ -89,7 +109,8 @@ export class Attempts {
 
   #failure(): StormoError {
     const what = `${this.#request.method} ${this.#request.path}`;
-    const reasons = [...this.#reasons].map((pair) => pair.join(": ")).join("; ");
+    const reasons = [...this.#reasons].map(([{ url }, reason]) => `${url}: ${reason}`).join("; ") ||
+      (this.#problem.detail ?? "no response");
     const error = this.#isUnknown
       ? new OutcomeUnknown(`${what} may or may not have taken effect (${reasons})`, this.#problem)
       : new Unavailable(`${what} failed (${reasons})`, this.#problem);

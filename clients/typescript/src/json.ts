@@ -5,13 +5,16 @@
 export type Value = any;
 export type Document = { [name: string]: Value };
 
-/** Only a text with 16 digits in a row can have an integer beyond 2^53. */
-const LONG_NUMBER = /\d{16}/;
+/** Only a text with a number of 16 digits can have an integer beyond 2^53. */
+const LONG_NUMBER = /(?:^|[:,[\s])-?\d{16}/;
+/** Within a string every quote has a backslash before it, so this matches only a member's name. */
+const VALUE_NAME = /[^\\]"value"\s*:/g;
 /** The members of a response that list documents with stored values. */
 const LISTS = ["items", "records", "messages", "results", "reads"];
 
 /** Omits undefined members, and throws for whatever else JSON cannot hold. */
 export function stringify(given: Value): string {
+  if (typeof given === "string" || Number.isSafeInteger(given)) return JSON.stringify(given);
   if (given instanceof Date && Number.isNaN(given.getTime())) throw new TypeError("JSON cannot hold an invalid Date");
   const value = typeof given?.toJSON === "function" && !ArrayBuffer.isView(given) ? given.toJSON() : given;
   if (typeof value === "bigint") return String(value);
@@ -19,10 +22,17 @@ export function stringify(given: Value): string {
   if (Number.isInteger(value) && !Number.isSafeInteger(value)) return value.toExponential();
   if (value === null || Number.isFinite(value) || ["string", "boolean"].includes(typeof value)) return JSON.stringify(value);
   if (Array.isArray(value)) return `[${Array.from(value, stringify).join(",")}]`;
-  const kind = Object.prototype.toString.call(value).slice("[object ".length, -1);
-  if (kind !== "Object") throw new TypeError(`JSON cannot hold ${kind === "Number" ? value : `a value of type ${kind}`}`);
-  const members = Object.entries(value).filter(([, member]) => member !== undefined);
-  return `{${members.map(([name, member]) => `${JSON.stringify(name)}:${stringify(member)}`).join(",")}}`;
+  const tag = Object.prototype.toString.call(value);
+  if (tag !== "[object Object]") {
+    const kind = tag.slice("[object ".length, -1);
+    throw new TypeError(`JSON cannot hold ${kind === "Number" ? value : `a value of type ${kind}`}`);
+  }
+  let text = "";
+  for (const name of Object.keys(value)) {
+    const member = value[name];
+    if (member !== undefined) text += `${text && ","}${JSON.stringify(name)}:${stringify(member)}`;
+  }
+  return `{${text}}`;
 }
 
 /** Like `JSON.parse`, but an integer beyond 2^53 becomes a bigint. */
@@ -42,18 +52,65 @@ function parseValid(text: string): Value {
  * text restores the bytes exactly. Throws unless the text is a JSON object.
  */
 export function parseResponse(text: string): Document {
-  const document = JSON.parse(text);
   if (!text.trimStart().startsWith("{")) throw new SyntaxError("expected a JSON object");
-  restoreSources(document, text);
+  // Each outermost member named `value` is cut out, and its index in `sources` takes its place.
+  const sources: string[] = [];
+  let skeleton = "";
+  let end = VALUE_NAME.lastIndex = 0;
+  while (VALUE_NAME.test(text)) {
+    const start = VALUE_NAME.lastIndex;
+    skeleton += text.slice(end, start) + sources.length;
+    VALUE_NAME.lastIndex = end = endOfValue(text, start);
+    sources.push(text.slice(start, end));
+  }
+  const document = parse(skeleton + text.slice(end));
+  if (sources.length === 0) return document;
+  const holders = valueHolders(document);
+  for (const holder of holders) holder.value = sources[holder.value];
+  if (holders.length < sources.length) restoreOtherValues(document, sources);
   return document;
 }
 
-function restoreSources(document: Document, text: string): void {
-  for (const [name, source] of members(text)) {
-    if (name === "value") document.value = source;
-    else if (LISTS.includes(name)) split(source).forEach((item, index) => restoreSources(document[name][index], item));
-    else if (LONG_NUMBER.test(source)) document[name] = parse(source);
+/** Turns the source texts of a parsed response into values, for a document that the application reads itself. */
+export function withDecodedValues(problem: Document): Document {
+  for (const holder of valueHolders(problem)) holder.value = parse(holder.value);
+  return problem;
+}
+
+function valueHolders(document: Document): Document[] {
+  const holders = "value" in document ? [document] : [];
+  for (const name of LISTS) {
+    if (!Array.isArray(document[name])) continue;
+    for (const item of document[name]) if (item?.value !== undefined) holders.push(item);
   }
+  return holders;
+}
+
+/** Restores the members that are named `value` and are no stored value, such as a record's header. */
+function restoreOtherValues(part: Value, sources: string[]): void {
+  if (typeof part !== "object" || part === null) return;
+  for (const member of Object.values(part)) restoreOtherValues(member, sources);
+  if (typeof part.value === "number") part.value = parse(sources[part.value]);
+}
+
+/** Returns the index of the comma, colon or closing bracket after the value at `start`. */
+function endOfValue(text: string, start: number): number {
+  for (let at = start, depth = 0; at < text.length; at += 1) {
+    const mark = text[at];
+    if (mark === '"') at = endOfString(text, at);
+    else if (mark === "[" || mark === "{") depth += 1;
+    else if (mark === "]" || mark === "}" ? depth-- === 0 : depth === 0 && (mark === "," || mark === ":")) return at;
+  }
+  return text.length;
+}
+
+function endOfString(text: string, start: number): number {
+  for (let at = text.indexOf('"', start + 1); at >= 0; at = text.indexOf('"', at + 1)) {
+    let backslashes = 0;
+    while (text[at - backslashes - 1] === "\\") backslashes += 1;
+    if (backslashes % 2 === 0) return at;
+  }
+  return text.length;
 }
 
 function members(text: string): [string, string][] {
@@ -64,17 +121,9 @@ function members(text: string): [string, string][] {
 /** Returns the source texts of a valid array's elements, or of a valid object's names and values in turn. */
 function split(text: string): string[] {
   const parts = [];
-  let [depth, start] = [0, 0];
-  for (let at = 0; at < text.length; at += 1) {
-    const mark = text[at];
-    if (mark === '"') {
-      for (at += 1; text[at] !== '"'; at += 1) if (text[at] === "\\") at += 1;
-    } else if (mark === "[" || mark === "{") {
-      if (++depth === 1) start = at + 1;
-    } else if (mark === "]" || mark === "}" ? --depth === 0 : depth === 1 && (mark === "," || mark === ":")) {
-      parts.push(text.slice(start, at));
-      start = at + 1;
-    }
+  for (let start = 1, end; start < text.length; start = end + 1) {
+    end = endOfValue(text, start);
+    parts.push(text.slice(start, end));
   }
   return parts[0]?.trim() ? parts : [];
 }

@@ -1,6 +1,7 @@
 import { errorOf, isRefusal, type StormoError } from "./errors.ts";
-import { type Document, parse, type Value } from "./json.ts";
-import { checkHeader, type Connected, type Keyed } from "./session.ts";
+import { type Document, parse, stringify, type Value } from "./json.ts";
+import { checkHeader, type Connected, type Keyed, type Session } from "./session.ts";
+import { readKey, writeKey } from "./sharing.ts";
 import { backoff, now } from "./time.ts";
 import { listOf, optionalTime, segment, type Stored, storedOf, valueMember } from "./values.ts";
 
@@ -43,7 +44,8 @@ export interface WriteResult {
 }
 
 export function entryOf(document: Document): Entry {
-  return { key: document.key, ...storedOf(document), version: document.version, expiresAt: optionalTime(document.expires_at) };
+  const { value, data } = storedOf(document);
+  return { key: document.key, value, data, version: document.version, expiresAt: optionalTime(document.expires_at) };
 }
 
 /** Returns a write without its conditions. */
@@ -60,6 +62,20 @@ function conditionHeaders({ ifVersion, ifAbsent }: PutOptions): { [name: string]
   };
 }
 
+/** Puts a key, or deletes it if there is no body. */
+function write(session: Session, key: string, body: string | undefined, options: PutOptions & Keyed): Promise<Document> {
+  const { idempotencyKey } = options;
+  const request = {
+    method: body ? "PUT" : "DELETE",
+    path: `/kv/${segment(key)}`,
+    safety: "keyed",
+    body,
+    idempotencyKey,
+  } as const;
+  if (!options.ifAbsent && options.ifVersion === undefined) return writeKey(session, key, request);
+  return session.send({ ...request, headers: conditionHeaders(options) }).then((reply) => reply.document);
+}
+
 /** Returns a key's entry, or null if it does not exist. With the consistency `one` the entry may be stale. */
 export async function get<T = Value>(
   this: Connected,
@@ -67,7 +83,11 @@ export async function get<T = Value>(
   { consistency }: { consistency?: "quorum" | "one" } = {},
 ): Promise<Entry<T> | null> {
   try {
-    return entryOf(await this.session.call("GET", `/kv/${segment(key)}`, "read", { query: { consistency } }));
+    const path = `/kv/${segment(key)}`;
+    const document = consistency === undefined || consistency === "quorum"
+      ? await readKey(this.session, key, { method: "GET", path, safety: "read" })
+      : await this.session.call("GET", path, "read", { query: { consistency } });
+    return document.status === 404 ? null : entryOf(document);
   } catch (error) {
     if (isRefusal(error, "key_not_found")) return null;
     throw error;
@@ -76,15 +96,14 @@ export async function get<T = Value>(
 
 /** Stores a Uint8Array as it is, or any other value as JSON, and returns the new version. Throws Conflict if a condition fails. */
 export async function put(this: Connected, key: string, value: unknown, options: PutOptions & Keyed = {}): Promise<string> {
-  const { ttl, idempotencyKey } = options;
-  const request = { body: { ...valueMember(value), ttl }, headers: conditionHeaders(options), idempotencyKey };
-  return (await this.session.call("PUT", `/kv/${segment(key)}`, "keyed", request)).version ?? SUPERSEDED;
+  const body = valueMember(value);
+  body.ttl = options.ttl;
+  return (await write(this.session, key, stringify(body), options)).version ?? SUPERSEDED;
 }
 
 /** Deletes a key if it exists. Throws Conflict if `ifVersion` is not its version. */
 export async function deleteKey(this: Connected, key: string, options: { ifVersion?: string } & Keyed = {}): Promise<void> {
-  const request = { headers: conditionHeaders(options), idempotencyKey: options.idempotencyKey };
-  await this.session.call("DELETE", `/kv/${segment(key)}`, "keyed", request);
+  await write(this.session, key, undefined, options);
 }
 
 /** Stores `value` if the key's value equals `old`, and returns whether it did. An `old` of null expects no key. */

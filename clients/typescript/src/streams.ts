@@ -44,8 +44,8 @@ function eventOf(block: string): ServerEvent {
 }
 
 /** Yields the events of one connection until it ends or fails. It drops an unfinished event, and with it that event's id. */
-async function* eventsOf(session: Session, response: Response, signal?: AbortSignal): AsyncGenerator<ServerEvent> {
-  if (!response.body) return;
+async function* eventsOf(session: Session, response?: Response, signal?: AbortSignal): AsyncGenerator<ServerEvent> {
+  if (!response?.body) return;
   const reader = response.body.getReader();
   const close = () => void reader.cancel().catch(() => {});
   const cleanups = [close, onAbort(signal, close), session.onClose(close)];
@@ -79,9 +79,9 @@ export async function* subscribe<T>(
       const request: Request = { method: "GET", path, safety: "read", query, streams: true, signal };
       const position = subscription.resumePosition();
       if (position !== undefined) request.headers = { "Last-Event-ID": checkHeader("after", position) };
-      const { response } = await session.outlast(`the stream ${path}`, () => session.send(request), signal);
+      const { stream } = await session.outlast(`the stream ${path}`, () => session.send(request), signal);
       const openedAt = now();
-      for await (const event of eventsOf(session, response, signal)) {
+      for await (const event of eventsOf(session, stream, signal)) {
         session.check(signal);
         yield* subscription.translate(event);
       }

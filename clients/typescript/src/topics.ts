@@ -1,6 +1,7 @@
 import { RecordsLost } from "./errors.ts";
-import type { Document, Value } from "./json.ts";
-import type { Abortable, Connected, Keyed, Session } from "./session.ts";
+import { type Document, stringify, type Value } from "./json.ts";
+import type { Abortable, Connected, Keyed, Request, Session } from "./session.ts";
+import { appendRecord, appendRecords } from "./sharing.ts";
 import { type ServerEvent, subscribe } from "./streams.ts";
 import { fromBase64, segment, type Stored, storedOf, textOrBytes, toBase64, valueMember } from "./values.ts";
 
@@ -97,6 +98,26 @@ export async function sendRecords(session: Session, topic: string, records: Docu
   return (await session.call("POST", `${topicPath(topic)}/records`, "keyed", request)).offsets;
 }
 
+function publishRequest(topic: string, entries: string, { idempotencyKey }: Keyed): Request & { body: string } {
+  return {
+    method: "POST",
+    path: `${topicPath(topic)}/records`,
+    safety: "keyed",
+    body: `{"records":[${entries}]}`,
+    idempotencyKey,
+  };
+}
+
+function refuseDelay(record: object): void {
+  if ("delay" in record || "at" in record) throw new TypeError("this would append a delayed record now: use publishLater");
+}
+
+/** Returns the same text for a key's string and for its bytes, and different texts for different keys. */
+function keyIdentity(key: RecordOptions["key"]): string | undefined {
+  const decoded = key instanceof Uint8Array ? textOrBytes(key) : key ?? undefined;
+  return decoded instanceof Uint8Array ? toBase64(decoded) : decoded && stringify(decoded);
+}
+
 /** Creates a topic, or changes the given settings of an existing one. Needs the admin role. */
 export async function createTopic(this: Connected, topic: string, options: TopicOptions = {}): Promise<void> {
   const body = {
@@ -127,7 +148,9 @@ export async function publish(
   value: unknown,
   options: RecordOptions & Keyed = {},
 ): Promise<Published> {
-  return (await publishMany.call(this, topic, [{ ...options, value }], options))[0];
+  refuseDelay(options);
+  const entry = stringify(recordDocument({ value, key: options.key, headers: options.headers }));
+  return await appendRecord(this.session, keyIdentity(options.key), entry, publishRequest(topic, entry, options)) as Published;
 }
 
 /** Durably appends records of up to 1 MiB in all. After OutcomeUnknown, some of them may be stored and others not. */
@@ -137,21 +160,26 @@ export async function publishMany(
   records: Iterable<NewRecord>,
   options: Keyed = {},
 ): Promise<Published[]> {
-  const documents = Array.from(records, (record) => {
-    if ("delay" in record || "at" in record) throw new TypeError("this would append a delayed record now: use publishLater");
-    return recordDocument(record);
+  const entries = Array.from(records, (record) => {
+    refuseDelay(record);
+    return stringify(recordDocument(record));
   });
-  return await sendRecords(this.session, topic, documents, options) as Published[];
+  if (entries.length === 0) return [];
+  return (await appendRecords(this.session, publishRequest(topic, entries.join(","), options))).offsets;
 }
 
-/** Returns records of a partition from `offset`, or from its first record. Waits up to `wait` seconds (30 at most) for one. */
+/** Returns records of a partition from `offset`, from `time`, or from its first. Waits up to `wait` seconds (30 at most). */
 export async function read<T = Value>(
   this: Connected,
   topic: string,
   partition: number,
-  { offset, limit = 100, wait = 0, signal }: { offset?: number; limit?: number; wait?: number } & Abortable = {},
+  { offset, time, limit = 100, wait = 0, signal }: { offset?: number; time?: Date; limit?: number; wait?: number } & Abortable =
+    {},
 ): Promise<{ records: TopicRecord<T>[]; nextOffset: number }> {
-  const query = { partition, offset, limit, wait_ms: Math.round(wait * 1000) };
+  if (time !== undefined && (offset !== undefined || !(time instanceof Date))) {
+    throw new RangeError(`time must be a Date, and cannot be combined with offset; found ${time}`);
+  }
+  const query = { partition, offset, time: time?.toISOString(), limit, wait_ms: Math.round(wait * 1000) };
   const page = await this.session.call("GET", `${topicPath(topic)}/records`, "read", { query, wait, signal });
   return { records: page.records.map(recordOf), nextOffset: page.next_offset };
 }

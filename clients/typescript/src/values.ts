@@ -61,7 +61,8 @@ export function decode(data: Uint8Array): Value {
 
 /** Reads the stored value of a document from `parseResponse`. */
 export function storedOf(document: Document): Stored {
-  const data = "value_base64" in document ? fromBase64(document.value_base64) : encoder.encode(document.value);
+  if (!("value_base64" in document)) return { value: parse(document.value), data: encoder.encode(document.value) };
+  const data = fromBase64(document.value_base64);
   return { value: decode(data), data };
 }
 

@@ -2,12 +2,10 @@
 
 import asyncio
 import ssl
-from collections.abc import AsyncGenerator, AsyncIterable, AsyncIterator, Callable, Coroutine, Sequence
+from collections.abc import AsyncGenerator, AsyncIterable, AsyncIterator, Awaitable, Callable, Coroutine, Sequence
 from contextlib import AbstractAsyncContextManager, asynccontextmanager, suppress
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, TypeVar
-
-import httpx
 
 from . import (
     _consuming,
@@ -25,7 +23,8 @@ from . import (
     _watches,
     _working,
 )
-from ._effects import Abandoned, Close, Closing, Effect, Emit, Plan, Read, Runner, Send, Source, Wait
+from ._async_pool import Connection, Pool, wake
+from ._effects import Abandoned, Await, Close, Closing, Effect, Emit, Plan, Promise, Read, Runner, Send, Source, Wait
 from ._errors import ClientClosed
 from ._http import AnyPlan, Authority, Done
 from ._session import Session
@@ -37,12 +36,39 @@ P = ParamSpec("P")
 T = TypeVar("T")
 
 
+class _Signal(asyncio.Event):
+    """An event with a timed wait that needs no task."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._sleepers: list[asyncio.Future[None]] = []
+
+    def set(self) -> None:
+        super().set()
+        for sleeper in self._sleepers:
+            wake(sleeper)
+
+    async def wait_at_most(self, seconds: float) -> None:
+        if self.is_set():
+            return await asyncio.sleep(0)
+        loop = asyncio.get_running_loop()
+        sleeper: asyncio.Future[None] = loop.create_future()
+        timer = loop.call_later(seconds, wake, sleeper)
+        self._sleepers.append(sleeper)
+        try:
+            await sleeper
+        finally:
+            timer.cancel()
+            self._sleepers.remove(sleeper)
+
+
 class _Shell:
+    now = staticmethod(_http.now)
     stop_requests = staticmethod(_process.stop_requests)
 
     def __init__(self, gateways: str | Sequence[str], token: str | None, tls: ssl.SSLContext, timeout: float) -> None:
         self.session = Session(gateways, token, timeout, self)
-        self._http = httpx.AsyncClient(**_http.client_options(tls, _network.AsyncTransport))
+        self._pools = _network.Pools(Pool, tls)
         self._loop: asyncio.AbstractEventLoop | None = None
         # The plans whose last item is with the application. Removing a plan grants the right to resume it.
         self._suspended: dict[AnyPlan, bool] = {}
@@ -50,29 +76,36 @@ class _Shell:
         # Python finalizes the iterator of a loop that was left in a task of its own, which `close` must not overtake.
         self._cleanups: set[asyncio.Task[Any]] = set()
 
-    def now(self) -> float:
-        return _http.now()
-
     def make_signal(self) -> asyncio.Event:
-        return asyncio.Event()
+        return _Signal()
 
     def make_runner(self, handler: object) -> Runner:
         return _runners.Tasks()
 
-    def spawn(self, plan: Plan[None]) -> None:
-        _start(self.advance(plan), self._background)
+    def make_promise(self) -> Promise:
+        return self._usable_loop().create_future()
+
+    def spawn(self, plan: Plan[None], ended: Callable[[], object] | None = None) -> None:
+        task = _start(self.advance(plan), self._background)
+        if ended:
+            task.add_done_callback(lambda _: ended())
 
     async def advance(self, plan: AnyPlan, error: BaseException | None = None) -> Any:
         """Performs a plan's effects, and returns its next `Emit` or its `Done`."""
-        result = None
-        while not isinstance(effect := _http.step(plan, result, error), Emit | Done):
+        result: object = None
+        while True:
+            try:
+                effect = plan.send(result) if error is None else plan.throw(error)
+            except StopIteration as end:
+                return Done(end.value)
+            if isinstance(effect, Emit):
+                return effect
             try:
                 result, error = await self._perform(effect), None
             except GeneratorExit:
                 raise
             except BaseException as failure:  # noqa: BLE001 (the plan cleans up and raises it again)
                 error = failure
-        return effect
 
     async def items(self, plan: Source[T]) -> AsyncGenerator[T, None]:
         error = None
@@ -95,44 +128,47 @@ class _Shell:
         try:
             await asyncio.gather(*self._cleanups)
         finally:
+            self._pools.close()
             for task in self._background:
                 task.cancel()
             await asyncio.gather(*self._background, return_exceptions=True)
-            await self._http.aclose()
+            # A transport closes its socket in the next turn of the event loop.
+            await asyncio.sleep(0)
 
     async def _abandon(self, plan: AnyPlan, reason: Abandoned) -> None:
         with suppress(Abandoned):
             await self.advance(plan, reason)
 
-    async def _perform(self, effect: Effect) -> object:
-        self._loop = self._loop or asyncio.get_running_loop()
-        with _http.network_errors():
-            match effect:
-                case Close((response, _)):
-                    return await response.aclose()
-                case _ if self._http.is_closed:
-                    raise _http.closed()
-                case _ if self._loop is not asyncio.get_running_loop():
-                    # A connection of the first loop would send the request, and then fail to read the response.
-                    raise ClientClosed("the client belongs to another event loop: create one in each `asyncio.run`")
-                case Send():
-                    return await self._send(effect)
-                case Read((_, chunks)):
-                    return await anext(chunks, b"")
-                case Wait(seconds, signal):
-                    with suppress(asyncio.TimeoutError):
-                        await asyncio.wait_for((signal or asyncio.Event()).wait(), seconds)
-                    return None
-        raise AssertionError(effect)
+    def _usable_loop(self) -> asyncio.AbstractEventLoop:
+        running = asyncio.get_running_loop()
+        self._loop = self._loop or running
+        if self._pools.is_closed:
+            raise _http.closed()
+        if self._loop is not running:
+            # A connection of the first loop would send the request, and then fail to read the response.
+            raise ClientClosed("the client belongs to another event loop: create one in each `asyncio.run`")
+        return running
 
-    async def _send(self, send: Send) -> object:
-        response = await self._http.send(_http.request_of(send), stream=True)
-        if _http.opens_stream(send, response):
-            return _http.response_of(response, stream=(response, response.aiter_bytes()))
-        try:
-            return _http.response_of(response, await response.aread())
-        finally:
-            await response.aclose()
+    def _perform(self, effect: Effect) -> Awaitable[object]:
+        result: Awaitable[object]
+        if isinstance(effect, Await):
+            promise: Awaitable[object] = effect.promise
+            return promise
+        if isinstance(effect, Close):
+            return _release(*effect.stream)
+        self._usable_loop()
+        match effect:
+            case Send():
+                result = self._pools.serving(effect).send(effect)
+            case Read((_, connection)):
+                result = connection.read()
+            case Wait(seconds, signal):
+                result = signal.wait_at_most(seconds) if signal else asyncio.sleep(seconds)
+        return result
+
+
+async def _release(pool: Pool, connection: Connection) -> None:
+    pool.release(connection)
 
 
 def _start(work: Coroutine[Any, Any, Any], tasks: set[asyncio.Task[Any]]) -> asyncio.Task[Any]:
@@ -156,7 +192,8 @@ def _call(
     operation: Callable[Concatenate[Session, P], Plan[T]],
 ) -> Callable[Concatenate["AsyncClient", P], Coroutine[Any, Any, T]]:
     async def method(self: "AsyncClient", /, *args: P.args, **kwargs: P.kwargs) -> T:
-        result: T = (await self._shell.advance(operation(self._shell.session, *args, **kwargs))).result
+        shell = self._shells.get()
+        result: T = (await shell.advance(operation(shell.session, *args, **kwargs))).result
         return result
 
     return _http.describe_like(method, operation)

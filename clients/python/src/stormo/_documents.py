@@ -5,21 +5,31 @@ import json
 import re
 from collections.abc import Mapping
 from datetime import datetime
+from json.encoder import encode_basestring
 from typing import Any
 from urllib.parse import quote
 
 Document = dict[str, Any]
 
-_DECODER = json.JSONDecoder()
+
+def _refuse_constant(name: str) -> None:
+    raise ValueError(f"{name} is not JSON")
+
+
+_ENCODER = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":"))
+_DECODER = json.JSONDecoder(parse_constant=_refuse_constant)
 # Finds the end of a stored value. Python refuses to convert very long integers, which other clients may have stored.
 _SKIPPER = json.JSONDecoder(parse_int=str)
-_SPACE = re.compile(r"[ \t\r\n]*")
+_SPACES = " \t\r\n"
+# Within a string every quote has a backslash before it, so this matches only a member's name.
+_VALUE_NAME = re.compile(r'"value"(?<!\\"value")[ \t\r\n]*:([ \t\r\n]*)')
+_PLAIN_SEGMENT = re.compile(r"[A-Za-z0-9_~-]*")
 # The members that hold documents with stored values.
 _LISTS = ("items", "records", "messages", "results", "reads")
 
 
 def encode(document: object) -> bytes:
-    return json.dumps(document, ensure_ascii=False, allow_nan=False, separators=(",", ":")).encode()
+    return _ENCODER.encode(document).encode()
 
 
 def present(**members: object) -> Document:
@@ -29,6 +39,8 @@ def present(**members: object) -> Document:
 
 def segment(name: str) -> str:
     """Escapes a name as one path segment. Dots are escaped too, because HTTP libraries resolve `.` and `..`."""
+    if isinstance(name, str) and _PLAIN_SEGMENT.fullmatch(name):
+        return name
     return quote(name, safe="").replace(".", "%2E")
 
 
@@ -38,7 +50,7 @@ def to_base64(data: bytes | bytearray | memoryview) -> str:
 
 def value_member(value: object, name: str = "value") -> Document:
     """Returns the member that stores bytes as they are, and any other value as JSON."""
-    if isinstance(value, bytes | bytearray | memoryview):
+    if isinstance(value, (bytes, bytearray, memoryview)):
         return {f"{name}_base64": to_base64(value)}
     return {name: value}
 
@@ -54,13 +66,9 @@ def stored_bytes(document: Mapping[str, Any]) -> bytes:
 def decode_value(data: bytes) -> Any:
     """Returns the JSON value of `data`, or `data` itself if it is not JSON."""
     try:
-        return json.loads(data.decode(), parse_constant=_refuse_constant)
+        return _DECODER.decode(data.decode())
     except (ValueError, RecursionError):
         return data
-
-
-def _refuse_constant(name: str) -> None:
-    raise ValueError(f"{name} is not JSON")
 
 
 def text_or_bytes(data: bytes) -> str | bytes:
@@ -84,44 +92,50 @@ def parse(body: bytes) -> Document:
 
     The gateway embeds stored bytes that are valid JSON verbatim, so only the source text restores them exactly.
     """
-    text = body.decode()
-    return _parse_object(text, 0)[0]
+    text, count = _quote_values(body.decode())
+    document = _DECODER.decode(text)
+    if not isinstance(document, dict):
+        raise ValueError("expected a JSON object")  # noqa: TRY004 (the bytes are wrong, not their type)
+    if count > ("value" in document):
+        holders = _value_holders(document)
+        if count > len(holders):
+            _unquote_values(document, {id(holder) for holder in holders})
+    return document
 
 
-def _skip_space(text: str, at: int) -> int:
-    space = _SPACE.match(text, at)
-    return space.end() if space else at
+def with_decoded_values(problem: Document) -> Document:
+    """Turns the source texts of a parsed document into values, for a document that the application reads itself."""
+    for holder in _value_holders(problem):
+        holder["value"] = decode_value(holder["value"].encode())
+    return problem
 
 
-def _skip(text: str, at: int, mark: str) -> int:
-    at = _skip_space(text, at)
-    if not text.startswith(mark, at):
-        raise ValueError(f"expected {mark!r} at character {at}")
-    return at + 1
+def _quote_values(text: str) -> tuple[str, int]:
+    """Replaces each outermost member named `value` by a string of its source text, and counts them."""
+    parts: list[str] = []
+    end = 0
+    while name := _VALUE_NAME.search(text, end):
+        start, first = name.span(1)
+        parts.append(text[end:start])
+        end = _SKIPPER.raw_decode(text, first)[1]
+        while end < len(text) and text[end] in _SPACES:
+            end += 1
+        parts.append(encode_basestring(text[start:end]))
+    return "".join(parts) + text[end:], len(parts) // 2
 
 
-def _parse_object(text: str, at: int) -> tuple[Document, int]:
-    document: Document = {}
-    at = _skip(text, at, "{")
-    while not text.startswith("}", at := _skip_space(text, at)):
-        if document:
-            at = _skip_space(text, _skip(text, at, ","))
-        name, at = _DECODER.raw_decode(text, at)
-        start = _skip(text, at, ":")
-        at = _skip_space(text, start)
-        if name == "value":
-            at = _skip_space(text, _SKIPPER.raw_decode(text, at)[1])
-            document[name] = text[start:at]
-        elif name in _LISTS and text.startswith("[", at):
-            document[name], at = _parse_list(text, at + 1)
-        else:
-            document[name], at = _DECODER.raw_decode(text, at)
-    return document, at + 1
+def _value_holders(document: Document) -> list[Document]:
+    lists = [[document], *(items for name in _LISTS if isinstance(items := document.get(name), list))]
+    return [item for items in lists for item in items if isinstance(item, dict) and "value" in item]
 
 
-def _parse_list(text: str, at: int) -> tuple[list[Document], int]:
-    documents: list[Document] = []
-    while not text.startswith("]", at := _skip_space(text, at)):
-        document, at = _parse_object(text, _skip(text, at, ",") if documents else at)
-        documents.append(document)
-    return documents, at + 1
+def _unquote_values(part: object, holders: set[int]) -> None:
+    """Restores the members that are named `value` and are no stored value, such as a record's header."""
+    if isinstance(part, list):
+        for item in part:
+            _unquote_values(item, holders)
+    elif isinstance(part, dict):
+        for member in part.values():
+            _unquote_values(member, holders)
+        if "value" in part and id(part) not in holders:
+            part["value"] = _DECODER.decode(part["value"])

@@ -25,59 +25,86 @@ class Signal(Protocol):
     def is_set(self) -> bool: ...
 
 
-@dataclass(frozen=True)
+class Promise(Protocol):
+    """A result that one plan hands to another."""
+
+    def set_result(self, result: Any, /) -> None: ...
+
+    def done(self) -> bool:
+        """Whether it has its result, or its plan has stopped waiting."""
+
+
+@dataclass(slots=True)
 class Send:
     """Makes one HTTP request. The result is a `Response`."""
 
     method: str
-    url: str
+    gateway: str
+    target: str
     headers: Mapping[str, str] = field(repr=False)
     body: bytes | None
     connect_timeout: float
     read_timeout: float
     # Whether the body of a 200 response stays open for `Read`.
     streams: bool
+    # The seconds until the call's deadline, which bound the wait for a free connection.
+    time_left: float
+    # Streams, long waits, renewals and shared requests have connections of their own.
+    has_priority: bool
+
+    @property
+    def url(self) -> str:
+        return self.gateway + self.target
 
 
-@dataclass(frozen=True)
+@dataclass(slots=True)
 class Response:
     status: int
     retry_after: str | None
     body: bytes
     # The shell's handle of an open body.
     stream: object = None
+    # The header Stormo-Time.
+    time: str | None = None
 
 
-@dataclass(frozen=True)
+@dataclass(slots=True)
 class Read:
     """Reads the next bytes of an open body. The result is empty at its end."""
 
     stream: Any
 
 
-@dataclass(frozen=True)
+@dataclass(slots=True)
 class Close:
     """Closes an open body."""
 
     stream: Any
 
 
-@dataclass(frozen=True)
+@dataclass(slots=True)
 class Wait:
-    """Pauses for `seconds`, or until the signal is set."""
+    """Pauses for `seconds`, or until the signal, which must come from `make_signal`, is set."""
 
     seconds: float
     signal: Any = None
 
 
-@dataclass(frozen=True)
+@dataclass(slots=True)
+class Await:
+    """Pauses until a promise has its result, which becomes this effect's."""
+
+    promise: Any
+
+
+@dataclass
 class Emit(Generic[T]):
     """Hands an item to the application. The plan continues when the application asks for the next item."""
 
     item: T
 
 
-Effect: TypeAlias = Send | Read | Close | Wait
+Effect: TypeAlias = Send | Read | Close | Wait | Await
 Plan: TypeAlias = Generator[Effect, Any, T]
 Source: TypeAlias = Generator[Effect | Emit[T], Any, None]
 
@@ -99,13 +126,16 @@ class Runtime(Protocol):
 
     def make_signal(self) -> Signal: ...
 
+    def make_promise(self) -> Promise:
+        """Raises ClientClosed if the shell would perform no effect."""
+
     def make_runner(self, handler: object) -> Runner:
         """Raises TypeError for a handler that this shell cannot run."""
 
     def stop_requests(self, stop: Signal | None) -> AbstractContextManager[Callable[[], bool]]: ...
 
-    def spawn(self, plan: Plan[None]) -> None:
-        """Runs a plan in the background."""
+    def spawn(self, plan: Plan[None], ended: Callable[[], object] | None = None) -> None:
+        """Runs a plan in the background. Calls `ended` however the plan ends, even if it never began."""
 
 
 class Disconnected(Exception):

@@ -8,7 +8,8 @@ from datetime import datetime
 from functools import cached_property
 from typing import Any, Literal
 
-from ._documents import Document, decode_value, optional_time, present, segment, stored_bytes, value_member
+from . import _sharing
+from ._documents import Document, decode_value, encode, optional_time, present, segment, stored_bytes, value_member
 from ._effects import Plan, Source, Wait
 from ._errors import Conflict, NotFound, StormoError, error_of
 from ._session import IdempotencyKey, Request, Safety, Session, check_header, pause
@@ -81,12 +82,30 @@ def _condition(if_version: str | None, if_absent: bool = False) -> dict[str, str
 
 def get(session: Session, key: str, *, consistency: Literal["quorum", "one"] = "quorum") -> Plan[Entry | None]:
     """Returns a key's entry, or None if it does not exist. With `consistency="one"` the entry may be stale."""
+
+    def alone() -> Request:
+        return Request("GET", _path(key), Safety.READ, query={} if consistency == "quorum" else {"consistency": consistency})
+
+    is_shared = consistency == "quorum" and isinstance(key, str)
     try:
-        return entry_of((yield from session.call(Request("GET", _path(key), Safety.READ, query={"consistency": consistency}))))
+        document = yield from (_sharing.read_key(session, encode(key), alone) if is_shared else session.call(alone()))
     except NotFound as error:
         if error.code != "key_not_found":
             raise
         return None
+    return None if document.get("status") == 404 else entry_of(document)
+
+
+def _write(session: Session, key: str, body: bytes | None, condition: dict[str, str], given: IdempotencyKey) -> Plan[Document]:
+    """Puts a key, or deletes it if there is no body."""
+
+    def alone() -> Request:
+        return Request("PUT" if body else "DELETE", _path(key), Safety.KEYED, body, headers=condition, idempotency_key=given)
+
+    if condition or not isinstance(key, str):
+        return session.call(alone())
+    entry = b'{"key":%b,%b' % (encode(key), body[1:] if body else b'"delete":true}')
+    return _sharing.write_key(session, key, entry, given, alone)
 
 
 def put(
@@ -103,16 +122,13 @@ def put(
 
     Without `ttl` the key never expires, even if it had an expiry. Raises Conflict if a condition does not hold.
     """
-    body = {**value_member(value), **present(ttl=ttl)}
-    headers = _condition(if_version, if_absent)
-    request = Request("PUT", _path(key), Safety.KEYED, body, headers=headers, idempotency_key=idempotency_key)
-    return (yield from session.call(request))["version"] or SUPERSEDED
+    body = encode(value_member(value) if ttl is None else {**value_member(value), "ttl": ttl})
+    return (yield from _write(session, key, body, _condition(if_version, if_absent), idempotency_key))["version"] or SUPERSEDED
 
 
 def delete(session: Session, key: str, *, if_version: str | None = None, idempotency_key: IdempotencyKey = None) -> Plan[None]:
     """Deletes a key if it exists. Raises Conflict if `if_version` is not its version."""
-    headers = _condition(if_version)
-    yield from session.call(Request("DELETE", _path(key), Safety.KEYED, headers=headers, idempotency_key=idempotency_key))
+    yield from _write(session, key, None, _condition(if_version), idempotency_key)
 
 
 def compare_and_set(

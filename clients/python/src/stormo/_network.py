@@ -1,32 +1,34 @@
-"""httpx's transports, with name lookups that obey the connect timeout.
+"""What the connections of both shells share: limits, errors, and name lookups that obey the connect timeout.
 
-`getaddrinfo` cannot be interrupted. httpx calls it on the caller's thread, or in asyncio's default executor, where the lookups
-of one silent name soon occupy every thread. Here each name has at most one lookup, in a daemon thread of its own.
+`getaddrinfo` cannot be interrupted, and in asyncio's default executor the lookups of one silent name would soon occupy every
+thread. Here each name has at most one lookup, in a daemon thread of its own.
 """
 
 import asyncio
 import concurrent.futures
 import ipaddress
 import math
+import select
 import socket
 import ssl
 import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
-from typing import Any
+from typing import Generic, Protocol, TypeVar
 
-import httpcore
-import httpx
+from ._effects import Disconnected, Send
 
-# Every open stream and every waiting request holds a connection. httpcore compares all connections, not only the idle ones,
-# with its keep-alive limit, so a lower one would end all reuse. Gateways close idle connections after 60 s.
-_CONNECTIONS_MAX = 1024
-_LIMITS: dict[str, Any] = {
-    "max_connections": _CONNECTIONS_MAX,
-    "max_keepalive_connections": _CONNECTIONS_MAX,
-    "keepalive_expiry": 30,
-}
+# The connections to one gateway for ordinary calls. Further calls wait for one, in order and until their deadline.
+CONNECTIONS_MAX = 256
+# The connections for the requests that must not wait behind a burst of calls; see `Send.has_priority`.
+PRIORITY_CONNECTIONS_MAX = 1024
+CHUNK_BYTES = 64 << 10
+# Gateways close idle connections after 60 s.
+IDLE_MAX = 30.0
+# A connection that was active this many seconds ago is reused without asking the system whether it is still open.
+_UNCHECKED_AGE_MAX = 0.001
+_READ_TIMEOUT_MIN = 0.05
 # For this many seconds, a result that came too late for one attempt serves the next, so that a slow resolver still works.
 _LATE_RESULT_AGE_MAX = 30.0
 
@@ -48,13 +50,13 @@ class _Lookup:
             addresses = [socket.getnameinfo(entry[4], socket.NI_NUMERICHOST | socket.NI_NUMERICSERV)[0] for entry in found]
         except (OSError, UnicodeError) as error:
             self.usable_until = -math.inf
-            self.addresses.set_exception(httpcore.ConnectError(f"cannot resolve {host}: {error}"))
+            self.addresses.set_exception(ConnectionError(f"cannot resolve {host}: {error}"))
         else:
             self.usable_until = time.monotonic() + _LATE_RESULT_AGE_MAX
             self.addresses.set_result(addresses)
 
 
-class _Resolver:
+class Resolver:
     """The lookups whose result no connection has used yet."""
 
     def __init__(self) -> None:
@@ -63,7 +65,12 @@ class _Resolver:
 
     @contextmanager
     def lookup(self, host: str) -> Iterator[concurrent.futures.Future[list[str]]]:
-        """Starts or joins the lookup of `host`. The block waits for its result, and a timeout there becomes httpcore's."""
+        """Starts or joins the lookup of `host`. The block waits for its result, and a timeout there becomes an OSError."""
+        if _is_address(host):
+            known: concurrent.futures.Future[list[str]] = concurrent.futures.Future()
+            known.set_result([host])
+            yield known
+            return
         with self._mutex:
             lookup = self._lookups.get(host)
             if lookup is None or time.monotonic() > lookup.usable_until:
@@ -71,7 +78,7 @@ class _Resolver:
         try:
             yield lookup.addresses
         except (concurrent.futures.TimeoutError, asyncio.TimeoutError) as error:
-            raise httpcore.ConnectTimeout(f"the name {host} was not resolved in time") from error
+            raise ConnectionError(f"the name {host} was not resolved in time") from error
         lookup.usable_until = -math.inf
 
 
@@ -82,63 +89,69 @@ def _is_address(host: str) -> bool:
     return False
 
 
-def _attempts(addresses: list[str], timeout: float | None, began_at: float) -> Iterator[tuple[str, float | None]]:
+def shares(addresses: list[str], deadline: float) -> Iterator[tuple[str, float]]:
     """Yields each address with an equal share of the remaining time, so that a silent one does not hide the others."""
     for index, address in enumerate(addresses):
-        if timeout is None:
-            yield address, None
-        elif (remaining := began_at + timeout - time.monotonic()) > 0:
+        if (remaining := deadline - time.monotonic()) > 0:
             yield address, remaining / (len(addresses) - index)
 
 
-class _Backend(httpcore.SyncBackend):
-    def __init__(self) -> None:
-        self._resolver = _Resolver()
-
-    def connect_tcp(
-        self, host: str, port: int, timeout: float | None = None, local_address: str | None = None, socket_options: Any = None
-    ) -> httpcore.NetworkStream:
-        began_at, addresses = time.monotonic(), [host]
-        if not _is_address(host):
-            with self._resolver.lookup(host) as result:
-                addresses = result.result(timeout)
-        failure: Exception = httpcore.ConnectTimeout(f"no time was left to connect to {host}")
-        for address, share in _attempts(addresses, timeout, began_at):
-            try:
-                return super().connect_tcp(address, port, share, local_address, socket_options)
-            except (httpcore.ConnectError, httpcore.ConnectTimeout) as error:
-                failure = error
-        raise failure
+def read_timeout(send: Send, deadline: float) -> float:
+    """Shortens an attempt that waited for its connection. The silence of a stream does not depend on the deadline."""
+    return send.read_timeout if send.streams else min(send.read_timeout, max(_READ_TIMEOUT_MIN, deadline - time.monotonic()))
 
 
-class _AsyncBackend(httpcore.AnyIOBackend):
-    def __init__(self) -> None:
-        self._resolver = _Resolver()
-
-    async def connect_tcp(
-        self, host: str, port: int, timeout: float | None = None, local_address: str | None = None, socket_options: Any = None
-    ) -> httpcore.AsyncNetworkStream:
-        began_at, addresses = time.monotonic(), [host]
-        if not _is_address(host):
-            with self._resolver.lookup(host) as result:
-                addresses = await asyncio.wait_for(asyncio.wrap_future(result), timeout)
-        failure: Exception = httpcore.ConnectTimeout(f"no time was left to connect to {host}")
-        for address, share in _attempts(addresses, timeout, began_at):
-            try:
-                return await super().connect_tcp(address, port, share, local_address, socket_options)
-            except (httpcore.ConnectError, httpcore.ConnectTimeout) as error:
-                failure = error
-        raise failure
+def is_alive(descriptor: int, active_at: float) -> bool:
+    """An idle connection that is readable has been closed. A write that is sent on it would have an unknown outcome."""
+    age = time.monotonic() - active_at
+    if age < _UNCHECKED_AGE_MAX:
+        return True
+    if age > IDLE_MAX:
+        return False
+    if not hasattr(select, "poll"):
+        return not select.select([descriptor], [], [], 0)[0]
+    poll = select.poll()
+    poll.register(descriptor, select.POLLIN)
+    return not poll.poll(0)
 
 
-class Transport(httpx.HTTPTransport):
-    def __init__(self, context: ssl.SSLContext) -> None:
-        super().__init__(verify=context)
-        # httpx has no parameter for the pool's backend.
-        self._pool = httpcore.ConnectionPool(ssl_context=context, network_backend=_Backend(), **_LIMITS)
+def disconnection(error: OSError, *, was_sent: bool) -> Disconnected:
+    reason = "timed out" if isinstance(error, TimeoutError) else str(error) or type(error).__name__
+    message = f"{'no response' if was_sent else 'cannot connect'}: {reason}"
+    if is_untrusted := isinstance(error, ssl.SSLCertVerificationError):
+        message += ": pass the cluster's ca.crt as ca=, and use a host name of the gateway's certificate"
+    return Disconnected(message, was_sent=was_sent, is_untrusted=is_untrusted)
 
 
-class AsyncTransport(httpx.AsyncHTTPTransport):
-    def __init__(self, context: ssl.SSLContext) -> None:
-        super().__init__(verify=context)
-        self._pool = httpcore.AsyncConnectionPool(ssl_context=context, network_backend=_AsyncBackend(), **_LIMITS)
+def all_busy() -> Disconnected:
+    return Disconnected("all of this client's connections stayed busy", was_sent=False, is_untrusted=False)
+
+
+class _Closable(Protocol):
+    def close(self) -> None: ...
+
+
+Pool = TypeVar("Pool", bound=_Closable)
+
+
+class Pools(Generic[Pool]):
+    """Two pools for each gateway, so that neither a gateway that hangs nor a burst of calls takes all connections."""
+
+    def __init__(self, create: Callable[[str, int, ssl.SSLContext, Resolver], Pool], tls: ssl.SSLContext) -> None:
+        self._create = create
+        self._tls = tls
+        self._resolver = Resolver()
+        self._pools: dict[tuple[str, bool], Pool] = {}
+        self.is_closed = False
+
+    def serving(self, send: Send) -> Pool:
+        name = (send.gateway, send.has_priority)
+        if pool := self._pools.get(name):
+            return pool
+        size = PRIORITY_CONNECTIONS_MAX if send.has_priority else CONNECTIONS_MAX
+        return self._pools.setdefault(name, self._create(send.gateway, size, self._tls, self._resolver))
+
+    def close(self) -> None:
+        self.is_closed = True
+        for pool in self._pools.copy().values():
+            pool.close()

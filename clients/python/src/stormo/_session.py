@@ -2,17 +2,19 @@
 
 import enum
 import logging
+import os
 import random
 import re
-import uuid
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Literal, TypeAlias, TypeVar
 from urllib.parse import quote, urlencode, urlsplit
 
-from ._documents import Document, encode, parse
+from ._batching import Batcher
+from ._documents import Document, encode, parse, with_decoded_values
 from ._effects import Disconnected, Emit, Plan, Response, Runtime, Send, Source, Wait
-from ._errors import Denied, OutcomeUnknown, StormoError, Unavailable, error_of
+from ._errors import Denied, OutcomeUnknown, Refused, StormoError, Unavailable, error_of
+from ._write_ids import WriteIds, refuses_parameter
 
 T = TypeVar("T")
 # None lets the client generate a key. With False it sends none, and never repeats a request that may have arrived.
@@ -35,6 +37,8 @@ CLEANUP_MAX = 5.0
 UNKNOWN_RESPONSES_MAX = 3
 FOREIGN_BODY_SHOWN_MAX = 200
 PAGE_MAX = 1000
+# A client has a batcher for each topic that it publishes to. Beyond this number it begins with new ones.
+BATCHERS_MAX = 1024
 
 _HEADER_WORD = re.compile(r"[!-~]([ -~]*[!-~])?")
 
@@ -48,12 +52,12 @@ class Safety(enum.Enum):
     KEYED = enum.auto()
 
 
-@dataclass(frozen=True)
+@dataclass(slots=True)
 class Request:
     method: str
     path: str
     safety: Safety
-    body: Document | None = None
+    body: Document | bytes | None = None
     query: Mapping[str, object] = field(default_factory=dict)
     headers: Mapping[str, str] = field(default_factory=dict)
     idempotency_key: IdempotencyKey = None
@@ -66,11 +70,23 @@ class Request:
     may_be_null: bool = False
 
 
-@dataclass(frozen=True)
+@dataclass(slots=True)
 class Reply:
     document: Document
     stream: object
     gateway: str
+
+
+@dataclass(frozen=True)
+class Unsettled:
+    """What a call knows after a first attempt that did not settle it."""
+
+    may_have_applied: bool
+    # The write id with which the call must be repeated.
+    retry_id: str | None = None
+    problem: Document = field(default_factory=dict)
+    # The gateway's index and its failure. None after a refusal, which may be due to another call of the request.
+    outage: tuple[int, Response | Disconnected] | None = None
 
 
 def pause(failures: int) -> float:
@@ -96,10 +112,20 @@ class Session:
         if not 0 < timeout < float("inf"):
             raise ValueError(f"timeout must be a positive number of seconds, not {timeout}")
         self._headers = {} if token is None else {"Authorization": f"Bearer {check_header('token', token)}"}
+        self._json_headers = {**self._headers, "Content-Type": "application/json"}
+        self._batchers: dict[object, Batcher] = {}
         self._preferred = 0
         self._has_connected = False
         self.timeout = timeout
         self.runtime = runtime
+        self.write_ids = WriteIds()
+
+    def batcher(self, route: T, create: Callable[["Session", T], Batcher]) -> Batcher:
+        if batcher := self._batchers.get(route):
+            return batcher
+        if len(self._batchers) >= BATCHERS_MAX:
+            self._batchers = {}
+        return self._batchers.setdefault(route, create(self, route))
 
     def call(self, request: Request) -> Plan[Document]:
         return (yield from self.send(request)).document
@@ -114,50 +140,112 @@ class Session:
             if (cursor := page["next_cursor"]) is None:
                 return
 
-    def send(self, request: Request) -> Plan[Reply]:
+    def send(self, request: Request, earlier: Unsettled | None = None, deadline: float | None = None) -> Plan[Reply]:
         """Tries the gateways in turn, beginning with the last one that worked, until one settles the request."""
-        headers = {**self._headers, **request.headers}
-        key = None
-        if request.safety is Safety.KEYED and request.idempotency_key is not False:
-            key = uuid.uuid4().hex if request.idempotency_key is None else request.idempotency_key
-            if not isinstance(key, str):
-                raise TypeError(f"idempotency_key must be a string, False for no key, or None for a generated one; found {key!r}")
-            headers["Idempotency-Key"] = check_header("idempotency_key", key)
-            # A generated key is never used after a response, so the gateway may store that response later.
-            if request.idempotency_key is None:
-                headers["Idempotency-Scope"] = "retries"
-        body = None
-        if request.body is not None:
-            body, headers["Content-Type"] = encode(request.body), "application/json"
-        query = urlencode({name: value for name, value in request.query.items() if value is not None}, quote_via=quote)
-        target = f"{request.path}?{query}" if query else request.path
+        retry_id = earlier.retry_id if earlier else None
+        headers = {**(self._headers if request.body is None else self._json_headers), **request.headers}
+        if request.safety is not Safety.READ and not retry_id:
+            headers |= _idempotency_headers(request.idempotency_key if request.safety is Safety.KEYED else False)
+        key = retry_id or headers.get("Idempotency-Key")
+        body = encode(request.body) if isinstance(request.body, dict) else request.body
+        target = f"{request.path}?retry={retry_id}" if retry_id else _target(request)
+        has_priority = request.streams or request.wait > 0 or request.safety is Safety.REPEATABLE
 
         now = self.runtime.now
         timeout = self.timeout if request.timeout is None else request.timeout
-        attempts = _Attempts(self._gateways, self._preferred, request, key, deadline=now() + timeout + request.wait)
+        deadline = now() + timeout + request.wait if deadline is None else deadline
+        index, attempts = self._preferred, None
+        if earlier:
+            attempts = _Attempts(self._gateways, index, request, key, deadline)
+            attempts.resume(earlier)
+            if earlier.outage:
+                self._record(attempts, request, *earlier.outage, earlier.problem)
         while True:
-            index, delay = attempts.choose(now())
-            if delay > 0:
-                yield Wait(delay)
-            # A gateway that hangs may use half of the time, so that another one gets its turn.
-            patience = max(PAUSE_MIN, min(ATTEMPT_MAX, timeout / 2, attempts.deadline - now()))
-            read_timeout = SILENCE_MAX if request.streams else patience + request.wait
-            url = self._gateways[index] + target
+            if attempts:
+                index, delay = attempts.choose(now())
+                if delay > 0:
+                    yield Wait(delay)
+            gateway, left = self._gateways[index], max(PAUSE_MIN, deadline - now())
+            patience = _patience(timeout, left)
+            connect, read = min(CONNECT_MAX, patience), SILENCE_MAX if request.streams else patience + request.wait
+            outcome: Response | Disconnected
             try:
                 response: Response = yield Send(
-                    request.method, url, headers, body, min(CONNECT_MAX, patience), read_timeout, request.streams
+                    request.method,
+                    gateway,
+                    target,
+                    headers,
+                    body,
+                    connect,
+                    read,
+                    request.streams,
+                    left + request.wait,
+                    has_priority,
                 )
             except Disconnected as failure:
-                attempts.record_disconnection(index, failure, now())
+                outcome, document = failure, Document()
             else:
-                document, is_success = _interpret(response, request)
-                self._has_connected |= is_success or "code" in document
+                document, is_success = _interpret(response, request.streams, request.may_be_null)
+                self._observe(response, document, is_success)
                 if is_success:
                     self._preferred = index
-                    return Reply(document, response.stream, self._gateways[index])
-                attempts.record_problem(index, response, document, now())
-            if self._preferred == index:
-                self._preferred = (index + 1) % len(self._gateways)
+                    return Reply(document, response.stream, gateway)
+                outcome = response
+            attempts = attempts or _Attempts(self._gateways, index, request, key, deadline)
+            self._record(attempts, request, index, outcome, document)
+            self._avoid(index)
+
+    def attempt(self, target: str, body: bytes | None, seconds: float, has_priority: bool) -> Plan[Document | Unsettled]:
+        """Sends one POST, or a GET if there is no body, to the last gateway that worked, and never repeats it."""
+        index, patience = self._preferred, _patience(self.timeout, seconds)
+        method, headers = ("GET", self._headers) if body is None else ("POST", self._json_headers)
+        connect, left = min(CONNECT_MAX, patience), max(patience, seconds)
+        try:
+            response: Response = yield Send(
+                method, self._gateways[index], target, headers, body, connect, patience, False, left, has_priority
+            )
+        except Disconnected as failure:
+            self._avoid(index)
+            return Unsettled(failure.was_sent, outage=(index, failure))
+        document, is_success = _interpret(response, streams=False, may_be_null=False)
+        self._observe(response, document, is_success)
+        if is_success:
+            return document
+        error = self._error_of(response.status, document)
+        if isinstance(error, Refused):
+            return Unsettled(may_have_applied=False, problem=document)
+        self._avoid(index)
+        return Unsettled(isinstance(error, OutcomeUnknown), problem=document, outage=(index, response))
+
+    def _observe(self, response: Response, document: Document, is_success: bool) -> None:
+        if is_success or _is_problem(document) or response.time:
+            self._has_connected = True
+            if response.stream is None:
+                self.write_ids.observe(response.time, self.runtime.now())
+
+    def _avoid(self, index: int) -> None:
+        if self._preferred == index:
+            self._preferred = (index + 1) % len(self._gateways)
+
+    def _error_of(self, status: int, problem: Document) -> StormoError:
+        error = error_of(status, problem)
+        # Once the address has proved right, another server's response means that a proxy has lost its gateways.
+        is_foreign = self._has_connected and not _is_problem(problem) and not _is_invalid(error)
+        if isinstance(error, Refused) and (is_foreign or refuses_parameter(problem, "retry")):
+            return (OutcomeUnknown if status < 300 else Unavailable)(str(error), error.problem)
+        return error
+
+    def _record(
+        self, attempts: "_Attempts", request: Request, index: int, outcome: Response | Disconnected, problem: Document
+    ) -> None:
+        if isinstance(outcome, Disconnected):
+            attempts.record_disconnection(index, outcome, self.runtime.now())
+            return
+        error = self._error_of(outcome.status, problem)
+        if isinstance(error, Refused):
+            advice = " (this client has no token: pass token=)" if outcome.status == 401 and not self._headers else ""
+            error.args = (f"{request.method} {request.path}: {error}{advice}",)
+        attempts.record_problem(index, outcome, error, self.runtime.now())
 
     def outlast(self, what: str, attempt: Callable[[], Plan[T]], until: float = float("inf")) -> Plan[T]:
         """Repeats a plan through an outage. A client that has never reached a gateway fails instead: its addresses may be wrong."""
@@ -189,6 +277,12 @@ class _Attempts:
         self._count = 0
         self._unknown_responses = 0
         self._may_have_applied = False
+        self._is_retry = False
+
+    def resume(self, earlier: Unsettled) -> None:
+        self._may_have_applied, self._is_retry = earlier.may_have_applied, earlier.retry_id is not None
+        if earlier.may_have_applied:
+            self._problem = earlier.problem
 
     def choose(self, now: float) -> tuple[int, float]:
         """Returns the next gateway and the pause before it."""
@@ -207,8 +301,7 @@ class _Attempts:
         if len(self._untrusted) == len(self._gateways):
             raise self._failure()
 
-    def record_problem(self, index: int, response: Response, problem: Document, now: float) -> None:
-        error = error_of(response.status, problem)
+    def record_problem(self, index: int, response: Response, error: StormoError, now: float) -> None:
         retry_after = response.retry_after or ""
         delay = float(retry_after) if retry_after.isdecimal() else 0.0
         self._postpone(index, str(error), now + delay)
@@ -226,7 +319,8 @@ class _Attempts:
             if response.status == 429:
                 self._ready_at = {other: max(at, now + delay) for other, at in self._ready_at.items()}
         # A gateway checks the token before it looks for an earlier attempt, so this refusal says nothing about one.
-        elif isinstance(error, Denied) and self._is_unknown:
+        # Nor does the refusal of a valid retry by write id, whose topic may have been deleted since.
+        elif self._is_unknown and (isinstance(error, Denied) or (self._is_retry and not _is_invalid(error))):
             raise self._failure() from error
         else:
             error.follows_lost_attempt = self._may_have_applied
@@ -244,6 +338,7 @@ class _Attempts:
     def _failure(self) -> StormoError:
         what = f"{self._request.method} {self._request.path}"
         reasons = "; ".join(f"{self._gateways[index]}: {reason}" for index, reason in self._reasons.items())
+        reasons = reasons or str(self._problem.get("detail", "no response"))
         error: StormoError = Unavailable(f"{what} failed ({reasons})", self._problem)
         if self._is_unknown:
             error = OutcomeUnknown(f"{what} may or may not have taken effect ({reasons})", self._problem)
@@ -252,16 +347,49 @@ class _Attempts:
         return error
 
 
-def _interpret(response: Response, request: Request) -> tuple[Document, bool]:
+def _patience(timeout: float, left: float) -> float:
+    """A gateway that hangs may use half of the time, so that another one gets its turn."""
+    return max(PAUSE_MIN, min(ATTEMPT_MAX, timeout / 2, left))
+
+
+def _idempotency_headers(key: IdempotencyKey) -> dict[str, str]:
+    """Any Idempotency-Scope tells a balancer not to repeat the request, which would hide a lost attempt from the client."""
+    if key is None:
+        # A generated key is never used after a response, so the gateway may store that response later.
+        return {"Idempotency-Key": os.urandom(16).hex(), "Idempotency-Scope": "retries"}
+    if key is False:
+        return {"Idempotency-Scope": "caller"}
+    if not isinstance(key, str):
+        raise TypeError(f"idempotency_key must be a string, False for no key, or None for a generated one; found {key!r}")
+    return {"Idempotency-Key": check_header("idempotency_key", key), "Idempotency-Scope": "caller"}
+
+
+def _target(request: Request) -> str:
+    given = request.query and {name: value for name, value in request.query.items() if value is not None}
+    return f"{request.path}?{urlencode(given, quote_via=quote)}" if given else request.path
+
+
+def _is_invalid(error: StormoError) -> bool:
+    """Whether the request itself is refused, so that every attempt gets this error, from a gateway or from a proxy."""
+    return error.status in (400, 413, 414, 422, 431) and error.code != "idempotency_key_reused"
+
+
+def _is_problem(document: Document) -> bool:
+    return isinstance(document.get("code"), str)
+
+
+def _interpret(response: Response, streams: bool, may_be_null: bool) -> tuple[Document, bool]:
     """Returns the response's document, and whether it reports success."""
-    if response.stream is not None or (response.status == 204 and not request.streams):
+    if response.stream is not None or (response.status == 204 and not streams):
         return {}, True
-    if request.may_be_null and 200 <= response.status < 300 and response.body.strip() == b"null":
+    is_success = 200 <= response.status < 300 and not streams
+    if may_be_null and is_success and response.body.strip() == b"null":
         return {}, True
     try:
-        return parse(response.body), 200 <= response.status < 300 and not request.streams
+        document = parse(response.body)
     except ValueError:
         return {"detail": f"not a response of Stormo: {response.body[:FOREIGN_BODY_SHOWN_MAX]!r}"}, False
+    return (document if is_success else with_decoded_values(document)), is_success
 
 
 def _base_url(address: str) -> str:

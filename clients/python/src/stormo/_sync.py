@@ -8,8 +8,6 @@ from contextlib import AbstractContextManager, contextmanager, suppress
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, TypeVar
 
-import httpx
-
 from . import (
     _consuming,
     _http,
@@ -26,10 +24,12 @@ from . import (
     _watches,
     _working,
 )
-from ._effects import Abandoned, Close, Closing, Effect, Emit, Plan, Read, Runner, Send, Source, Wait
+from ._effects import Abandoned, Await, Close, Closing, Effect, Emit, Plan, Promise, Read, Runner, Send, Source, Wait
 from ._errors import ClientClosed
 from ._http import AnyPlan, Authority, Done
 from ._session import Session
+from ._sync_pool import Pool
+from ._threads import Background, BlockingPromise
 
 if TYPE_CHECKING:
     from typing_extensions import Self
@@ -39,17 +39,16 @@ T = TypeVar("T")
 
 
 class _Shell:
+    now = staticmethod(_http.now)
     stop_requests = staticmethod(_process.stop_requests)
 
     def __init__(self, gateways: str | Sequence[str], token: str | None, tls: ssl.SSLContext, timeout: float) -> None:
         self.session = Session(gateways, token, timeout, self)
-        self._http = httpx.Client(**_http.client_options(tls, _network.Transport))
+        self._pools = _network.Pools(Pool, tls)
+        self._background = Background()
         self._pid = os.getpid()
         # The plans whose last item is with the application. Removing a plan grants the right to resume it.
         self._suspended: dict[AnyPlan, bool] = {}
-
-    def now(self) -> float:
-        return _http.now()
 
     def make_signal(self) -> threading.Event:
         return threading.Event()
@@ -57,18 +56,27 @@ class _Shell:
     def make_runner(self, handler: object) -> Runner:
         return _runners.Threads(handler)
 
-    def spawn(self, plan: Plan[None]) -> None:
-        threading.Thread(target=self.advance, args=(plan,), name="stormo", daemon=True).start()
+    def make_promise(self) -> Promise:
+        self._check_usable()
+        return BlockingPromise()
+
+    def spawn(self, plan: Plan[None], ended: Callable[[], object] | None = None) -> None:
+        self._background.start(lambda: self.advance(plan), ended or (lambda: None))
 
     def advance(self, plan: AnyPlan, error: BaseException | None = None) -> Any:
         """Performs a plan's effects, and returns its next `Emit` or its `Done`."""
-        result = None
-        while not isinstance(effect := _http.step(plan, result, error), Emit | Done):
+        result: object = None
+        while True:
+            try:
+                effect = plan.send(result) if error is None else plan.throw(error)
+            except StopIteration as end:
+                return Done(end.value)
+            if isinstance(effect, Emit):
+                return effect
             try:
                 result, error = self._perform(effect), None
             except BaseException as failure:  # noqa: BLE001 (the plan cleans up and raises it again)
                 error = failure
-        return effect
 
     def items(self, plan: Source[T]) -> Generator[T, None, None]:
         error = None
@@ -89,39 +97,36 @@ class _Shell:
             for plan in list(self._suspended):
                 self._abandon(plan, Closing())
         finally:
-            self._http.close()
+            self._pools.close()
+            self._background.close()
 
     def _abandon(self, plan: AnyPlan, reason: Abandoned) -> None:
         if self._suspended.pop(plan, False):
             with suppress(Abandoned):
                 self.advance(plan, reason)
 
-    def _perform(self, effect: Effect) -> object:
-        with _http.network_errors():
-            match effect:
-                case Close((response, _)):
-                    return response.close()
-                case _ if self._http.is_closed:
-                    raise _http.closed()
-                case _ if os.getpid() != self._pid:
-                    # A child that leaves its parent's blocks would release the parent's locks and jobs.
-                    raise ClientClosed("this lock, stream or loop belongs to the parent process: begin it after the fork")
-                case Send():
-                    return self._send(effect)
-                case Read((_, chunks)):
-                    return next(chunks, b"")
-                case Wait(seconds, signal):
-                    return (signal or threading.Event()).wait(seconds)
-        raise AssertionError(effect)
+    def _check_usable(self) -> None:
+        if self._pools.is_closed:
+            raise _http.closed()
+        if os.getpid() != self._pid:
+            # A child that leaves its parent's blocks would release the parent's locks and jobs.
+            raise ClientClosed("this lock, stream or loop belongs to the parent process: begin it after the fork")
 
-    def _send(self, send: Send) -> object:
-        response = self._http.send(_http.request_of(send), stream=True)
-        if _http.opens_stream(send, response):
-            return _http.response_of(response, stream=(response, response.iter_bytes()))
-        try:
-            return _http.response_of(response, response.read())
-        finally:
-            response.close()
+    def _perform(self, effect: Effect) -> object:
+        if isinstance(effect, Await):
+            return effect.promise.result()
+        if isinstance(effect, Close):
+            pool, connection = effect.stream
+            return pool.release(connection)
+        self._check_usable()
+        match effect:
+            case Send():
+                return self._pools.serving(effect).send(effect)
+            case Read((_, connection)):
+                return connection.read()
+            case Wait(seconds, signal):
+                return (signal or threading.Event()).wait(seconds)
+        raise AssertionError(effect)
 
 
 @dataclass(frozen=True)
@@ -136,7 +141,8 @@ class _Loops(Generic[T]):
 
 def _call(operation: Callable[Concatenate[Session, P], Plan[T]]) -> Callable[Concatenate["Client", P], T]:
     def method(self: "Client", /, *args: P.args, **kwargs: P.kwargs) -> T:
-        result: T = self._shell.advance(operation(self._shell.session, *args, **kwargs)).result
+        shell = self._shells.get()
+        result: T = shell.advance(operation(shell.session, *args, **kwargs)).result
         return result
 
     return _http.describe_like(method, operation)

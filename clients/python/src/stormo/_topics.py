@@ -8,9 +8,11 @@ from datetime import datetime
 from functools import cached_property
 from typing import Any, Literal, TypeAlias
 
+from . import _sharing
 from ._documents import (
     Document,
     decode_value,
+    encode,
     parse_time,
     present,
     segment,
@@ -162,8 +164,17 @@ def publish(
     idempotency_key: IdempotencyKey = None,
 ) -> Plan[Published]:
     """Durably appends one record to an existing topic. Records of one key go to one partition, in order."""
-    records = [NewRecord(value, key=key, headers=headers)]
-    return (yield from publish_many(session, topic, records, idempotency_key=idempotency_key))[0]
+    is_plain = key is None and headers is None
+    entry = encode(value_member(value) if is_plain else record_document(NewRecord(value, key=key, headers=headers)))
+    place = yield from _sharing.append_record(session, f"{topic_path(topic)}/records", _key_bytes(key), entry, idempotency_key)
+    return Published(place["partition"], place["offset"])
+
+
+def _key_bytes(key: object) -> bytes | None:
+    """A key of another type counts as none here, and the gateway refuses it."""
+    if isinstance(key, str):
+        return key.encode()
+    return bytes(key) if isinstance(key, (bytes, bytearray, memoryview)) else None
 
 
 def publish_many(
@@ -176,15 +187,28 @@ def publish_many(
     body = {"records": [record_document(record) for record in records]}
     if not body["records"]:
         return []
-    request = Request("POST", f"{topic_path(topic)}/records", Safety.KEYED, body, idempotency_key=idempotency_key)
-    return [Published(place["partition"], place["offset"]) for place in (yield from session.call(request))["offsets"]]
+    document = yield from _sharing.append_records(session, f"{topic_path(topic)}/records", encode(body), idempotency_key)
+    return [Published(place["partition"], place["offset"]) for place in document["offsets"]]
 
 
 def read(
-    session: Session, topic: str, partition: int, *, offset: int | None = None, limit: int = 100, wait: float = 0
+    session: Session,
+    topic: str,
+    partition: int,
+    *,
+    offset: int | None = None,
+    time: datetime | None = None,
+    limit: int = 100,
+    wait: float = 0,
 ) -> Plan[Page]:
-    """Returns records of a partition from `offset`, or from its first record. Waits up to `wait` (30 s at most) for one."""
-    query = {"partition": partition, "offset": offset, "limit": limit, "wait_ms": round(wait * 1000)}
+    """Returns records of a partition from `offset`, from `time`, or from its first record.
+
+    Waits up to `wait` (30 s at most) for one.
+    """
+    if time is not None and (offset is not None or not isinstance(time, datetime) or time.utcoffset() is None):
+        raise ValueError(f"time must be a datetime with a time zone, and cannot be combined with offset; found {time!r}")
+    moment = time and time.isoformat(timespec="milliseconds")
+    query = {"partition": partition, "offset": offset, "time": moment, "limit": limit, "wait_ms": round(wait * 1000)}
     page = yield from session.call(Request("GET", f"{topic_path(topic)}/records", Safety.READ, query=query, wait=wait))
     return Page([Record(**record_fields(document)) for document in page["records"]], page["next_offset"])
 
