@@ -68,6 +68,12 @@ def number(value):
     return f"{rounded:,.0f}" if rounded >= 100 else f"{rounded:g}"
 
 
+def machine():
+    model = re.search(r"model name\s*: (.*)", pathlib.Path("/proc/cpuinfo").read_text())
+    (kib,) = groups(r"MemTotal:\s+(\d+)", pathlib.Path("/proc/meminfo").read_text())
+    return f"{len(os.sched_getaffinity(0))} CPUs ({model[1] if model else 'unknown model'}) and {int(kib) >> 20} GiB of memory"
+
+
 def markdown(rows):
     lines = [f"| {' | '.join(map(str, row))} |\n" for row in rows]
     return lines[0] + "|---" * len(rows[0]) + "|\n" + "".join(lines[1:])

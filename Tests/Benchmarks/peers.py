@@ -28,7 +28,7 @@ from figures_kit import (
     PAGE,
     NoReport,
     absolute,
-    groups,
+    machine,
     markdown,
     number,
     output,
@@ -183,11 +183,8 @@ def chart(rates):
 
 
 def conditions(options):
-    model = re.search(r"model name\s*: (.*)", pathlib.Path("/proc/cpuinfo").read_text())
-    (kib,) = groups(r"MemTotal:\s+(\d+)", pathlib.Path("/proc/meminfo").read_text())
-    machine = f"{len(os.sched_getaffinity(0))} CPUs ({model[1] if model else 'unknown model'}) and {int(kib) >> 20} GiB of memory"
     data = f"after at most {options.load_seconds} s of loading" if options.large else f"over {options.keys:,} keys"
-    return f"Median (slowest–fastest) of {options.rounds} × {options.seconds} s {data}, on {machine}.\n"
+    return f"Median (slowest–fastest) of {options.rounds} × {options.seconds} s {data}, on {machine()}.\n"
 
 
 def parse_options():
