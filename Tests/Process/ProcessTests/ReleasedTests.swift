@@ -6,7 +6,7 @@ extension ProcessTests {
     @Suite struct ReleasedTests {
         private static let project = URL(filePath: #filePath).appending(path: "../../../..").standardized.path
         private static let scripts = "\(project)/Tests/Process/Released"
-        static let releases = ["0.1.0", "0.2.0"]
+        static let releases = ["0.1.0", "0.2.0", "0.3.0"]
 
         private func runScript(
             _ name: String, _ arguments: [String], environment: [String: String] = [:], in directory: TestDirectory
@@ -33,9 +33,12 @@ extension ProcessTests {
                 "setting cluster: STORMO_GONE", "exit codes: unknown flag: 65", "swift Wire.Key: init(gone: String)",
                 "swift Wire.Key: init()", "swift Wire.Key: set bytes", "python Client.gone: function",
                 "python Client.put: argument 1: value", "python Client.put: requires: key",
+                "typescript Gone: class", "typescript Client.put: (3).gone optional",
+                "typescript Client.put: requires: 1", "typescript Entry: .version:number",
             ]
             let kept = [
                 "swift Wire.TopicConfiguration: init(partitions: UInt32)", "python Client.lock: requires: name ttl",
+                "typescript Client.put: requires: 1 2 3", "typescript Client.put: (3).idempotencyKey optional",
             ]
             let list = (gone + kept).map { $0.replacing(": ", with: "\t", maxReplacements: 1) }
             let path = try directory.file("interface.tsv", list.joined(separator: "\n"))

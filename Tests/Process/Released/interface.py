@@ -15,6 +15,7 @@ from pathlib import Path
 
 import python_api
 import swift_api
+import typescript_api
 from programs import Programs, reserved_port
 
 # Refusals of a release that are now accepted. No program that worked with the release can have met them.
@@ -146,6 +147,7 @@ def interface(binary, source_tree):
             **exit_codes(programs, f"127.0.0.1:{port}"),
             **{f"swift {name}": members for name, members in swift_api.declarations(Path(source_tree)).items()},
             **{f"python {name}": members for name, members in python_api.declarations(Path(source_tree)).items()},
+            **{f"typescript {name}": members for name, members in typescript_api.declarations(Path(source_tree)).items()},
         }
 
 
@@ -156,7 +158,7 @@ def missing_entries(released_lines, present):
         for entry in entries:
             if entry not in offered and not any(
                 (subject.startswith("swift ") and swift_api.accepts_calls_of(other, entry))
-                or (subject.startswith("python ") and python_api.accepts_calls_of(other, entry))
+                or (subject.startswith(("python ", "typescript ")) and python_api.accepts_calls_of(other, entry))
                 for other in offered
             ):
                 yield f"{subject}: {entry}"

@@ -116,9 +116,9 @@ class Gateway:
         self.port, self.token = port, token
         self.opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
-    def attempt(self, method, path, body=None, token=None):
+    def attempt(self, method, path, body=None, token=None, headers=None):
         """Returns the status and the JSON of the response."""
-        headers = {"Authorization": f"Bearer {token or self.token}", "Content-Type": "application/json"}
+        headers = {"Authorization": f"Bearer {token or self.token}", "Content-Type": "application/json", **(headers or {})}
         data = None if body is None else json.dumps(body).encode()
         request = urllib.request.Request(f"http://127.0.0.1:{self.port}{path}", data, headers, method=method)
         try:

@@ -16,6 +16,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 import later_data
+import third_release_data
 from programs import Programs, eventually, free_port
 
 # The stored ring names these addresses. They lie between the ports of the other tests and the ephemeral ones.
@@ -77,9 +78,10 @@ def read_topic(gateway, name):
     topic = gateway.get(f"/topics/{name}")
     partitions = []
     for partition in range(topic["configuration"]["partitions"]):
-        records, offset = [], 0
+        records, offset = [], None
         while True:
-            page = gateway.get(f"/topics/{name}/records?partition={partition}&offset={offset}&limit=1000")
+            start = "" if offset is None else f"&offset={offset}"
+            page = gateway.get(f"/topics/{name}/records?partition={partition}{start}&limit=1000")
             records += page["records"]
             if page["next_offset"] == offset:
                 break
@@ -207,6 +209,8 @@ def main(way, binary, fixture):
         status, _ = gateway.attempt("POST", "/lock/acquire", {"name": "report", "owner": "other"})
         assert status == (409 if way == "open" else 200), f"acquiring the stored lock answers {status}"
         require_work_goes_on(programs, gateway, seeds, expected)
+        if "third" in stored:
+            third_release_data.require_work_goes_on(programs, gateway, seeds, stored["third"], is_restored=way != "open")
         if "later" in stored:
             later_data.require_work_goes_on(gateway, stored["later"])
         records = sum(len(p["records"]) for topic in expected["topics"].values() for p in topic["partitions"])

@@ -15,12 +15,14 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 import later_data
+import third_release_data
 from programs import Programs, eventually
 from stored_data import (
     ADMIN_TOKEN,
     APPLICATION_PATHS,
     NODES,
     SEEDS,
+    read_keys,
     reading,
     snapshot,
     start_nodes,
@@ -126,8 +128,8 @@ def require_content_in_every_layer(folder):
         return any(text.encode() in file.read_bytes() for file in (folder / node).glob(pattern))
 
     for node in NODES:
-        has_keys = has(node, "state.sqlite*", OLD) or any((folder / node).glob("runs/*.run"))
-        assert has_keys and has(node, "logs/**/*.log", OLD), f"{node} has flushed nothing"
+        third_release_data.require_runs_and_large_values(folder / node)
+        assert has(node, "logs/**/*.log", OLD), f"{node} has flushed nothing"
     assert all(has(node, "journal/*", NEW) for node in NODES)
     assert any(not has(node, "state.sqlite*", NEW) and not has(node, "logs/**/*.log", NEW) for node in NODES)
 
@@ -152,17 +154,22 @@ def main(binary, destination):
         write_fleet(gateway)
         write_energy(gateway)
         later = later_data.write(programs, gateway, SEEDS)
-        paths = [*APPLICATION_PATHS, *later["paths"]]
+        third = third_release_data.write(gateway)
+        paths = [*APPLICATION_PATHS, *later["paths"], *third["paths"]]
         programs.stop(*agents)
         fill_memtables(gateway)
         write_last_changes(programs, gateway)
         expected = snapshot(programs, gateway, SEEDS, accounts, paths)
+        assert snapshot(programs, gateway, SEEDS, accounts, paths) == expected, "the data is still changing"
+        third |= third_release_data.leave_work_unfinished(programs, gateway)
+        expected["keys"] = read_keys(gateway)
         programs.output("backup", "save", "backups", "--seeds", SEEDS)
-        assert snapshot(programs, gateway, SEEDS, accounts, paths) == expected, "the data changed during the backup"
-        programs.kill(*NODES)
+        third_release_data.require_work_is_unfinished(gateway)
+        programs.kill(*programs.running)
         require_content_in_every_layer(folder)
 
-        (folder / "expected.json").write_text(json.dumps({"accounts": accounts, "later": later, "snapshot": expected}, indent=1))
+        stored = {"accounts": accounts, "later": later, "third": third, "snapshot": expected}
+        (folder / "expected.json").write_text(json.dumps(stored, indent=1))
         destination.mkdir(parents=True, exist_ok=True)
         (destination / "written-at").write_text(f"{int(time.time()) + 1}\n")
         with tarfile.open(destination / "data.tar.xz", "w:xz") as archive:
