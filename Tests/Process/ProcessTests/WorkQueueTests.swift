@@ -7,22 +7,8 @@ import Wire
 @testable import Stormo
 
 extension ProcessTests {
-    /// Work queues with real processes: their commands, their backups, and kills.
+    /// Work queues with real processes: their commands and their backups.
     @Suite struct WorkQueueTests {
-        private static let project = URL(filePath: #filePath).appending(path: "../../../..").standardized.path
-
-        @Test func `the promises hold while workers, gateways and nodes are killed`() async throws {
-            let flags = "--seconds 10 --messages 1000 --workers 4 --keys 100 --poison-every 199 --kill-every 0.6"
-            let output = try await runCommand(
-                [
-                    "/usr/bin/env", "python3", "-B", "\(Self.project)/Tests/Benchmarks/queue-faults.py",
-                    StormoProcess.binary,
-                ]
-                    + flags.split(separator: " ").map(String.init), in: TestDirectory(), within: 300)
-            #expect(output.contains("verdict: PASSED"), "\(output)")
-            #expect(output.contains(/killed: [1-9]\d* workers, [1-9]\d* gateways, [1-9]\d* nodes/), "\(output)")
-        }
-
         @Test func `a worker settles by exit code, extends, and stops on signals`() async throws {
             try await TestCluster.with(nodes: 1) { cluster, client in
                 _ = try await client.topic("jobs", creating: TopicConfiguration(partitions: 1))

@@ -1,0 +1,21 @@
+import Foundation
+import Testing
+
+extension ProcessTests {
+    /// Runs `Tests/Process/Soak` for two minutes, in which its seed draws every kind of fault once.
+    @Suite struct SoakTests {
+        private static let project = URL(filePath: #filePath).appending(path: "../../../..").standardized.path
+        private static let python = "\(project)/.build/python/bin/python"
+        private static let hasPython = FileManager.default.isExecutableFile(atPath: python)
+
+        @Test(
+            .enabled(if: hasPython, "no Python environment: run `make test-tools`"),
+            .enabled(if: Namespaces.obstacle == nil, "this machine gives no namespaces"))
+        func `all kinds of work keep their promises under pairs of faults`() async throws {
+            let script = "\(Self.project)/Tests/Process/Soak/soak.py"
+            let command = [Self.python, "-B", script, StormoProcess.binary, "--seed", "119", "--seconds", "120"]
+            let output = try await runCommand(command, in: TestDirectory(), within: 590)
+            #expect(output.contains("verdict: PASSED"), "\(output)")
+        }
+    }
+}

@@ -1,0 +1,194 @@
+"""The processes of a run. Their addresses are fixed, because each run has a network namespace of its own."""
+
+import asyncio
+import contextlib
+import json
+import os
+import re
+import shutil
+import signal
+import socket
+import struct
+import subprocess
+from pathlib import Path
+
+FOLDER = Path(__file__).resolve().parent
+PROJECT = FOLDER.parents[2]
+TOKEN = "the-token-of-the-soak-test"
+NODES, GATEWAYS = ("n1", "n2", "n3"), ("g1", "g2")
+COMMAND_SECONDS_MAX = 120
+# With small buffers, a light load flushes and merges, and reaches its level of memory early.
+NODE_FLAGS = ("--journal-segment-bytes", "1MiB", "--memtable-bytes", "1MiB", "--cache-bytes", "2MiB", "--traces-max", "1000")
+
+
+class CommandFailed(Exception):
+    pass
+
+
+class Process:
+    """A program that runs unless a fault keeps it down. Faults may overlap."""
+
+    def __init__(self, name, folder, command, **variables):
+        self.name, self.log = name, folder / f"{name}.log"
+        self._command, self._environment = command, {**os.environ, **variables}
+        self._child = None
+        self._kills = 0
+
+    @property
+    def pid(self):
+        return self._child.pid
+
+    @property
+    def exit_code(self):
+        """None unless the process has ended by itself."""
+        return self._child and self._child.poll()
+
+    def start(self):
+        with self.log.open("a") as log:
+            self._child = subprocess.Popen(self._command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=self._environment)
+
+    def kill(self):
+        if self._child:
+            self._child.kill()
+            self._child.wait()
+        self._child = None
+
+    @contextlib.contextmanager
+    def killed(self):
+        self._kills += 1
+        self.kill()
+        yield
+        self._kills -= 1
+        if not self._kills:
+            self.start()
+
+    @contextlib.contextmanager
+    def paused(self):
+        if child := self._child:
+            child.send_signal(signal.SIGSTOP)
+        yield
+        if child:
+            child.send_signal(signal.SIGCONT)
+
+
+class Server(Process):
+    """A node or a gateway with `host.c` preloaded."""
+
+    def __init__(self, name, folder, address, command, **variables):
+        self.address, self._host = address, folder / f"{name}.host"
+        self._host.write_bytes(socket.inet_aton(address) + bytes(8))
+        super().__init__(name, folder, command, LD_PRELOAD=folder / "host.so", SOAK_HOST=self._host, **variables)
+
+    def clock_offset(self, seconds):
+        return self._host_field(4, seconds)
+
+    def sync_delay(self, milliseconds):
+        return self._host_field(8, milliseconds)
+
+    @contextlib.contextmanager
+    def _host_field(self, offset, value):
+        with self._host.open("r+b") as file:
+            os.pwrite(file.fileno(), struct.pack("i", value), offset)
+            yield
+            os.pwrite(file.fileno(), bytes(4), offset)
+
+
+class Disk:
+    """A node's own file system, in memory."""
+
+    def __init__(self, path, mebibytes):
+        self._path, self.data = path, path / "data"
+        path.mkdir()
+        subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={mebibytes}m", "tmpfs", path], check=True)
+
+    @contextlib.contextmanager
+    def filled(self, free_bytes):
+        filler = self._path / "filler"
+        with filler.open("wb") as file:
+            while (excess := shutil.disk_usage(self._path).free - free_bytes) > 0:
+                # The node may take some of the space first.
+                with contextlib.suppress(OSError):
+                    os.posix_fallocate(file.fileno(), filler.stat().st_size, min(excess, 16 << 20))
+        yield
+        filler.unlink()
+
+    def used_bytes(self, folder):
+        total = 0
+        for parent, _, names in os.walk(self.data / folder):
+            for name in names:
+                with contextlib.suppress(FileNotFoundError):
+                    total += Path(parent, name).stat().st_blocks * 512
+        return total
+
+
+class Cluster:
+    """Nodes, two gateways and HAProxy at the addresses 127.0.`subnet`.x. The caller starts them."""
+
+    def __init__(self, program, folder, subnet, nodes, disk_mebibytes):
+        self.folder, self._program = folder, program
+        folder.mkdir()
+        compiler = shutil.which("cc") or "clang"
+        subprocess.run([compiler, "-shared", "-fPIC", "-O1", "-o", folder / "host.so", FOLDER / "host.c"], check=True)
+        addresses = {name: f"127.0.{subnet}.{number}" for number, name in enumerate((*nodes, *GATEWAYS), 1)}
+        self._seeds = ["--seeds", ",".join(f"{addresses[name]}:7400" for name in nodes)]
+        self.disks = {name: Disk(folder / name, disk_mebibytes) for name in nodes}
+        self.servers = {}
+        for name, address in addresses.items():
+            flags = ["--name", name, "--listen", f"{address}:7400", *self._seeds]
+            if name in nodes:
+                flags += ["--data", self.disks[name].data, "--bootstrap-expect", str(len(nodes)), *NODE_FLAGS]
+                self.servers[name] = Server(name, folder, address, [program, "node", *flags])
+            else:
+                self.servers[name] = Server(name, folder, address, [program, "gateway", *flags], ADMIN_TOKEN=TOKEN)
+        front = f"127.0.0.1:{8080 + subnet}"
+        self.url = f"http://{front}"
+        (folder / "haproxy.cfg").write_text(proxy_configuration(front, [f"{addresses[name]}:7400" for name in GATEWAYS]))
+        self.proxy = Process("haproxy", folder, ["haproxy", "-db", "-f", folder / "haproxy.cfg"])
+        self.workers = []
+
+    @property
+    def processes(self):
+        return [*self.servers.values(), self.proxy, *self.workers]
+
+    def start_nodes(self):
+        for name in self.disks:
+            self.servers[name].start()
+
+    def start_gateways(self):
+        for process in (*(self.servers[name] for name in GATEWAYS), self.proxy):
+            process.start()
+
+    def kill(self):
+        for process in self.processes:
+            process.kill()
+
+    @contextlib.contextmanager
+    def cut(self, name, others):
+        """Drops all packets between one server and some others, in silence."""
+        one, many = self.servers[name].address, "{" + ",".join(self.servers[other].address for other in others) + "}"
+        table = f"table ip cut_{name}"
+        rules = f"ip saddr {one} ip daddr {many} drop; ip saddr {many} ip daddr {one} drop;"
+        subprocess.run(["nft", f"{table} {{ chain input {{ type filter hook input priority 0; {rules} }}; }}"], check=True)
+        yield
+        subprocess.run(["nft", f"delete {table}"], check=True)
+
+    async def command(self, *arguments, exit_codes=(0,)):
+        """Runs a command of `stormo` against this cluster, and returns its output."""
+        command = ["timeout", "--foreground", "--signal=KILL", str(COMMAND_SECONDS_MAX), self._program, *arguments, *self._seeds]
+        result = await asyncio.to_thread(subprocess.run, command, capture_output=True, text=True, check=False)
+        if result.returncode not in exit_codes:
+            raise CommandFailed(f"stormo {' '.join(map(str, arguments))} ended with {result.returncode}: {result.stderr.strip()}")
+        return result.stdout
+
+    async def status(self):
+        if "problems" not in (report := json.loads(await self.command("status", "-o", "json", exit_codes=(0, 1, 2)) or "{}")):
+            raise CommandFailed("stormo status reached no node")
+        return report
+
+
+def proxy_configuration(front, gateways):
+    """Returns the shipped file with other addresses and without TLS."""
+    text = (PROJECT / "deploy/haproxy/haproxy.cfg").read_text()
+    text = re.sub(r"(?m)^ +bind .*", f"    bind {front}", text)
+    text = re.sub(r" ssl verify required ca-file \S+", "", text)
+    return re.sub(r"(server gateway-(\d)) \S+", lambda match: f"{match[1]} {gateways[int(match[2]) - 1]}", text)

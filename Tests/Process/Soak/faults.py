@@ -1,0 +1,264 @@
+"""The kinds of faults, and the pairs of them that a seed draws."""
+
+import asyncio
+import contextlib
+import random
+import shutil
+from dataclasses import dataclass
+
+from cluster import GATEWAYS, NODES, CommandFailed
+from evidence import OUTAGES, PATIENCE_SECONDS
+from loads.fragile import FRAGILE_TOPIC
+
+DAY = 86_400
+
+
+class Fault:
+    """The constructor makes all random choices. Faults of one node take the node `victim`."""
+
+    # The servers that work must be able to do without.
+    impaired = ()
+    # The nodes whose clocks `status` must report.
+    wrong_clocks = ()
+
+    async def prepare(self, run):
+        """Runs while the cluster is healthy."""
+
+    def apply(self, cluster):
+        """Returns the context managers within which the fault lasts."""
+        raise NotImplementedError
+
+    async def finish(self, cluster):
+        """Runs after both faults of a round have ended."""
+
+
+class Kill(Fault):
+    def __init__(self, draw, victim):
+        self.impaired = [victim]
+
+    def __str__(self):
+        return f"kill {' '.join(self.impaired)}"
+
+    def apply(self, cluster):
+        return [cluster.servers[name].killed() for name in self.impaired]
+
+
+class KillGateway(Kill):
+    def __init__(self, draw, victim):
+        self.impaired = [draw.choice(GATEWAYS)]
+
+
+class KillMost(Kill):
+    def __init__(self, draw, victim):
+        self.impaired = draw.sample(NODES, draw.choice((2, 3)))
+
+
+class SickTopic(Kill):
+    """Kills the only follower of the fragile topic, whose primary then lives and cannot commit."""
+
+    def __str__(self):
+        return f"{super().__str__()}, the follower of topic {FRAGILE_TOPIC}"
+
+    async def prepare(self, run):
+        [partition] = (await run.patient_client.describe_topic(FRAGILE_TOPIC))["partitions"]
+        self.impaired = [name for name in partition["replicas"] if name != partition["primary"]][:1]
+
+
+class KillWorkers(Fault):
+    def __init__(self, draw, victim):
+        self._seconds = draw.randint(3, 5)
+
+    def __str__(self):
+        return f"kill a worker every {self._seconds} s"
+
+    def apply(self, cluster):
+        return [in_background(self._kill_repeatedly(worker)) for worker in cluster.workers[:1]]
+
+    async def _kill_repeatedly(self, worker):
+        while True:
+            worker.kill()
+            worker.start()
+            await asyncio.sleep(self._seconds)
+
+
+class Pause(Fault):
+    def __init__(self, draw, victim):
+        self.impaired = [draw.choice((victim, victim, draw.choice(GATEWAYS)))]
+
+    def __str__(self):
+        return f"pause {self.impaired[0]}"
+
+    def apply(self, cluster):
+        return [cluster.servers[self.impaired[0]].paused()]
+
+
+class Cut(Fault):
+    def __init__(self, draw, victim):
+        peers = [name for name in NODES if name != victim]
+        cuts = [(victim, peers), (victim, [*peers, *GATEWAYS]), (victim, [draw.choice(peers)]), (draw.choice(GATEWAYS), NODES)]
+        name, self._others = draw.choice(cuts)
+        self.impaired = [name]
+
+    def __str__(self):
+        return f"cut {self.impaired[0]} from {' '.join(self._others)}"
+
+    def apply(self, cluster):
+        return [cluster.cut(self.impaired[0], self._others)]
+
+
+class FullDisk(Fault):
+    def __init__(self, draw, victim):
+        self.impaired = draw.choice(([victim], [victim], draw.sample(NODES, 2), NODES))
+        # With a little room a node refuses writes by itself. Without any, its writes fail.
+        self._free_mebibytes = draw.choice((0, 4))
+
+    def __str__(self):
+        return f"leave {self._free_mebibytes} MiB free on {' '.join(self.impaired)}"
+
+    def apply(self, cluster):
+        return [cluster.disks[name].filled(self._free_mebibytes << 20) for name in self.impaired]
+
+
+class SlowDisk(Fault):
+    def __init__(self, draw, victim):
+        self.impaired, self._milliseconds = [victim], draw.choice((100, 1_000, 600_000))
+
+    def __str__(self):
+        return f"delay the syncs of {self.impaired[0]} by {self._milliseconds} ms"
+
+    def apply(self, cluster):
+        return [cluster.servers[self.impaired[0]].sync_delay(self._milliseconds)]
+
+
+class WrongClock(Fault):
+    """A wrong clock impairs nothing: its process goes by the time of the others."""
+
+    def __init__(self, draw, victim):
+        node = draw.choice(NODES)
+        self._names = draw.choice(([node], [node, draw.choice(GATEWAYS)], GATEWAYS))
+        self._seconds = draw.choice((1, 2, 3_600, 30 * DAY, -2, -3_600))
+
+    @property
+    def wrong_clocks(self):
+        return [name for name in self._names if name in NODES]
+
+    def __str__(self):
+        return f"move the clock of {' '.join(self._names)} by {self._seconds:+} s"
+
+    def apply(self, cluster):
+        return [cluster.servers[name].clock_offset(self._seconds) for name in self._names]
+
+
+class ClockLeap(WrongClock):
+    """A round ends long before running nodes follow a leap of most clocks."""
+
+    def __init__(self, draw, victim):
+        self._names = draw.choice((draw.sample(NODES, 2), (*NODES, *GATEWAYS)))
+        self._seconds = draw.choice((120, 7_200, 30 * DAY, -7_200))
+
+
+class Replace(Fault):
+    """A host comes back with an empty disk, and an operator repeats `ring replace` until it is accepted."""
+
+    def __init__(self, draw, victim):
+        self.impaired, self._name = [victim], victim
+
+    def __str__(self):
+        return f"replace {self._name}"
+
+    async def prepare(self, run):
+        self._old_id = next(node["id"] for node in (await run.cluster.status())["nodes"] if node["name"] == self._name)
+
+    def apply(self, cluster):
+        with cluster.servers[self._name].killed():
+            shutil.rmtree(cluster.disks[self._name].data)
+        self._error = None
+        self._operator = asyncio.create_task(self._replace(cluster))
+        return []
+
+    async def _replace(self, cluster):
+        while True:
+            await asyncio.sleep(2)
+            try:
+                status = await cluster.status()
+                ids = [node["id"] for node in status["nodes"]]
+                if status.get("change") or (ids and self._old_id not in ids):
+                    return
+                await cluster.command("ring", "replace", self._name, self._name)
+            except OUTAGES as error:
+                self._error = error
+
+    async def finish(self, cluster):
+        try:
+            await asyncio.wait_for(self._operator, PATIENCE_SECONDS)
+        except TimeoutError:
+            raise CommandFailed(f"{self._name} cannot be replaced: {self._error}") from None
+
+
+KINDS = {
+    "kill": Kill,
+    "kill-gateway": KillGateway,
+    "kill-most": KillMost,
+    "kill-workers": KillWorkers,
+    "sick-topic": SickTopic,
+    "pause": Pause,
+    "cut": Cut,
+    "full-disk": FullDisk,
+    "slow-disk": SlowDisk,
+    "wrong-clock": WrongClock,
+    "clock-leap": ClockLeap,
+    "replace": Replace,
+}
+EXCLUDED_PAIRS = (
+    # Both set the same clocks.
+    {"clock-leap", "wrong-clock"},
+    # Nodes that start together with clocks that agree rightly believe them.
+    {"clock-leap", "kill-most"},
+    # A new node cannot create its directory on a full disk, and rightly exits.
+    {"full-disk", "replace"},
+)
+
+
+@contextlib.contextmanager
+def in_background(coroutine):
+    task = asyncio.create_task(coroutine)
+    yield
+    task.cancel()
+
+
+@dataclass
+class Round:
+    faults: list
+    # The time between the starts of the faults, and between their ends.
+    gap_seconds: float
+    # How long the loads run at full speed before each fault.
+    burst_seconds: float
+
+    def __str__(self):
+        return "; ".join(map(str, self.faults))
+
+    @property
+    def impaired(self):
+        return {name for fault in self.faults for name in fault.impaired}
+
+    @property
+    def leaves_service(self):
+        """Whether a quorum of nodes and a gateway are intact."""
+        return len(self.impaired & set(NODES)) <= 1 and not self.impaired >= set(GATEWAYS)
+
+    @property
+    def has_visible_wrong_clock(self):
+        return any(set(fault.wrong_clocks) - self.impaired for fault in self.faults)
+
+
+def draw_rounds(seed, kinds):
+    """Yields rounds without end. Every kind occurs once before any occurs again."""
+    draw = random.Random(seed)
+    while True:
+        deck = draw.sample(kinds, len(kinds))
+        while deck:
+            first = deck.pop()
+            partners = [kind for kind in deck if {first, kind} not in EXCLUDED_PAIRS][:1]
+            deck = [kind for kind in deck if kind not in partners]
+            faults = [KINDS[kind](draw, draw.choice(NODES)) for kind in (first, *partners)]
+            yield Round(faults, gap_seconds=draw.uniform(0, 3), burst_seconds=draw.uniform(0.02, 0.3))

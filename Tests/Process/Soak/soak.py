@@ -1,0 +1,100 @@
+"""Runs every kind of work through HAProxy and the Python package, under faults that a seed draws two at a time.
+
+Exits with 1 unless each effect happens once, work that needs no failed part goes on, and everything recovers unaided.
+README.md in this folder has the details."""
+
+import argparse
+import asyncio
+import logging
+import os
+import random
+import shutil
+import subprocess
+import sys
+import tempfile
+import time
+import traceback
+from pathlib import Path
+
+from cluster import PROJECT
+
+PACKAGE = str(PROJECT / "clients/python/src")
+sys.path.insert(0, PACKAGE)
+
+from evidence import say
+from faults import KINDS
+from run import LOADS, ROUND_SECONDS, Run
+
+TOOLS = {"haproxy": "haproxy", "nft": "nftables", "ip": "iproute2", "unshare": "util-linux"}
+
+
+def positive(text):
+    if int(text) < 1:
+        raise argparse.ArgumentTypeError(f"expected at least 1, found {text}")
+    return int(text)
+
+
+def parse_options():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("program", type=os.path.abspath)
+    parser.add_argument("--seed", type=int, default=random.randrange(1_000_000), help="fixes the faults; default: a random one")
+    parser.add_argument("--seconds", type=positive, default=600, help=f"one round of faults for every {ROUND_SECONDS}; default: 600")
+    parser.add_argument("--first-round", type=positive, default=1, help="skips the seed's earlier rounds")
+    parser.add_argument("--faults", nargs="+", choices=KINDS, default=list(KINDS), metavar="KIND", help=", ".join(KINDS))
+    parser.add_argument("--loads", nargs="+", choices=LOADS, default=list(LOADS), metavar="LOAD", help=", ".join(LOADS))
+    parser.add_argument("--scale", type=positive, default=1, help="multiplies the records, jobs and timers of each request")
+    options = parser.parse_args()
+    options.faults = list(dict.fromkeys(options.faults))
+    if not os.access(options.program, os.X_OK):
+        parser.error(f"{options.program} is not a program")
+    if "backups" in options.loads and "transfers" not in options.loads:
+        parser.error("the load backups needs the load transfers")
+    if options.first_round > max(1, options.seconds // ROUND_SECONDS):
+        parser.error(f"round {options.first_round} needs --seconds {options.first_round * ROUND_SECONDS} or more")
+    return options
+
+
+def run_isolated():
+    """Runs this script again in namespaces of its own, so that no process, mount or packet filter outlasts it or meets another run."""
+    path = f"{os.environ.get('PATH', os.defpath)}:/usr/sbin:/sbin"
+    if missing := [package for tool, package in TOOLS.items() if not shutil.which(tool, path=path)]:
+        sys.exit(f"These packages are missing: {' '.join(missing)}. Run `make test-tools`.")
+    folder = tempfile.mkdtemp(prefix="stormo-soak-")
+    namespaces = ["--net", "--pid", "--mount-proc", "--kill-child", *(["--map-root-user"] if os.geteuid() else [])]
+    command = ["setpriv", "--pdeathsig", "KILL", "unshare", *namespaces, sys.executable, "-B", *sys.argv]
+    environment = {"PATH": path, "HOME": folder, "PYTHONPATH": PACKAGE, "TZ": "UTC", "SOAK_FOLDER": folder}
+    if subprocess.run(command, env=environment, check=False).returncode != 0:
+        sys.exit(f"verdict: FAILED; the logs and the nodes' data are in {folder}")
+    shutil.rmtree(folder)
+    print("verdict: PASSED")
+
+
+async def perform(options, folder):
+    say(f"seed {options.seed}")
+    run, began = Run(options, folder), time.monotonic()
+    try:
+        await run.perform()
+    except Exception:  # noqa: BLE001 (the data is kept after any failure)
+        run.verdict.fail("run", traceback.format_exc())
+    run.cluster.kill()
+    say(f"{time.monotonic() - began:.0f} s, and {sum(os.times()[:4]):.0f} s of CPU time")
+    if run.verdict.findings:
+        say("findings: " + ", ".join(f"{count} in {subject}" for subject, count in run.verdict.findings.items()))
+        for name, disk in run.cluster.disks.items():
+            shutil.copytree(disk.data, folder / f"{name}-data", ignore=shutil.ignore_patterns("RESERVE"))
+    # Unwinding the tasks would only wait for the dead cluster.
+    os._exit(bool(run.verdict.findings))
+
+
+def main():
+    options = parse_options()
+    if "SOAK_FOLDER" not in os.environ or os.getpid() != 1:
+        return run_isolated()
+    folder = Path(os.environ["SOAK_FOLDER"])
+    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+    logging.basicConfig(filename=folder / "client.log", format="%(asctime)s %(message)s")
+    return asyncio.run(perform(options, folder))
+
+
+if __name__ == "__main__":
+    main()
