@@ -67,8 +67,61 @@ test("a waiter keeps its place, and a hanging renewal loses the lock", async () 
   assert.deepEqual(sent.slice(0, 2).map(({ body }) => body.place), [undefined, 17]);
 });
 
-test("a redrive is repeated while there is more", async () => {
-  assert.equal(await scripted(json({ count: 2, more: true }), json({ count: 1, more: false })).client.redrive("q"), 3);
+test("a redrive is repeated while there is more, up to the letters of its start", async () => {
+  const { client, sent } = scripted(json({ count: 2, more: true, until: "u" }), json({ count: 1, more: false }));
+  assert.equal(await client.redrive("q"), 3);
+  assert.deepEqual(sent.map(({ body }) => body), [{}, { until: "u" }]);
+});
+
+test("no method or entry drops an unknown option", async () => {
+  const { client, sent } = scripted(json({}));
+  const wrong = { wrong: 1 };
+  const methods = Object.getOwnPropertyNames(stormo.Client.prototype).filter((name) => !["constructor", "close"].includes(name));
+  for (const name of methods) await assert.rejects(async () => await client[name](wrong, wrong, wrong, wrong), /no option "wrong"/);
+  assert.throws(() => new stormo.Client("http://a.invalid", wrong), /no option "wrong"/);
+  await assert.rejects(client.put("k", 1, { if_absent: true }), /write "ifAbsent"/);
+  await assert.rejects(client.put("k", 1, { ifAbsent: "false" }), TypeError);
+  await assert.rejects(client.put("k", 1, 60), TypeError);
+  await assert.rejects(client.publish("t", 1, { delay: 60 }), /use publishLater/);
+  await assert.rejects(client.writeMany([{ delete: "k", if_version: "v" }]), /writes\[0\].*"ifVersion"/);
+  await assert.rejects(client.transact({ records: [{ topic: "t", value: 1, delay_sec: 9 }] }), /write "delay"/);
+  await assert.rejects(client.transact({ writes: [{ increment: "k", by: null }] }), TypeError);
+  await assert.rejects(client.transact({ checks: [{ key: "k", version: "v", value: 1 }] }), TypeError);
+  assert.deepEqual(sent, []);
+});
+
+test("a record that was read can be published again, also from an iterator", async () => {
+  const { client, sent } = scripted(json({ messages: [message("r")] }), json({ offsets: [{ partition: 0, offset: 0 }] }));
+  await client.publishMany("t", (await client.receive("q")).values(), { idempotencyKey: undefined });
+  assert.deepEqual(sent[1].body.records, [{ value: 1 }]);
+});
+
+test("a subclass overrides a method, and can call the original", async () => {
+  class Prefixed extends stormo.Client {
+    lockOwner(name) {
+      return super.lockOwner(`test-${name}`);
+    }
+  }
+  const client = new Prefixed("http://a.invalid", { fetch: (url) => Promise.resolve(Response.json({ owner: url })) });
+  assert.match(await client.lockOwner("l"), /name=test-l$/);
+});
+
+test("acknowledgements ride on the next receive, and the last one goes alone", async () => {
+  for (const method of ["work", "consume"]) {
+    const { client, sent } = scripted(json({ messages: [message("a")] }), json({ messages: [message("b")], stale: [] }));
+    if (method === "work") await client.work("q", () => {}, { ackWait: 600, limit: 2 });
+    else for await (const job of client.consume("q", { ackWait: 600, limit: 2 })) assert.equal(job.lost, false);
+    assert.deepEqual(sent.map(({ body }) => [body.ack, body.receipts]), [[undefined, undefined], [["a"], undefined], [undefined, ["b"]]]);
+  }
+});
+
+test("a loop that blocks extends its batch between jobs, and skips a job that is gone", async () => {
+  const { client } = scripted(json({ messages: [message("a"), message("b")] }), json({ messages: [message("c")], stale: ["b"] }));
+  const seen = [];
+  for await (const job of client.consume("q", { ackWait: 3, batch: 2, limit: 2 })) {
+    if (seen.push(job.receipt) === 1) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1100);
+  }
+  assert.deepEqual(seen, ["a", "c"]);
 });
 
 test("closing the client returns a running job", async () => {

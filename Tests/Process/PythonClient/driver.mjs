@@ -13,6 +13,7 @@ async function act(job) {
   for (const action of job.attempt === 1 ? job.value.split(" ") : []) {
     if (action === "raise") throw new TypeError("bad job");
     if (action === "retry") job.retry(new TypeError("\ud800" + "long ".repeat(20_000)));
+    if (action === "postpone") job.retry("later", { delay: 8 * 86_400 });
     if (action === "reject") job.reject("no use");
     if (action === "ack") job.ack();
     if (action === "slow") await sleep(200);
@@ -29,7 +30,7 @@ const composite = {
     await client?.close();
     client = new stormo.Client(gateways, { ...options, warn() {} });
   },
-  methods: () => [...Object.keys(client), "close"].filter((name) => typeof client[name] === "function"),
+  methods: () => Object.getOwnPropertyNames(stormo.Client.prototype).filter((name) => name !== "constructor"),
   value: (value) => value,
   next: async (stream) => (await stream.next()).value,
   async all(method, ...args) {

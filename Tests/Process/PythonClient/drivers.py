@@ -60,6 +60,7 @@ class TypeScript:
         self._child = subprocess.Popen([*kit.LAUNCHER, *command, "driver.mjs"], cwd=project, env=kit.ENVIRONMENT, **pipes)
 
     def perform(self, method, args, options, keep=None):
+        args = [camel(args[0]), *args[1:]] if method == "all" else args
         line = json.dumps({"method": camel(method), "args": flatten([*args, options] if options else args), "keep": keep})
         print(line.replace("Infinity", "1e999"), file=self._child.stdin, flush=True)
         assert select.select([self._child.stdout], [], [], kit.PATIENCE_SECONDS)[0], f"{method} did not end"
@@ -95,6 +96,8 @@ class Python:
             for member in value.path:
                 found = found[member] if isinstance(found, dict | list) else getattr(found, member)
             return found
+        if isinstance(value, stormo.Cancel):
+            return stormo.Cancel(value.topic, self._resolve(value.id))
         if isinstance(value, dict):
             return {name: self._resolve(member) for name, member in value.items()}
         return [self._resolve(item) for item in value] if isinstance(value, list) else value
@@ -114,8 +117,8 @@ class Python:
     def do_next(self, stream):
         return next(stream)
 
-    def do_all(self, method, *args):
-        return list(getattr(self._client, method)(*args))
+    def do_all(self, method, *args, **options):
+        return list(getattr(self._client, method)(*args, **options))
 
     def do_enter(self, name, **options):
         block = contextlib.ExitStack()
@@ -145,6 +148,8 @@ class Python:
                     raise TypeError("bad job")
                 case "retry":
                     job.retry(TypeError("\ud800" + "long " * 20_000))
+                case "postpone":
+                    job.retry("later", delay=8 * 86_400)
                 case "reject":
                     job.reject("no use")
                 case "ack":

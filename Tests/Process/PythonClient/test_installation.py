@@ -1,4 +1,4 @@
-"""Installs the package outside the checkout. Its dependencies come from the tests' environment, so nothing is downloaded."""
+"""Installs the packages outside the checkout. Their dependencies come from the tests' environment, so nothing is downloaded."""
 
 import shutil
 import sys
@@ -17,7 +17,7 @@ stormo.Client(sys.argv[1]).put(sys.argv[2], [folder.is_relative_to(sys.prefix), 
 """
 
 
-@pytest.mark.parametrize("origin", ["wheel", "git"])
+@pytest.mark.parametrize("origin", ["wheel", "git", "archive", "folder"])
 def test_an_installed_package_works(cluster, other, name, tmp_path, origin):
     options = {"cwd": tmp_path, "env": {"PATH": kit.ENVIRONMENT["PATH"], "HOME": str(tmp_path)}}
     repository = tmp_path / "repository"
@@ -26,6 +26,10 @@ def test_an_installed_package_works(cluster, other, name, tmp_path, origin):
         kit.run(sys.executable, *PIP, "wheel", *OFFLINE, "--no-deps", repository / "clients/python", **options)
         (requirement,) = tmp_path.glob("stormo-*-py3-none-any.whl")
         shutil.rmtree(repository)
+    elif origin == "archive":
+        requirement = shutil.make_archive(tmp_path / "stormo", "gztar", repository / "clients", "python")
+    elif origin == "folder":
+        requirement = repository / "clients/python"
     else:
         for command in (["init"], ["add", "."], ["-c", "user.name=test", "-c", "user.email=test@invalid", "commit", "-mtest"]):
             kit.run("git", "-C", repository, *command, **options)
@@ -38,3 +42,15 @@ def test_an_installed_package_works(cluster, other, name, tmp_path, origin):
     kit.run(python, *PIP, "install", *OFFLINE, requirement, **options)
     kit.run(python, "-c", PROGRAM, cluster.urls[0], name, **options)
     assert other.get(name).value == [True, True]
+
+
+@pytest.mark.parametrize("flags", [[], ["--install-links"]], ids=["linked", "copied"])
+def test_npm_builds_the_folder_that_it_installs(cluster, other, name, tmp_path, flags):
+    """All other tests of the TypeScript package install its archive."""
+    source = shutil.copytree(kit.PROJECT / "clients/typescript", tmp_path / "source", ignore=shutil.ignore_patterns("dist"))
+    (project := tmp_path / "project").mkdir()
+    (project / "package.json").write_text("{}")
+    kit.run("npm", "--offline", "--no-audit", "--no-update-notifier", "--cache", tmp_path / "cache", "install", *flags, source, cwd=project)
+    program = f'import {{ Client }} from "stormo"; await new Client("{cluster.urls[0]}").put("{name}", 1);'
+    kit.run("node", "--input-type=module", "--eval", program, cwd=project)
+    assert other.get(name).value == 1

@@ -4,6 +4,7 @@ import contextlib
 import itertools
 import re
 import time
+from datetime import UTC, datetime
 
 import drivers
 import httpx
@@ -30,6 +31,12 @@ class World:
     def use(self, *gateways, token=kit.TOKEN, **options):
         urls = [self._urls[name] for name in gateways]
         assert self._driver.perform("connect", [urls], {"token": token, **options}) == {"gives": None}
+
+    def keep_time(self, name):
+        """Keeps a time that lies clearly between the records of the steps before and after."""
+        time.sleep(0.2)
+        self._driver.perform("value", [datetime.now(UTC)], {}, name)
+        time.sleep(0.2)
 
     def kill_first_gateway(self):
         self._cluster.gateways[0].kill()

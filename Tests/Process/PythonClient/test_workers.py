@@ -10,36 +10,17 @@ import kit
 import pytest
 import stormo
 from kit import eventually
+from stormo._session import Session
 
 # Each job runs until the key with its queue's name exists.
-PROGRAMS = {
-    "sync": """
-import sys, time, stormo
-client = stormo.Client(sys.argv[1])
-def handle(job):
-    client.increment(job.queue + "begun")
-    while not client.get(job.queue):
-        time.sleep(0.05)
-client.work(sys.argv[2], handle, concurrency=2, ack_wait=3)
-""",
-    "asyncio": """
-import asyncio, sys, stormo
-client = stormo.AsyncClient(sys.argv[1])
-async def handle(job):
-    await client.increment(job.queue + "begun")
-    while not await client.get(job.queue):
-        await asyncio.sleep(0.05)
-asyncio.run(client.work(sys.argv[2], handle, concurrency=2, ack_wait=3))
-""",
-    "javascript": """
+PROGRAM = """
 import { Client } from "stormo";
 const client = new Client(process.argv[2]);
 await client.work(process.argv[3], async (job) => {
   await client.increment(job.queue + "begun");
   while (!await client.get(job.queue)) await new Promise((resolve) => setTimeout(resolve, 50));
 }, { concurrency: 2, ackWait: 3 });
-""",
-}
+"""
 
 
 @pytest.fixture
@@ -54,11 +35,11 @@ def counts(client, queue):
     return {"waiting": described["ready"] + described["delayed"], "in_flight": described["in_flight"]}
 
 
-@pytest.fixture(params=["sync", "asyncio", "node", "deno"])
-def busy_worker(request, cluster, other, queue, node_project, tmp_path):
-    (script := node_project / "worker.js").write_text(PROGRAMS["javascript"])
-    commands = {"node": ["node", script], "deno": ["deno", "run", "--allow-net=127.0.0.1", script]}
-    command = commands.get(request.param) or [sys.executable, "-c", PROGRAMS[request.param]]
+@pytest.fixture
+def busy_worker(cluster, other, queue, node_project, tmp_path):
+    """Deno has signals of its own; test_worker_model.py covers the other runtimes."""
+    (script := node_project / "worker.js").write_text(PROGRAM)
+    command = ["deno", "run", "--allow-net=127.0.0.1", script]
     worker = kit.Process([*command, cluster.urls[0], queue], tmp_path / "log")
     eventually(lambda: worker.child.poll() is not None or ((begun := other.get(f"{queue}begun")) and begun.value == 2))
     assert worker.child.poll() is None, worker.lines()
@@ -108,6 +89,38 @@ def test_a_handler_that_does_not_run_acknowledges_nothing(other, queue):
         other.work(queue, asyncio.sleep)
     other.work(queue, lambda job: (yield job), limit=1)
     assert counts(other, queue) == {"waiting": 3, "in_flight": 0}
+
+
+def test_a_handler_that_blocks_the_loop_past_its_deadline_and_returns_is_acknowledged(cluster, other, queue):
+    async def scene():
+        async with stormo.AsyncClient(cluster.urls) as client:
+            await client.work(queue, lambda _: eventually(lambda: not counts(other, queue)["in_flight"]), ack_wait=0.5, limit=1)
+
+    asyncio.run(scene())
+    assert counts(other, queue) == {"waiting": 2, "in_flight": 0}
+
+
+@pytest.mark.parametrize("method", ["work", "consume"])
+def test_acknowledgements_ride_on_the_next_receive(client, queue, monkeypatch, method):
+    actions, call = [], Session.call
+    monkeypatch.setattr(Session, "call", lambda self, request: actions.append(request.path.split("/")[-1]) or call(self, request))
+    options = {"ack_wait": 600, "limit": 3}
+    client.work(queue, lambda _: None, **options) if method == "work" else list(client.consume(queue, **options))
+    assert (actions.count("ack"), actions[-1]) == (1, "ack")
+    assert counts(client, queue) == {"waiting": 0, "in_flight": 0}
+
+
+def test_a_worker_outlasts_receipts_of_a_queue_that_was_created_again(other, queue):
+    seen = []
+
+    def handle(job):
+        seen.append(job.value)
+        if seen == [0]:
+            other.delete_queue(queue)
+            other.create_queue(queue, queue)
+
+    other.work(queue, handle, limit=2)
+    assert seen == [0, 0]
 
 
 def test_a_worker_gives_up_when_too_many_threads_hang(other, queue):

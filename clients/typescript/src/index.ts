@@ -18,6 +18,7 @@ export type { Job } from "./jobs.ts";
 export type { Delete, Entry, Put, PutOptions, WriteResult } from "./keys.ts";
 export type { Lock, LockOptions } from "./locks.ts";
 export type { Message, PeekedMessage, Queue, QueueSettings } from "./queues.ts";
+export type { RangeOptions } from "./ranges.ts";
 export type { Schedule, Scheduled, ScheduleOptions, Timing } from "./schedules.ts";
 export type { ClientOptions } from "./session.ts";
 export type { StreamTicket } from "./streams.ts";
@@ -31,6 +32,6 @@ export type {
   TopicOptions,
   TopicRecord,
 } from "./topics.ts";
-export type { Changes, Check, Committed, Increment, Publish } from "./transactions.ts";
+export type { Cancel, Changes, Check, Committed, Increment, Publish } from "./transactions.ts";
 export type { KeyEvent } from "./watches.ts";
 export type { ConsumeOptions, WorkOptions } from "./workers.ts";

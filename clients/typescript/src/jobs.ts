@@ -1,17 +1,21 @@
 // A job of `work` or `consume`, and what its queue is to be told.
 
+import { checkOptions } from "./checks.ts";
 import type { Value } from "./json.ts";
+import type { Lease } from "./leases.ts";
+import * as rules from "./options.ts";
 import { type Message, reasonText } from "./queues.ts";
+import { now } from "./time.ts";
 
 /** A job's methods only mark it and need no `await`; the queue is told when the job ends. */
 export interface Job<T = Value> extends Message<T> {
-  /** Aborted when the time limit has passed or the queue has taken the job back. Pass it to `fetch` and the like. */
+  /** Aborted when a time limit or the deadline has passed, or the queue has taken the job back. Pass it to `fetch` and the like. */
   readonly signal: AbortSignal;
   /** Whether another worker may have the message by now. */
   readonly lost: boolean;
   /** Marks the job as done, even if the code after this call breaks out of the loop or throws. */
   ack(): void;
-  /** Has the message delivered again after `delay` seconds, or after the queue's backoff. `reason` may be an error. */
+  /** Has the message delivered again after `delay` seconds (seven days at most), or after the queue's backoff. `reason` may be an error. */
   retry(reason?: unknown, options?: { delay?: number }): void;
   /** Sends the message to the dead letters without further attempts. */
   reject(reason: unknown): void;
@@ -33,30 +37,45 @@ const DELIVERY = Symbol("delivery");
 /** The worker's side of one job. */
 export class Delivery {
   readonly job: Job;
-  readonly #givenUp = new AbortController();
+  readonly lease: Lease;
+  /** Created on first use, because it costs more than the rest of a short job. */
+  #controller?: AbortController;
+  #loss?: Error;
   #default = NOT_STARTED;
   #chosen?: Settlement;
+  #beganAt = Infinity;
   #isStale = false;
   #isCommitted = false;
 
-  constructor(message: Message) {
-    const { signal } = this.#givenUp;
-    const isLost = () => (this.#isStale || signal.aborted) && !this.#isCommitted;
-    this.job = {
-      ...message,
-      ...{ [DELIVERY]: this },
-      signal,
-      get lost() {
-        return isLost();
+  /** Own members, so that a copy of a job has them too. */
+  static readonly #getters: PropertyDescriptorMap = {
+    signal: {
+      enumerable: true,
+      get(this: { [DELIVERY]: Delivery }) {
+        return this[DELIVERY].#signal();
       },
-      ack: () => void (this.#chosen = DONE),
-      retry: (reason, { delay } = {}) => {
-        if (delay !== undefined && !(Number.isFinite(delay) && delay >= 0)) {
-          throw new RangeError(`delay must be a number of seconds from 0, not ${delay}`);
-        }
-        this.#choose({ action: "nack", delay_sec: delay, reason: reasonText(reason) });
+    },
+    lost: {
+      enumerable: true,
+      get(this: { [DELIVERY]: Delivery }) {
+        return this[DELIVERY].#observeLoss();
       },
-      reject: (reason) => this.#choose({ action: "reject", reason: reasonText(reason) ?? "" }),
+    },
+  };
+
+  /** Turns `message` itself into the job. */
+  constructor(message: Message, lease: Lease) {
+    this.lease = lease;
+    const job = this.job = Object.defineProperties(message, Delivery.#getters) as Job & { [DELIVERY]: Delivery };
+    job[DELIVERY] = this;
+    job.ack = () => void (this.#chosen = DONE);
+    job.reject = (reason) => this.#choose({ action: "reject", reason: reasonText(reason) ?? "" });
+    job.retry = (reason, options) => {
+      checkOptions("retry", options, rules.retry);
+      if (!options && reason?.constructor === Object && Object.keys(reason).join() === "delay") {
+        throw new TypeError("the first argument of retry is the reason: write retry(reason, { delay })");
+      }
+      this.#choose({ action: "nack", delay_sec: options?.delay, reason: reasonText(reason) });
     };
   }
 
@@ -74,6 +93,47 @@ export class Delivery {
     return this.#isCommitted ? undefined : this.#chosen ?? this.#default;
   }
 
+  get isDone(): boolean {
+    return (this.settlement ?? DONE) === DONE;
+  }
+
+  get isRunning(): boolean {
+    return this.#default === INTERRUPTED;
+  }
+
+  get isExtensible(): boolean {
+    return !this.#isStale && !this.#loss && !this.#isCommitted;
+  }
+
+  /** Whether the job must not begin any more. */
+  isTooLate(now: number): boolean {
+    return !this.isExtensible || now >= Math.min(this.lease.latestStart, this.lease.deadline);
+  }
+
+  /** A due extension comes first, because a handler may block the event loop. */
+  mayBegin(now: number): boolean {
+    return now < this.lease.extensionDue && !this.isTooLate(now);
+  }
+
+  /** Gives up a running job that is overdue. Returns why the job was given up, now or earlier. */
+  enforceLimits(now: number, timeLimit = Infinity): Error | undefined {
+    if (!this.isRunning) return this.#loss;
+    if (now >= this.#beganAt + timeLimit) this.giveUp(`the job exceeded its time limit of ${timeLimit} s`);
+    else if (now >= this.lease.deadline && !this.#isCommitted) this.giveUp(this.lease.expiryReason);
+    return this.#loss;
+  }
+
+  /** The job's code may return early once it has seen a loss, so the loss is final. */
+  #observeLoss(): boolean {
+    return (this.enforceLimits(now()) !== undefined || (this.#isStale && this.isRunning)) && !this.#isCommitted;
+  }
+
+  #signal(): AbortSignal {
+    this.#controller ??= new AbortController();
+    if (this.enforceLimits(now())) this.#controller.abort(this.#loss);
+    return this.#controller.signal;
+  }
+
   #choose(settlement: Settlement): void {
     if (this.#isCommitted) throw new Error("a transaction has acknowledged this job already");
     if (this.#default === DONE && this.settlement === DONE) {
@@ -82,7 +142,8 @@ export class Delivery {
     this.#chosen = settlement;
   }
 
-  begin(): void {
+  begin(now: number): void {
+    this.#beganAt = now;
     this.#default = INTERRUPTED;
   }
 
@@ -100,7 +161,8 @@ export class Delivery {
   giveUp(reason: string): void {
     if (this.#default === DONE) return;
     this.fail(reason);
-    this.#givenUp.abort(new Error(reason));
+    this.#loss ??= new Error(reason);
+    this.#controller?.abort(this.#loss);
   }
 
   markStale(): void {

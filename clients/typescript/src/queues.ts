@@ -1,5 +1,6 @@
 // The single requests of work queues.
 
+import { oneOf } from "./checks.ts";
 import { type Document, stringify, type Value } from "./json.ts";
 import type { Abortable, Connected, Session } from "./session.ts";
 import { recordOf, type TopicRecord } from "./topics.ts";
@@ -7,6 +8,7 @@ import { listOf, optionalTime, segment } from "./values.ts";
 
 /** The most receipts or ids in one request. */
 export const BATCH_MAX = 1000;
+const PRIORITIES_MAX = 16;
 /** A dead letter keeps 1,024 bytes of its reason. */
 const REASON_CHARACTERS_MAX = 1024;
 
@@ -18,11 +20,11 @@ export interface Message<T = Value> extends TopicRecord<T> {
   receipt: string;
   /** Counts from 1. */
   attempt: number;
-  /** An earlier worker died with the message: run no other job in this process meanwhile. */
+  /** Earlier workers have died with the message: run no other job in this process meanwhile. */
   alone: boolean;
 }
 
-/** A message in flight has a `deadline` and an `age` in seconds, a delayed one `deliverAt`, and a dead one a `reason`. */
+/** A message in flight has a `deadline` and an `age` in seconds, a delayed one `deliverAt`, and a dead one `deadAt`. */
 export interface PeekedMessage<T = Value> {
   id: string;
   state: "in_flight" | "delayed" | "dead";
@@ -32,7 +34,9 @@ export interface PeekedMessage<T = Value> {
   age: number | null;
   deadline: Date | null;
   deliverAt: Date | null;
+  /** Why the last attempt of a dead or delayed message failed. */
   reason: string | null;
+  deadAt?: Date | null;
 }
 
 export interface QueueSettings {
@@ -45,6 +49,12 @@ export interface QueueSettings {
   deadLetterTopic?: string;
   /** Seconds after which an attempt fails, however often it was extended. Default: Infinity. */
   maxRun?: number;
+}
+
+export interface ReceiveOptions extends Abortable {
+  limit?: number;
+  wait?: number;
+  ackWait?: number;
 }
 
 /** A queue as the gateway describes it. */
@@ -85,6 +95,7 @@ export function reasonText(reason: unknown): string | undefined {
 export function queueNames(queues: string | readonly string[]): string[] {
   const names = [queues].flat();
   if (names.length === 0) throw new RangeError("expected at least one queue");
+  if (names.length > PRIORITIES_MAX) throw new RangeError(`expected at most ${PRIORITIES_MAX} queues, found ${names.length}`);
   return names;
 }
 
@@ -103,7 +114,7 @@ function settingsDocument(settings: QueueSettings): Document {
 }
 
 /**
- * Creates a queue on an existing topic. Throws Conflict if the queue exists with other settings.
+ * Creates a queue on an existing topic. Throws Conflict if the queue exists and one of the given settings differs.
  * With `ordered`, the records of one key are handed out one at a time.
  */
 export async function createQueue(
@@ -138,6 +149,7 @@ export function peek<T = Value>(
   queue: string,
   state: PeekedMessage["state"],
 ): AsyncGenerator<PeekedMessage<T>, void> {
+  oneOf("in_flight", "delayed", "dead")("state", state);
   const convert = (item: Document) => ({
     record: item.timestamp ? recordOf(item) : null,
     id: item.id,
@@ -147,16 +159,17 @@ export function peek<T = Value>(
     deadline: optionalTime(item.deadline),
     deliverAt: optionalTime(item.deliver_at),
     reason: item.reason ?? null,
+    deadAt: optionalTime(item.dead_at),
   });
   return this.session.items(`${pathOf(queue)}/messages`, convert, { state });
 }
 
-/** Returns the dead letters with these ids, or all, to this queue only. The result is their number. */
+/** Returns the dead letters with these ids, or all that exist now, to this queue only. The result is their number. */
 export function redrive(this: Connected, queue: string, ids?: Iterable<string>): Promise<number> {
   return closeLetters(this.session, queue, "redrive", ids);
 }
 
-/** Drops the dead letters with these ids, or all. The result is their number. */
+/** Drops the dead letters with these ids, or all that exist now. The result is their number. */
 export function discard(this: Connected, queue: string, ids?: Iterable<string>): Promise<number> {
   return closeLetters(this.session, queue, "discard", ids);
 }
@@ -164,10 +177,12 @@ export function discard(this: Connected, queue: string, ids?: Iterable<string>):
 async function closeLetters(session: Session, queue: string, action: string, ids?: Iterable<string>): Promise<number> {
   const pending = ids === undefined ? undefined : listOf(ids);
   let total = 0;
+  let end: string | undefined;
   while (pending?.length !== 0) {
-    const body = { ids: pending?.slice(0, BATCH_MAX) };
-    const { count, more } = await session.call("POST", `${pathOf(queue)}/${action}`, "keyed", { body });
+    const body = { ids: pending?.slice(0, BATCH_MAX), until: end };
+    const { count, more, until } = await session.call("POST", `${pathOf(queue)}/${action}`, "keyed", { body });
     total += count;
+    end = until;
     if (more) continue;
     if (!pending) break;
     pending.splice(0, BATCH_MAX);
@@ -182,15 +197,24 @@ async function closeLetters(session: Session, queue: string, action: string, ids
 export async function receive<T = Value>(
   this: Connected,
   queues: string | readonly string[],
-  { limit = 1, wait = 0, ackWait, signal }: { limit?: number; wait?: number; ackWait?: number } & Abortable = {},
+  options: ReceiveOptions = {},
 ): Promise<Message<T>[]> {
   const names = queueNames(queues);
+  return (await sendReceive(this.session, names, options, [])).messages.map((item: Document) => messageOf(item, names[0]));
+}
+
+/** Also acknowledges the receipts in `acks`. */
+export function sendReceive(session: Session, names: string[], options: ReceiveOptions, acks: string[]): Promise<Document> {
+  const { limit = 1, wait = 0, ackWait, signal } = options;
   const [path, several] = names.length > 1 ? ["/receive", names] : [`${pathOf(names[0])}/receive`];
-  const body = { queues: several, max: limit, wait_ms: Math.ceil(wait * 1000), ack_wait_sec: ackWait };
-  return (await this.session.call("POST", path, "read", { body, wait, signal })).messages.map((item: Document) => {
-    const { id = "", queue = names[0], receipt, attempt, alone = false } = item;
-    return { ...recordOf(item), id, queue, receipt, attempt, alone };
-  });
+  const ack = acks.length > 0 ? acks : undefined;
+  const body = { queues: several, max: limit, wait_ms: Math.ceil(wait * 1000), ack_wait_sec: ackWait, ack };
+  return session.call("POST", path, "read", { body, wait, signal });
+}
+
+export function messageOf(item: Document, firstQueue: string): Message {
+  const { id = "", queue = firstQueue, receipt, attempt, alone = false } = item;
+  return Object.assign(recordOf(item), { id, queue, receipt, attempt, alone });
 }
 
 /** Sends the messages' receipts, and returns the messages whose receipts are stale. */

@@ -42,7 +42,7 @@ export interface Schedule {
 
 export function timedDocument(record: NewRecord & Timing): Document {
   const { delay, at, id } = record;
-  if (at !== undefined && !Number.isFinite(at?.getTime?.())) throw new RangeError(`at must be a valid Date, not ${at}`);
+  if (typeof delay === "number" && at !== undefined) throw new RangeError("a delayed record needs either delay or at");
   return { ...recordDocument(record), delay_sec: delay, deliver_at: at, id };
 }
 

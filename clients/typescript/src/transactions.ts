@@ -1,8 +1,10 @@
+import { checkEach } from "./checks.ts";
 import { Conflict } from "./errors.ts";
 import { Delivery } from "./jobs.ts";
 import type { Document } from "./json.ts";
 import { type Delete, type Entry, entryOf, type Put, writeDocument } from "./keys.ts";
 import type { Lock } from "./locks.ts";
+import * as rules from "./options.ts";
 import type { Message } from "./queues.ts";
 import { timedDocument, type Timing } from "./schedules.ts";
 import type { Connected, Keyed } from "./session.ts";
@@ -29,11 +31,18 @@ export interface Publish extends NewRecord, Timing {
   versionOf?: string;
 }
 
+/** The cancellation of a delayed record, as in `cancelScheduled`. It has no effect unless that record waits. */
+export interface Cancel {
+  topic: string;
+  id: string;
+}
+
 export interface Changes {
   checks?: readonly Check[];
   writes?: readonly (Put | Delete | Increment)[];
   records?: readonly Publish[];
   acks?: readonly Message[];
+  cancels?: readonly Cancel[];
 }
 
 export interface Committed {
@@ -69,18 +78,24 @@ function anyWriteDocument(write: Put | Delete | Increment): Document {
  * A worker never acknowledges a job in `acks`. Unless a transaction commits or the job is rejected, it is delivered again.
  */
 export function transact(this: Connected, transaction: Changes & Keyed & { reads?: readonly string[] }): Promise<Committed> {
-  const { checks = [], reads = [], writes = [], records = [], acks = [], idempotencyKey, ...unknown } = transaction;
+  const { checks = [], reads = [], writes = [], records = [], acks = [], cancels = [], idempotencyKey, ...unknown } = transaction;
   return Delivery.acknowledgeBy(async () => {
     // A misspelt part would let the rest commit without it.
     if (Object.keys(unknown).length > 0) throw new TypeError(`a transaction has no part "${Object.keys(unknown)[0]}"`);
+    checkEach("checks", checks, rules.ofCheck);
+    checkEach("writes", writes, rules.ofWrite);
+    checkEach("records", records, () => rules.transactionRecord);
+    checkEach("cancels", cancels, () => rules.cancel);
     const body = {
       checks: [...checks, ...writes.flatMap(conditionsOf)].map(checkDocument),
       reads: listOf(reads),
       writes: writes.map(anyWriteDocument),
       records: records.map((record) => ({ ...timedDocument(record), topic: record.topic, version_of: record.versionOf })),
       acks: acks.map(({ queue, receipt }) => ({ queue, receipt })),
+      // Gateways of version 0.3.0 refuse even an empty list.
+      cancels: cancels.length > 0 ? cancels.map(({ topic, id }) => ({ topic, id })) : undefined,
     };
-    const safety = writes.length + records.length + acks.length > 0 ? "keyed" : "read";
+    const safety = writes.length + records.length + acks.length + cancels.length > 0 ? "keyed" : "read";
     const document = await this.session.call("POST", "/txn", safety, { body, idempotencyKey });
     return {
       reads: document.reads.map((read: Document) => read.absent ? null : entryOf(read)),

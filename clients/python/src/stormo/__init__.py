@@ -22,12 +22,13 @@ from ._schedules import DelayedRecord, Scheduled, ScheduledRecord
 from ._streams import StreamTicket
 from ._sync import Client
 from ._topics import NewRecord, Page, Published, Record, StreamedRecord
-from ._transactions import Absent, Changes, Committed, HasValue, HasVersion, Increment, Publish, Written
+from ._transactions import Absent, Cancel, Changes, Committed, HasValue, HasVersion, Increment, Publish, Written
 from ._watches import KeyEvent
 
 __all__ = [
     "Absent",
     "AsyncClient",
+    "Cancel",
     "Changes",
     "Client",
     "ClientClosed",

@@ -15,6 +15,7 @@ from . import (
     _network,
     _process,
     _queues,
+    _ranges,
     _runners,
     _schedules,
     _streams,
@@ -274,6 +275,7 @@ class AsyncClient:
     publish = _call(_topics.publish)
     publish_many = _call(_topics.publish_many)
     read = _call(_topics.read)
+    read_range = _iterator(_ranges.read_range)
     follow = _iterator(_topics.follow)
     stream_ticket = _call(_streams.stream_ticket)
 

@@ -4,11 +4,16 @@ import math
 from contextlib import suppress
 from functools import partial
 
+from ._checks import check_count
 from ._effects import Emit, Plan, Source, Wait, with_cleanup
 from ._errors import ClientClosed
-from ._jobs import EXTENSIONS_PER_ACK_WAIT, Job, check_seconds, overdue, prolong, settle
-from ._queues import describe_queue, receive_fields
+from ._holding import Holder, check_options, shortest_ack_wait
+from ._jobs import Job, overdue
+from ._queues import BATCH_MAX
 from ._session import CLEANUP_MAX, PAUSE_MAX, POLL_MAX, Session, log
+
+# How often the background checks time limits, in seconds.
+TICK = 0.1
 
 
 class _Loop:
@@ -16,69 +21,70 @@ class _Loop:
 
     def __init__(self, session: Session, queue: str, ack_wait: float) -> None:
         self._session = session
+        self._now = session.runtime.now
         self._queue = queue
-        self._ack_wait = ack_wait
-        # The jobs that are not settled yet. The list is replaced and never changed, because the extender reads it.
+        self._holder = Holder(session, [queue], ack_wait)
+        # The present batch. The list is replaced and never changed, because the background reads it.
         self._held: list[Job] = []
-        # When the running job began; infinite between jobs.
-        self._began_at = math.inf
         self._ended = session.runtime.make_signal()
 
     def emit_jobs(self, batch: int, limit: float, idle: float) -> Source[Job]:
         while limit > 0 and (yield from self._take(int(min(batch, limit)), idle)):
             for job in self._held:
-                if job.lost:
-                    continue
+                # The body may block the event loop, and with it the background.
+                if self._now() >= job._progress.lease.extension_due:
+                    yield from self._holder.extend(self._queue, self._held)
+                if job._progress.is_too_late(now := self._now()):
+                    break
                 limit -= 1
-                job._progress.begin()
-                self._began_at = self._session.runtime.now()
+                job._progress.begin(now)
                 yield Emit(job)
                 # Only the request for the next item gets here, so the loop's body has run to its end.
-                self._began_at = math.inf
                 job._progress.end()
-            yield from self._settle(self._session.timeout)
+            others = [job for job in self._held if limit <= 0 or not self._holder.can_carry(job)]
+            yield from self._holder.settle(others, self._session.timeout)
 
     def _take(self, count: int, idle: float) -> Plan[bool]:
-        now = self._session.runtime.now
-        until = now() + idle
+        """Also acknowledges the rest of the last batch."""
+        until = self._now() + idle
         while True:
-            sent_at = now()
-            wait = min(POLL_MAX, max(0, until - sent_at))
-            attempt = partial(receive_fields, self._session, [self._queue], count, wait, self._ack_wait)
-            self._held = [Job(**fields) for fields in (yield from self._session.outlast(f"the queue {self._queue}", attempt))]
-            if self._held or now() >= until:
+            sent_at = self._now()
+            attempt = partial(self._holder.take, count, min(POLL_MAX, max(0, until - sent_at)), self._held)
+            self._held = yield from self._session.outlast(f"the queue {self._queue}", attempt)
+            if self._held or self._now() >= until:
                 return bool(self._held)
             # A gateway that drains may end its waits at once.
-            yield Wait(max(0, min(until, sent_at + PAUSE_MAX) - now()))
-
-    def _settle(self, timeout: float) -> Plan[None]:
-        yield from settle(self._session, self._held, timeout)
-        self._held = []
+            yield Wait(max(0, min(until, sent_at + PAUSE_MAX) - self._now()))
 
     def finish(self) -> Plan[None]:
         self._ended.set()
-        return self._settle(min(CLEANUP_MAX, self._session.timeout))
+        return self._holder.settle(self._held, min(CLEANUP_MAX, self._session.timeout))
 
     def keep_extending(self) -> Plan[None]:
-        now = self._session.runtime.now
         with suppress(ClientClosed):
             while not self._ended.is_set():
-                sent_at = now()
-                yield from prolong(self._session, self._held, self._ack_wait)
-                yield Wait(max(0, sent_at + self._ack_wait / EXTENSIONS_PER_ACK_WAIT - now()), self._ended)
+                sent_at = self._now()
+                yield from self._holder.extend(self._queue, self._held)
+                yield Wait(max(0, sent_at + self._holder.extension_interval - self._now()), self._ended)
 
-    def enforce(self, time_limit: float) -> Plan[None]:
-        """Settles the whole batch when one job takes too long, because the loop may never get to the others."""
+    def enforce_limits(self, time_limit: float) -> Plan[None]:
         with suppress(ClientClosed):
             while not self._ended.is_set():
-                if (remaining := self._began_at + time_limit - self._session.runtime.now()) > 0:
-                    yield Wait(min(remaining, time_limit, POLL_MAX), self._ended)
-                    continue
-                jobs, self._held, self._began_at = self._held, [], math.inf
-                log.warning("queue %s: %s", self._queue, overdue(time_limit))
-                for job in jobs:
-                    job._progress.give_up(overdue(time_limit))
-                yield from settle(self._session, jobs, self._session.timeout)
+                yield from self._holder.settle(self._give_up_overdue(time_limit), self._session.timeout)
+                yield Wait(TICK, self._ended)
+
+    def _give_up_overdue(self, time_limit: float) -> list[Job]:
+        """Returns the jobs that cannot wait for the running one, because the loop may never get to them or be too late."""
+        jobs, now = self._held, self._now()
+        running = next((job._progress for job in jobs if job._progress.is_running), None)
+        if running is None or running.began_at is None:
+            return []
+        if reason := overdue(time_limit) if now >= running.began_at + time_limit else running.loss_reason(now):
+            log.warning("queue %s: %s", self._queue, reason)
+            for job in jobs:
+                job._progress.give_up(reason)
+            return jobs
+        return [job for job in jobs if not job._progress.is_running and now >= job._progress.lease.latest_start]
 
 
 def consume(
@@ -101,14 +107,10 @@ def consume(
     seconds without one; by default it never ends. A job that runs for `time_limit` seconds fails and its batch goes back to
     the queue, but the body is not interrupted.
     """
-    if batch < 1:
-        raise ValueError(f"batch must be at least 1, not {batch}")
-    check_seconds(ack_wait=ack_wait, time_limit=time_limit)
-    if ack_wait is None:
-        ack_wait = (yield from session.outlast(f"the queue {queue}", partial(describe_queue, session, queue)))["ack_wait_sec"]
-    loop = _Loop(session, queue, ack_wait)
+    check_count("batch", batch, BATCH_MAX)
+    check_options(ack_wait, time_limit, limit, idle)
+    loop = _Loop(session, queue, ack_wait or (yield from shortest_ack_wait(session, [queue])))
     session.runtime.spawn(loop.keep_extending())
-    if time_limit is not None:
-        session.runtime.spawn(loop.enforce(time_limit))
+    session.runtime.spawn(loop.enforce_limits(time_limit or math.inf))
     jobs = loop.emit_jobs(batch, math.inf if limit is None else limit, math.inf if idle is None else idle)
     yield from with_cleanup(jobs, loop.finish)

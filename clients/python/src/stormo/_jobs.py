@@ -1,65 +1,91 @@
-"""A job of `consume` or `work`, and the requests that extend and settle it."""
+"""A job of `consume` or `work`, and what its queue is to be told."""
 
-import math
 from dataclasses import dataclass, field
 from typing import Literal
 
+from ._checks import RETRY_DELAY, check_seconds
 from ._documents import Document
 from ._effects import Plan
-from ._errors import ClientClosed, StormoError
-from ._queues import Message, reason_text, send_receipts
-from ._session import Session, log
+from ._leases import Lease
+from ._queues import Message, reason_text
 
-EXTENSIONS_PER_ACK_WAIT = 3
 TAKEN_BACK = "the queue has taken the job back"
 
 
 @dataclass(frozen=True)
-class _Settlement:
+class Settlement:
     action: Literal["ack", "nack", "release", "reject"]
     delay: float | None = None
     reason: str | None = None
 
 
-_DONE = _Settlement("ack")
-_NOT_STARTED = _Settlement("release")
-_INTERRUPTED = _Settlement("nack", None, "the worker left its loop while it handled this message")
-_UNCOMMITTED = _Settlement("nack", None, "the transaction that acknowledges this message failed")
+_DONE = Settlement("ack")
+_NOT_STARTED = Settlement("release")
+_INTERRUPTED = Settlement("nack", None, "the worker left its loop while it handled this message")
+_UNCOMMITTED = Settlement("nack", None, "the transaction that acknowledges this message failed")
 
 
 class Progress:
     """How far one job is. The application's thread and the background share it: each field is replaced atomically."""
 
-    def __init__(self) -> None:
+    def __init__(self, lease: Lease | None = None) -> None:
+        self.lease = lease or Lease()
+        self.began_at: float | None = None
         self._default = _NOT_STARTED
-        self._chosen: _Settlement | None = None
+        self._chosen: Settlement | None = None
         self._is_given_up = False
         self._is_stale = False
         self._is_committed = False
+        self._is_reported = False
 
     @property
-    def settlement(self) -> _Settlement | None:
-        """What the queue is told if the job ends now; None if a transaction has acknowledged it."""
-        return None if self._is_committed else self._chosen or self._default
+    def settlement(self) -> Settlement | None:
+        """What the queue is told if the job ends now; None if the worker or a transaction has told it."""
+        return None if self._is_committed or self._is_reported else self._chosen or self._default
 
     @property
-    def is_lost(self) -> bool:
-        return (self._is_stale or self._is_given_up) and not self._is_committed
+    def is_done(self) -> bool:
+        return self._is_committed or (self._chosen or self._default) is _DONE
 
     @property
-    def is_pointless(self) -> bool:
-        """Whether its handler should be stopped. A job's own transaction makes the receipt stale before its response arrives."""
-        return self.is_lost and self._chosen is not _UNCOMMITTED
+    def is_running(self) -> bool:
+        return self._default is _INTERRUPTED
 
-    def begin(self) -> None:
-        self._default = _INTERRUPTED
+    @property
+    def is_extensible(self) -> bool:
+        return not (self._is_stale or self._is_given_up or self._is_committed or self._is_reported)
+
+    def is_too_late(self, now: float) -> bool:
+        """Whether the job must not begin any more."""
+        return self._is_stale or self._is_given_up or now >= self.lease.latest_start or now >= self.lease.deadline
+
+    def may_begin(self, now: float) -> bool:
+        """A due extension comes first, because a handler may block the event loop."""
+        return now < self.lease.extension_due and not self.is_too_late(now)
+
+    def loss_reason(self, now: float) -> str | None:
+        """Why its handler should be stopped. A job's own transaction makes the receipt stale before its response arrives."""
+        if self._is_committed:
+            return None
+        if now >= self.lease.deadline:
+            return self.lease.expiry_reason
+        return TAKEN_BACK if self._is_stale and self._chosen is not _UNCOMMITTED else None
+
+    def observe_loss(self) -> bool:
+        """Tells the job's code whether the job is lost. That code may then return early, so the loss is final."""
+        if self.is_running and (reason := self.loss_reason(self.lease.now())):
+            self.give_up(reason)
+        return (self._is_given_up or (self._is_stale and self.is_running)) and not self._is_committed
+
+    def begin(self, now: float) -> None:
+        self._default, self.began_at = _INTERRUPTED, now
 
     def end(self, failure: object = None) -> None:
         """Records that the job's code has returned or raised. A lost job may have returned early, so it is never done."""
         if self._is_stale:
             self.give_up(TAKEN_BACK)
         if not self._is_given_up:
-            self._default = _DONE if failure is None else _Settlement("nack", None, reason_text(failure))
+            self._default = _DONE if failure is None else Settlement("nack", None, reason_text(failure))
             if failure is not None and self._chosen is _UNCOMMITTED:
                 self._chosen = None
 
@@ -67,15 +93,18 @@ class Progress:
         """Records that the worker no longer waits for the job. If it is running, its attempt has failed."""
         self._is_given_up = True
         if self._default is _INTERRUPTED:
-            self._default = _Settlement("nack", None, reason)
+            self._default = Settlement("nack", None, reason)
 
     def mark_stale(self) -> None:
         self._is_stale = True
 
-    def choose(self, settlement: _Settlement) -> None:
+    def mark_reported(self) -> None:
+        self._is_reported = True
+
+    def choose(self, settlement: Settlement) -> None:
         if settlement is not _DONE and self._is_committed:
             raise RuntimeError("a transaction has acknowledged this job already")
-        if settlement is not _DONE and self._default is _DONE and self.settlement is _DONE:
+        if settlement is not _DONE and self._default is _DONE and self.is_done:
             raise RuntimeError("the loop has moved on, which acknowledges a job: handle each job inside the loop's body")
         self._chosen = settlement
 
@@ -95,28 +124,24 @@ class Job(Message):
 
     @property
     def lost(self) -> bool:
-        """Whether its time limit has passed or an extension came too late, so that another worker may have the message."""
-        return self._progress.is_lost
+        """Whether a time limit or its deadline has passed, so that another worker may have the message."""
+        return self._progress.observe_loss()
 
     def ack(self) -> None:
         """Marks the job as done, even if the code after this call breaks out of the loop or raises."""
         self._progress.choose(_DONE)
 
     def retry(self, reason: object = None, *, delay: float | None = None) -> None:
-        """Has the message delivered again after `delay` seconds, or after the queue's backoff. `reason` may be an exception."""
-        if delay is not None and not 0 <= delay < math.inf:
-            raise ValueError(f"delay must be a number of seconds from 0, not {delay}")
-        self._progress.choose(_Settlement("nack", None if delay is None else float(delay), reason_text(reason)))
+        """Has the message delivered again after `delay` seconds (seven days at most), or after the queue's backoff.
+
+        `reason` may be an exception.
+        """
+        check_seconds("delay", delay, RETRY_DELAY)
+        self._progress.choose(Settlement("nack", None if delay is None else float(delay), reason_text(reason)))
 
     def reject(self, reason: object) -> None:
         """Sends the message to the dead letters without further attempts. `reason` may be an exception."""
-        self._progress.choose(_Settlement("reject", None, reason_text(reason) or ""))
-
-
-def check_seconds(**durations: float | None) -> None:
-    for name, seconds in durations.items():
-        if seconds is not None and not seconds > 0:
-            raise ValueError(f"{name} must be a positive number of seconds, not {seconds}")
+        self._progress.choose(Settlement("reject", None, reason_text(reason) or ""))
 
 
 def overdue(time_limit: float) -> str:
@@ -132,32 +157,3 @@ def acknowledged_by(transaction: Plan[Document], messages: list[Message]) -> Pla
     for job in jobs:
         job.mark_committed()
     return document
-
-
-def settle(session: Session, jobs: list[Job], timeout: float) -> Plan[None]:
-    """Reports each job to its queue. A job whose report fails is delivered again after its deadline."""
-    groups: dict[tuple[str, _Settlement], list[Job]] = {}
-    for job in jobs:
-        if settlement := job._progress.settlement:
-            groups.setdefault((job.queue, settlement), []).append(job)
-    for (queue, settlement), group in groups.items():
-        members = {"delay_sec": settlement.delay, "reason": settlement.reason}
-        try:
-            if stale := (yield from send_receipts(session, queue, settlement.action, group, timeout, **members)):
-                log.warning("queue %s: the %s of %d messages came too late", queue, settlement.action, len(stale))
-        except StormoError as error:
-            log.warning("queue %s: %d messages may be delivered again: %s", queue, len(group), error)
-
-
-def prolong(session: Session, jobs: list[Job], ack_wait: float) -> Plan[None]:
-    """Extends the jobs' deadlines, and marks the jobs that their queue has taken back."""
-    timeout = ack_wait - ack_wait / EXTENSIONS_PER_ACK_WAIT
-    for queue in {job.queue for job in jobs}:
-        held = {job.receipt: job for job in jobs if job.queue == queue and job._progress.settlement and not job.lost}
-        try:
-            for stale in (yield from send_receipts(session, queue, "extend", held.values(), timeout, ack_wait_sec=ack_wait)):
-                held[stale.receipt]._progress.mark_stale()
-        except ClientClosed:
-            return
-        except StormoError as error:
-            log.warning("queue %s: %d messages were not extended: %s", queue, len(held), error)

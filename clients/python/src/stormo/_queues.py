@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any, Literal
 
+from ._checks import ACK_WAIT, MAX_RUN, RECEIVE_WAIT, RETRY_DELAY, check_choice, check_count, check_seconds
 from ._documents import Document, optional_time, present, segment
 from ._effects import Plan, Source
 from ._session import Request, Safety, Session
@@ -13,6 +14,8 @@ from ._topics import Record, record_fields
 
 # The most receipts or ids in one request.
 BATCH_MAX = 1000
+ATTEMPTS_MAX = 10_000
+PRIORITIES_MAX = 16
 # A dead letter keeps 1,024 bytes of its reason.
 REASON_CHARACTERS_MAX = 1024
 
@@ -21,7 +24,7 @@ REASON_CHARACTERS_MAX = 1024
 class Message(Record):
     """One delivery of a record. `attempt` counts from 1, and `id` stays the same across attempts and redrives.
 
-    `alone` means that an earlier worker died with the message: run no other job in this process meanwhile.
+    `alone` means that earlier workers have died with the message: run no other job in this process meanwhile.
     """
 
     receipt: str
@@ -33,7 +36,7 @@ class Message(Record):
 
 @dataclass(frozen=True, kw_only=True)
 class PeekedMessage:
-    """A message of `peek`. One in flight has a `deadline` and an `age`, a delayed one `deliver_at`, and a dead one a `reason`."""
+    """A message of `peek`. One in flight has a `deadline` and an `age`, a delayed one `deliver_at`, and a dead one `dead_at`."""
 
     id: str
     state: str
@@ -43,7 +46,9 @@ class PeekedMessage:
     age: float | None
     deadline: datetime | None
     deliver_at: datetime | None
+    # Why the last attempt of a dead or delayed message failed.
     reason: str | None
+    dead_at: datetime | None = None
 
 
 def reason_text(reason: object) -> str | None:
@@ -65,6 +70,12 @@ def _settings(
     ack_wait: float | None, attempts: int | None, backoff: Sequence[float] | None, dead_letters: str | None, max_run: float | None
 ) -> Document:
     steps = None if backoff is None else list(backoff)
+    check_seconds("ack_wait", ack_wait, ACK_WAIT)
+    check_seconds("max_run", None if max_run == math.inf else max_run, MAX_RUN)
+    for step in steps or []:
+        check_seconds("a step of backoff", step, RETRY_DELAY)
+    if attempts is not None:
+        check_count("max_attempts", attempts, ATTEMPTS_MAX)
     body = present(ack_wait_sec=ack_wait, max_attempts=attempts, backoff_sec=steps, dead_letter_topic=dead_letters)
     return body | ({"max_run_sec": None} if max_run == math.inf else present(max_run_sec=max_run))
 
@@ -82,11 +93,12 @@ def create_queue(
     dead_letter_topic: str | None = None,
     max_run: float | None = None,
 ) -> Plan[None]:
-    """Creates a queue on an existing topic. Raises Conflict if the queue exists with other settings.
+    """Creates a queue on an existing topic. Raises Conflict if the queue exists and differs in `ordered` or a given setting.
 
     By default a worker has 30 s to settle a message, and a message gets 5 attempts with a backoff of 1, 10 and 60 s.
     With `ordered`, the records of one key are handed out one at a time. An attempt fails after `max_run` seconds.
     """
+    check_choice("start", start, "earliest", "latest")
     body = _settings(ack_wait, max_attempts, backoff, dead_letter_topic, max_run)
     body |= present(topic=topic, ordered=ordered, **{"from": start})
     yield from session.call(Request("PUT", _path(queue), Safety.REPEATABLE, body))
@@ -123,6 +135,7 @@ def alter_queue(
 
 def peek(session: Session, queue: str, state: Literal["in_flight", "delayed", "dead"]) -> Source[PeekedMessage]:
     """Yields the messages in one state without taking them."""
+    check_choice("state", state, "in_flight", "delayed", "dead")
     return session.items(f"{_path(queue)}/messages", _peeked, state=state)
 
 
@@ -136,16 +149,17 @@ def _peeked(item: Document) -> PeekedMessage:
         deadline=optional_time(item, "deadline"),
         deliver_at=optional_time(item, "deliver_at"),
         reason=item.get("reason"),
+        dead_at=optional_time(item, "dead_at"),
     )
 
 
 def redrive(session: Session, queue: str, ids: Iterable[str] | None = None) -> Plan[int]:
-    """Returns the dead letters with these ids, or all, to this queue only. The result is their number."""
+    """Returns the dead letters with these ids, or all that exist now, to this queue only. The result is their number."""
     return _close_letters(session, f"{_path(queue)}/redrive", ids)
 
 
 def discard(session: Session, queue: str, ids: Iterable[str] | None = None) -> Plan[int]:
-    """Drops the dead letters with these ids, or all. The result is their number."""
+    """Drops the dead letters with these ids, or all that exist now. The result is their number."""
     return _close_letters(session, f"{_path(queue)}/discard", ids)
 
 
@@ -153,32 +167,39 @@ def _close_letters(session: Session, path: str, ids: Iterable[str] | None) -> Pl
     if isinstance(ids, str):
         raise TypeError("expected a list of ids, found one string")
     listed = list(ids or [])
-    bodies = [{}] if ids is None else [{"ids": listed[at : at + BATCH_MAX]} for at in range(0, len(listed), BATCH_MAX)]
+    bodies: list[Document] = [{"ids": listed[at : at + BATCH_MAX]} for at in range(0, len(listed), BATCH_MAX)]
     count = 0
-    for body in bodies:
+    for body in [{}] if ids is None else bodies:
         has_more = True
         while has_more:
             document = yield from session.call(Request("POST", path, Safety.KEYED, body))
             count, has_more = count + document["count"], document["more"]
+            body |= present(until=document.get("until"))
     return count
 
 
 def queue_names(queues: str | Sequence[str]) -> list[str]:
     if not (names := [queues] if isinstance(queues, str) else list(queues)):
         raise ValueError("expected at least one queue")
+    check_count("the number of queues", len(names), PRIORITIES_MAX)
     return names
 
 
-def receive_fields(session: Session, queues: list[str], limit: int, wait: float, ack_wait: float | None) -> Plan[list[Document]]:
-    """Returns the arguments of each `Message`. The messages of a lost response come again after their deadline."""
+def send_receive(
+    session: Session, queues: list[str], limit: int, wait: float, ack_wait: float | None, acks: list[str]
+) -> Plan[Document]:
+    """Also acknowledges the receipts in `acks`. The messages of a lost response come again after their deadline."""
     path, several = ("/receive", queues) if len(queues) > 1 else (f"{_path(queues[0])}/receive", None)
-    body = present(queues=several, max=limit, wait_ms=math.ceil(wait * 1000), ack_wait_sec=ack_wait)
-    document = yield from session.call(Request("POST", path, Safety.READ, body, wait=wait))
-    members = ("receipt", "attempt", "queue", "id", "alone")
-    return [
-        {**record_fields(item), "queue": queues[0], **{name: item[name] for name in members if name in item}}
-        for item in document["messages"]
-    ]
+    body = present(queues=several, max=limit, wait_ms=math.ceil(wait * 1000), ack_wait_sec=ack_wait, ack=acks or None)
+    return session.call(Request("POST", path, Safety.READ, body, wait=wait))
+
+
+def message_fields(item: Document, queue: str) -> Document:
+    """Returns the arguments of `Message`."""
+    fields = record_fields(item)
+    fields["receipt"], fields["attempt"] = item["receipt"], item["attempt"]
+    fields["queue"], fields["id"], fields["alone"] = item.get("queue", queue), item.get("id", ""), item.get("alone", False)
+    return fields
 
 
 def send_receipts(
@@ -200,7 +221,12 @@ def receive(
 
     Given several queues, it takes from the first that has a message.
     """
-    return [Message(**fields) for fields in (yield from receive_fields(session, queue_names(queue), limit, wait, ack_wait))]
+    names = queue_names(queue)
+    check_count("limit", limit, BATCH_MAX)
+    check_seconds("wait", wait, RECEIVE_WAIT)
+    check_seconds("ack_wait", ack_wait, ACK_WAIT)
+    document = yield from send_receive(session, names, limit, wait, ack_wait, [])
+    return [Message(**message_fields(item, names[0])) for item in document["messages"]]
 
 
 def ack(session: Session, queue: str, messages: Iterable[Message]) -> Plan[list[Message]]:
@@ -212,11 +238,13 @@ def nack(
     session: Session, queue: str, messages: Iterable[Message], *, delay: float | None = None, reason: object = None
 ) -> Plan[list[Message]]:
     """Has messages delivered again after `delay` seconds, or after the queue's backoff. Returns the stale ones."""
+    check_seconds("delay", delay, RETRY_DELAY)
     return send_receipts(session, queue, "nack", messages, delay_sec=delay, reason=reason_text(reason))
 
 
 def extend(session: Session, queue: str, messages: Iterable[Message], *, ack_wait: float | None = None) -> Plan[list[Message]]:
     """Moves the messages' deadline to `ack_wait` seconds from now. Returns the stale ones."""
+    check_seconds("ack_wait", ack_wait, ACK_WAIT)
     return send_receipts(session, queue, "extend", messages, ack_wait_sec=ack_wait)
 
 

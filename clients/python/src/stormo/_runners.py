@@ -13,6 +13,8 @@ _NEEDS_ASYNCIO = "the handler is asynchronous: use AsyncClient.work"
 
 def _refuse_unstarted(result: object) -> None:
     """A handler that returns a coroutine or a generator has not done its job, which must not be acknowledged."""
+    if result is None:
+        return
     if inspect.isawaitable(result):
         raise TypeError(_NEEDS_ASYNCIO)
     if inspect.isgenerator(result) or inspect.isasyncgen(result):
@@ -54,22 +56,28 @@ class Threads:
 class Tasks:
     def __init__(self) -> None:
         # The event loop refers to its tasks only weakly.
-        self._tasks: set[asyncio.Task[None]] = set()
+        self._tasks: dict[object, asyncio.Task[None]] = {}
 
     def start(self, call: Callable[[], object], done: Completion) -> Callable[[], object]:
+        # A callback of the task would come a turn later, when the worker may have given up a handler that blocked the loop.
         async def run() -> None:
-            result = call()
-            while inspect.isawaitable(result):
-                result = await result
-            _refuse_unstarted(result)
-
-        def finish(task: asyncio.Task[None]) -> None:
-            self._tasks.discard(task)
-            done(asyncio.CancelledError() if task.cancelled() else task.exception())
+            failure = None
+            try:
+                result = call()
+                while result is not None and inspect.isawaitable(result):
+                    result = await result
+                _refuse_unstarted(result)
+            except BaseException as error:
+                failure = error
+                if isinstance(error, KeyboardInterrupt | SystemExit | GeneratorExit):
+                    raise
+            finally:
+                self._tasks.pop(call, None)
+                done(failure)
 
         task = asyncio.create_task(run(), name="stormo-job")
-        self._tasks.add(task)
-        task.add_done_callback(finish)
+        if not task.done():
+            self._tasks[call] = task
         return task.cancel
 
     def close(self) -> None:

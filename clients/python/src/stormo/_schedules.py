@@ -6,6 +6,7 @@ from datetime import datetime, timezone
 from functools import cached_property
 from typing import Any, Literal
 
+from ._checks import RECORD_DELAY, check_choice, check_seconds
 from ._documents import Document, parse_time, present, segment
 from ._effects import Plan, Source
 from ._errors import NotFound, OutcomeUnknown
@@ -48,10 +49,20 @@ class ScheduledRecord(Scheduled):
         return record_value(self.key, self.data)
 
 
+def time_text(name: str, time: datetime | None) -> str | None:
+    if time is not None and (not isinstance(time, datetime) or time.utcoffset() is None):
+        raise ValueError(f"{name} must be a datetime with a time zone, not {time!r}")
+    return None if time is None else time.astimezone(timezone.utc).isoformat()
+
+
 def timing_members(delay: float | None, at: datetime | None, id: str | None) -> Document:
-    if at is not None and (not isinstance(at, datetime) or at.utcoffset() is None):
-        raise ValueError(f"at must be a datetime with a time zone, not {at!r}")
-    return present(delay_sec=delay, deliver_at=at and at.astimezone(timezone.utc).isoformat(), id=id)
+    members = present(delay_sec=delay, deliver_at=time_text("at", at), id=id)
+    if members and (delay is None) == (at is None):
+        raise ValueError("a delayed record needs either delay or at")
+    check_seconds("delay", delay, RECORD_DELAY)
+    if at and (at - datetime.now(timezone.utc)).total_seconds() > RECORD_DELAY[1]:
+        raise ValueError(f"at must be within ten years from now, not {at}")
+    return members
 
 
 def publish_later(
@@ -130,6 +141,7 @@ def put_schedule(
 
     `time_zone` is UTC by default. `missed` says how many of the times that passed during an outage are published afterwards.
     """
+    check_choice("missed", missed, "one", "skip", "all")
     record = record_document(NewRecord(value, key=key, headers=headers))
     body = present(topic=topic, cron=cron, time_zone=time_zone, missed=missed, record=record)
     return session.call(Request("PUT", _path(name), Safety.REPEATABLE, body))

@@ -70,6 +70,14 @@ class Publish:
     id: str | None = None
 
 
+@dataclass(frozen=True)
+class Cancel:
+    """The cancellation of a delayed record, as in `cancel_scheduled`. It has no effect unless that record waits."""
+
+    topic: str
+    id: str
+
+
 # A lock stands for the check that it is still held.
 Check: TypeAlias = Absent | HasVersion | HasValue | Lock[Any]
 Write: TypeAlias = Put | Delete | Increment
@@ -83,6 +91,7 @@ class Changes:
     writes: Sequence[Write] = ()
     records: Sequence[Publish] = ()
     acks: Sequence[Message] = ()
+    cancels: Sequence[Cancel] = ()
 
 
 @dataclass(frozen=True)
@@ -111,9 +120,10 @@ def transact(
     writes: Iterable[Write] = (),
     records: Iterable[Publish] = (),
     acks: Iterable[Message] = (),
+    cancels: Iterable[Cancel] = (),
     idempotency_key: IdempotencyKey = None,
 ) -> Plan[Committed]:
-    """Writes keys, publishes records and acknowledges messages: all of that, or nothing.
+    """Writes keys, publishes or cancels records, and acknowledges messages: all of that, or nothing.
 
     Checks and reads see the state before the writes, and a key that does not exist is read as None. Raises Conflict if a
     check, an increment or a receipt fails; `problem["failures"]` names each. The conditions of `Put` and `Delete` count
@@ -131,7 +141,10 @@ def transact(
             "records": [_publish_document(record) for record in records],
             "acks": [{"queue": message.queue, "receipt": message.receipt} for message in acks],
         }
-        if writes or acks or body["records"]:
+        # Gateways of version 0.3.0 refuse even an empty list.
+        if cancellations := [_cancel_document(cancel) for cancel in cancels]:
+            body["cancels"] = cancellations
+        if writes or acks or cancellations or body["records"]:
             return (yield from session.call(Request("POST", "/txn", Safety.KEYED, body, idempotency_key=idempotency_key)))
         return (yield from session.call(Request("POST", "/txn", Safety.READ, body)))
 
@@ -163,7 +176,9 @@ def transact_with(session: Session, keys: Iterable[str], decide: Callable[..., C
         guards = {f"checks[{len(checks) + index}]" for index in range(len(keys))}
         checks += [HasVersion(key, entry.version) if entry else Absent(key) for key, entry in zip(keys, seen.reads, strict=True)]
         try:
-            result = yield from transact(session, checks=checks, writes=changes.writes, records=changes.records, acks=changes.acks)
+            result = yield from transact(
+                session, checks=checks, writes=changes.writes, records=changes.records, acks=changes.acks, cancels=changes.cancels
+            )
             break
         except Conflict as refusal:
             is_outdated = any(failure["entry"] in guards for failure in refusal.problem.get("failures", []))
@@ -207,8 +222,16 @@ def _write_document(write: Write) -> Document:
         case Delete(key):
             return {"key": key, "delete": True}
         case Increment(key, by):
+            if by is None:
+                raise TypeError("by must be a whole number, not None")
             return present(key=key, increment=by, min=write.min, ttl=write.ttl)
     raise TypeError(f"a write must be Put, Delete or Increment, not {type(write).__name__}")
+
+
+def _cancel_document(cancel: Cancel) -> Document:
+    if not isinstance(cancel, Cancel):
+        raise TypeError(f"a transaction's cancellation must be Cancel, not {type(cancel).__name__}")
+    return {"topic": cancel.topic, "id": cancel.id}
 
 
 def _publish_document(record: Publish) -> Document:

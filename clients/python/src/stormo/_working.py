@@ -6,15 +6,21 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from functools import partial
 
+from ._checks import check_count
 from ._effects import Plan, Runner, Signal, Wait, with_cleanup
-from ._jobs import EXTENSIONS_PER_ACK_WAIT, TAKEN_BACK, Job, check_seconds, overdue, prolong, settle
-from ._queues import BATCH_MAX, describe_queue, queue_names, receive_fields
+from ._holding import Holder, check_options, shortest_ack_wait
+from ._jobs import Job, overdue
+from ._process import SIGNAL_COPIES
+from ._queues import BATCH_MAX, queue_names
 from ._session import CLEANUP_MAX, PAUSE_MAX, Session, log
+from ._slots import Slots
 
 # A stopping worker awaits its last receive, whose messages would otherwise look as if they had killed it. So the wait is short.
 RECEIVE_WAIT = 2.0
 # How often the worker checks its time limits and its stop signal, in seconds.
 TICK = 0.1
+# During a backlog, an acknowledgement waits this long at most for the next receive, in seconds.
+ACK_DELAY_MAX = 0.01
 # A thread cannot be killed, so this many handlers beyond `concurrency` may outlive their jobs before the worker gives up.
 ABANDONED_SPARE = 16
 
@@ -29,13 +35,6 @@ class _Options:
     idle: float
 
 
-@dataclass(frozen=True)
-class _Run:
-    job: Job
-    deadline: float
-    cancel: Callable[[], object]
-
-
 class _Worker:
     """A job is held from its receipt to the end of its settlement, and is in turn waiting, running and finished."""
 
@@ -45,149 +44,186 @@ class _Worker:
         self._options = options
         self._handler = handler
         self._runner = runner
-        self._posted: deque[Callable[[], None]] = deque()
+        self._holder = Holder(session, options.queues, options.ack_wait)
+        self._slots = Slots(options.concurrency, options.limit)
+        self._posted: deque[tuple[Callable[..., None], tuple[object, ...]]] = deque()
         self._wake = session.runtime.make_signal()
         self._held: dict[str, Job] = {}
-        self._waiting: deque[Job] = deque()
-        self._running: dict[str, _Run] = {}
+        # Each running job, with the function that cancels its handler.
+        self._running: dict[str, tuple[Job, Callable[[], object]]] = {}
         self._finished: list[Job] = []
+        # The queues with an extension under way.
+        self._extending: set[str] = set()
         self._abandoned = 0
-        self._remaining = options.limit
-        self._is_receiving = False
-        self._busy_at = self._extended_at = self._now()
+        self._is_receiving = self._has_backlog = False
+        self._busy_at = self._check_at = self._now()
+        self._report_at = math.inf
         # The only field that the background reads.
-        self._stopped_at = math.inf
+        self.stopped_at = math.inf
         self._failure: Exception | None = None
 
     @property
     def _is_stopping(self) -> bool:
-        return self._stopped_at < math.inf
+        return self.stopped_at < math.inf
 
     def run(self, must_stop: Callable[[], bool]) -> Plan[None]:
         while True:
             self._wake.clear()
-            while self._posted:
-                self._posted.popleft()()
-            if must_stop() or self._remaining <= 0:
+            self._apply_posted()
+            now = self._now()
+            if must_stop() or self._slots.is_exhausted:
                 self._stop()
-            self._abandon_overdue()
-            self._start_waiting()
-            self._send_requests()
-            awaits_receive = self._is_receiving and self._now() < self._stopped_at + CLEANUP_MAX
-            if self._is_stopping and not self._held and not awaits_receive:
+            if now >= self._check_at:
+                self._check_deadlines(now)
+            self._start_waiting(now)
+            self._send_requests(now)
+            awaits_receive = self._is_receiving and now < self.stopped_at + CLEANUP_MAX
+            if self._is_stopping and not self._slots.is_occupied and not awaits_receive:
                 break
-            yield Wait(min(TICK, self._options.ack_wait / EXTENSIONS_PER_ACK_WAIT), self._wake)
+            yield Wait(max(0, min(self._check_at, self._report_at) - now), self._wake)
         if self._failure:
             raise self._failure
 
     def interrupt(self) -> Plan[None]:
         """Returns every held job to its queue without waiting for the handlers."""
         self._stop()
-        while self._posted:
-            self._posted.popleft()()
-        for run in list(self._running.values()):
-            self._abandon(run, "the worker was interrupted")
+        self._apply_posted()
+        for job, _ in list(self._running.values()):
+            self._abandon(job, "the worker was interrupted")
         self._runner.close()
-        return settle(self._session, list(self._held.values()), min(CLEANUP_MAX, self._session.timeout))
+        return self._holder.settle(list(self._held.values()), min(CLEANUP_MAX, self._session.timeout))
 
     def _post(self, method: Callable[..., None], *arguments: object) -> None:
-        self._posted.append(partial(method, *arguments))
-        self._wake.set()
+        self._posted.append((method, arguments))
+        if not self._wake.is_set():
+            self._wake.set()
+
+    def _apply_posted(self) -> None:
+        while self._posted:
+            method, arguments = self._posted.popleft()
+            method(*arguments)
 
     def _stop(self, failure: Exception | None = None) -> None:
         if not self._is_stopping:
             log.info("the worker stops after its %d running jobs", len(self._running))
-            self._stopped_at = self._now()
+            self.stopped_at = self._now()
         self._failure = self._failure or failure
 
-    def _start_waiting(self) -> None:
-        while self._waiting:
-            job = self._waiting[0]
-            if self._is_stopping or job.lost:
-                self._finished.append(job)
-            elif job.alone and len(self._held) > len(self._waiting):
-                return
-            else:
-                self._remaining -= 1
-                job._progress.begin()
-                cancel = self._runner.start(partial(self._handler, job), partial(self._post, self._end_run, job))
-                self._running[job.receipt] = _Run(job, self._now() + self._options.time_limit, cancel)
-            self._waiting.popleft()
+    def _start_waiting(self, now: float) -> None:
+        begun, released = self._slots.advance(now, is_receiving=self._is_receiving, is_stopping=self._is_stopping)
+        self._finished += released
+        for job in begun:
+            cancel = self._runner.start(partial(self._call_handler, job), partial(self._post, self._end_run, job))
+            self._running[job.receipt] = job, cancel
+
+    def _call_handler(self, job: Job) -> object:
+        """Runs in the job's thread or task, which earlier handlers may have held up."""
+        if not job._progress.may_begin(now := self._now()):
+            return None
+        if job.alone:
+            log.warning("queue %s: job %s runs alone, because earlier workers have died with it", job.queue, job.id)
+        job._progress.begin(now)
+        return self._handler(job)
 
     def _end_run(self, job: Job, failure: BaseException | None) -> None:
-        if job.receipt not in self._running or self._running[job.receipt].job is not job:
+        if job.receipt not in self._running or self._running[job.receipt][0] is not job:
             self._abandoned -= 1
+            return
+        del self._running[job.receipt]
+        if job._progress.began_at is None:
+            self._slots.postpone(job)
             return
         if failure is not None:
             log.warning("queue %s: attempt %d of job %s failed", job.queue, job.attempt, job.id, exc_info=failure)
         job._progress.end(failure)
-        self._finished.append(self._running.pop(job.receipt).job)
+        self._finished.append(job)
 
-    def _abandon_overdue(self) -> None:
-        now = self._now()
-        for run in list(self._running.values()):
-            if now >= run.deadline:
-                self._abandon(run, overdue(self._options.time_limit))
-            elif run.job._progress.is_pointless:
-                self._abandon(run, TAKEN_BACK)
+    def _check_deadlines(self, now: float) -> None:
+        """Gives up overdue jobs, and extends all jobs of a queue when one is due."""
+        time_limit = self._options.time_limit
+        self._check_at = now + min(TICK, self._holder.extension_interval / 4)
+        for job, _ in list(self._running.values()):
+            if (began_at := job._progress.began_at) is None:
+                continue
+            if reason := overdue(time_limit) if now >= began_at + time_limit else job._progress.loss_reason(now):
+                self._abandon(job, reason)
+            elif job._progress.lease.deadline > now:
+                self._check_at = min(self._check_at, job._progress.lease.deadline)
         if self._abandoned > self._options.concurrency + ABANDONED_SPARE:
             self._stop(RuntimeError(f"{self._abandoned} handlers still run after their time limit: restart the process"))
+        held = [job for job in self._held.values() if job._progress.is_extensible]
+        for queue in {job.queue for job in held if now >= job._progress.lease.extension_due} - self._extending:
+            self._extending.add(queue)
+            self._spawn(self._holder.extend(queue, held), self._extending.discard, queue)
 
-    def _abandon(self, run: _Run, reason: str) -> None:
-        log.warning("queue %s: job %s is abandoned: %s", run.job.queue, run.job.id, reason)
-        run.job._progress.give_up(reason)
-        run.cancel()
+    def _abandon(self, job: Job, reason: str) -> None:
+        log.warning("queue %s: job %s is abandoned: %s", job.queue, job.id, reason)
+        job._progress.give_up(reason)
+        _, cancel = self._running.pop(job.receipt)
+        cancel()
         self._abandoned += 1
-        self._finished.append(self._running.pop(run.job.receipt).job)
+        self._finished.append(job)
 
-    def _send_requests(self) -> None:
-        spawn, options, now = self._session.runtime.spawn, self._options, self._now()
+    def _send_requests(self, now: float) -> None:
+        """Sends the next receive with the acknowledgements that it can carry, and all other results by themselves."""
         if self._finished:
-            spawn(self._settle(self._finished))
-            self._finished = []
-        if now >= self._extended_at + options.ack_wait / EXTENSIONS_PER_ACK_WAIT:
-            self._extended_at = now
-            spawn(prolong(self._session, list(self._held.values()), options.ack_wait))
-        count = int(min(options.concurrency - len(self._held), self._remaining))
-        if count > 0 and not (self._is_receiving or self._is_stopping or any(job.alone for job in self._held.values())):
+            self._busy_at, self._report_at = now, min(self._report_at, now + ACK_DELAY_MAX)
+        if self._is_receiving and self._has_backlog and now < self._report_at:
+            return
+        done: list[Job] = []
+        others: list[Job] = []
+        for job in self._finished:
+            (done if self._holder.can_carry(job) and not self._slots.is_awaited(job) else others).append(job)
+        if not (self._is_receiving or self._is_stopping) and (count := self._slots.room(leaving=len(done))) > 0:
             self._is_receiving = True
-            spawn(self._receive(count, min(RECEIVE_WAIT, max(TICK, options.idle))))
+            self._slots.free(done)
+            self._session.runtime.spawn(self._receive(count, done))
+        else:
+            others += done
+        if others:
+            self._spawn(self._holder.settle(others, self._session.timeout), self._end_settlement, others)
+        self._finished, self._report_at = [], math.inf
 
-    def _settle(self, jobs: list[Job]) -> Plan[None]:
-        try:
-            yield from settle(self._session, jobs, self._session.timeout)
-        finally:
-            self._post(self._forget, jobs)
+    def _spawn(self, plan: Plan[None], on_end: Callable[..., None], argument: object) -> None:
+        def run() -> Plan[None]:
+            try:
+                yield from plan
+            finally:
+                self._post(on_end, argument)
 
-    def _forget(self, jobs: list[Job]) -> None:
+        self._session.runtime.spawn(run())
+
+    def _end_settlement(self, jobs: list[Job]) -> None:
         self._busy_at = self._now()
+        self._slots.free(jobs)
         for job in jobs:
             self._held.pop(job.receipt, None)
 
-    def _receive(self, count: int, wait: float) -> Plan[None]:
+    def _receive(self, count: int, done: list[Job]) -> Plan[None]:
+        wait = min(RECEIVE_WAIT, max(TICK, self._options.idle))
+
         def attempt() -> Plan[list[Job]]:
-            if self._is_stopping:
-                return []
-            items = yield from receive_fields(self._session, self._options.queues, count, wait, self._options.ack_wait)
-            return [Job(**fields) for fields in items]
+            return [] if self._is_stopping else (yield from self._holder.take(count, wait, done))
 
         sent_at, jobs = self._now(), []
         try:
             jobs = yield from self._session.outlast("the worker", attempt)
             if self._is_stopping:
-                yield from settle(self._session, jobs, CLEANUP_MAX)
+                yield from self._holder.settle(done + jobs, CLEANUP_MAX)
                 jobs = []
             elif not jobs:
                 # A gateway that drains may end its waits at once.
                 yield Wait(max(0, sent_at + min(wait, PAUSE_MAX) - self._now()))
         except Exception as error:  # noqa: BLE001 (`run` raises it once the running jobs have ended)
             self._post(self._stop, error)
-        self._post(self._accept, jobs, sent_at)
+        self._post(self._end_receive, jobs, done, len(jobs) == count, sent_at)
 
-    def _accept(self, jobs: list[Job], sent_at: float) -> None:
-        self._is_receiving = False
-        self._held.update((job.receipt, job) for job in jobs)
-        self._waiting.extend(sorted(jobs, key=lambda job: job.alone))
+    def _end_receive(self, jobs: list[Job], done: list[Job], is_full: bool, sent_at: float) -> None:
+        self._is_receiving, self._has_backlog = False, is_full
+        for job in done:
+            self._held.pop(job.receipt, None)
+        self._held.update({job.receipt: job for job in jobs})
+        self._slots.add(jobs)
         if not self._held and self._busy_at <= sent_at and self._now() >= self._busy_at + self._options.idle:
             self._stop()
 
@@ -215,16 +251,16 @@ def work(
     names = queue_names(queues)
     if not callable(handler):
         raise TypeError(f"handler must be a function, not {type(handler).__name__}")
-    if not isinstance(concurrency, int) or not 1 <= concurrency <= BATCH_MAX:
-        raise ValueError(f"concurrency must be a whole number from 1 to {BATCH_MAX}, not {concurrency!r}")
-    check_seconds(ack_wait=ack_wait, time_limit=time_limit)
+    if stop is not None and not hasattr(stop, "is_set"):
+        raise TypeError(f"stop must be a threading.Event or an asyncio.Event, not {type(stop).__name__}")
+    check_count("concurrency", concurrency, BATCH_MAX)
+    check_options(ack_wait, time_limit, limit, idle)
     runner = session.runtime.make_runner(handler)
-    if ack_wait is None:
-        ack_wait = math.inf
-        for name in names:
-            queue = yield from session.outlast(f"the queue {name}", partial(describe_queue, session, name))
-            ack_wait = min(ack_wait, queue["ack_wait_sec"])
+    ack_wait = ack_wait or (yield from shortest_ack_wait(session, names))
     bounds = (math.inf if bound is None else bound for bound in (limit, idle))
     worker = _Worker(session, _Options(names, concurrency, time_limit or math.inf, ack_wait, *bounds), handler, runner)
     with session.runtime.stop_requests(stop) as must_stop:
         yield from with_cleanup(worker.run(must_stop), worker.interrupt)
+        if stop is None and must_stop():
+            # A copy of the signal must not end the program's own cleanup.
+            yield Wait(max(0, worker.stopped_at + SIGNAL_COPIES - session.runtime.now()))
