@@ -145,6 +145,10 @@ FRAMES = [
         {"role": 2, "id": 0, "name": "g1", "host": "10.0.0.7", "features": 3}]}, {"flags": 1, "request_id": 3}),
     ("diskProbe", "diskProbe", {"round": 7, "withdrawn": True}, {}),
     ("diskProbed", "diskProbed", {"round": 7, "sync_ms": 2}, {}),
+    ("clockRequest", "clockRequest", {}, {}),
+    ("clockReading", "clockReading",
+     {"host_ms": 1, "time_ms": 6, "decided_ms": 5, "decided_lead_ms": 4, "floor_ms": 3, "is_floor_agreed": True}, {}),
+    ("confirmClocks", "confirmClocks", {}, {}),
     ("peersRequest", "peersRequest", {}, {"request_id": 3}),
     ("peers", "peers", {"clock_ms": 1_767_225_600_123, "clock_drift_max_ms": 500, "peers": [
         {"node": 0x2222222222222222, "failure": None, "silent_ms": 120, "clock_ms": 1_767_225_600_124},

@@ -43,7 +43,7 @@ final class GatewayServices: Sendable {
             clientPercent: limits.clientSharePercent)
         health = HealthMonitor(client: client, maxAgeMs: limits.healthMs)
         self.accounts = AccountDirectory(
-            configured: configuration.users, maxAgeMs: limits.accountsMs, load: accounts)
+            configured: configuration.users, maxAgeMs: limits.accountsMs, nowMs: { client.timeOfDayMs }, load: accounts)
         passwords = PasswordChecker(waitingMax: limits.signInsWaitingMax, metrics: context.metrics)
         tokens = TokenService(
             lifetimeSeconds: configuration.tokenLifetimeSeconds, rememberedMax: limits.tokensRememberedMax

@@ -117,6 +117,21 @@ groups:
           summary: Queue {{ $labels.queue }} has sent messages to its dead-letter topic.
           action: Read their reasons (`stormo queue peek`), fix the cause, and run `stormo queue redrive`.
 
+      - alert: StormoClocksLeapt
+        expr: max(stormo_node_clock_leap_seconds) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: The clocks of most hosts have leapt, and the cluster will follow them.
+          action: Set them right at once, or run `stormo clock confirm` if they are.
+
+      - alert: StormoClockDiffers
+        expr: max by (node) (stormo_node_clock_correction_seconds + stormo_node_clock_lead_seconds) > 0.5
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: The clock of {{ $labels.node }} differs from the cluster's time.
+          action: Set it right (NTP). If it is right, `stormo status` names the way out.
+
       - alert: StormoGatewayErrors
         expr: >-
           sum by (instance) (rate(stormo_gateway_request_duration_seconds_count{status=~"5.."}[5m]))

@@ -1,3 +1,4 @@
+import FoundationEssentials
 import StormoClient
 import Wire
 import WireTransport
@@ -7,16 +8,25 @@ import WireTransport
 final class AccountDirectory: Sendable {
     private let configured: [GatewayUser]
     private let stored: SharedAnswer<Accounts>
+    /// The time of day by which tokens and tickets expire.
+    let nowMs: @Sendable () -> UInt64
 
     /// Asks the cluster again after `maxAgeMs`: so long a removed user can still be served.
-    init(configured: [GatewayUser], maxAgeMs: UInt64, load: @escaping @Sendable () async throws -> Accounts) {
+    init(
+        configured: [GatewayUser], maxAgeMs: UInt64, nowMs: @escaping @Sendable () -> UInt64,
+        load: @escaping @Sendable () async throws -> Accounts
+    ) {
         self.configured = configured
+        self.nowMs = nowMs
         stored = SharedAnswer(maxAgeMs: maxAgeMs, keepsLast: true) {
             do { return try await load() } catch let error as AccountError {
                 throw ClientError.refused(.wrongVersion, "\(error)")
             }
         }
     }
+
+    /// `nowMs`, for sessions.
+    var now: Date { Date(timeIntervalSince1970: Double(nowMs()) / 1_000) }
 
     /// Whether there is nobody who could sign in or show a token. Throws while that is not known.
     func isEmpty() async throws -> Bool {
@@ -38,18 +48,18 @@ final class AccountDirectory: Sendable {
 
     /// The program's token of a name; nil if there is none or it has expired.
     func token(named name: String) async throws -> Accounts.Token? {
-        try await stored.value().tokens.first { $0.name == name && !$0.isExpired(nowMs: SystemClock.wallMs) }
+        try await stored.value().tokens.first { $0.name == name && !$0.isExpired(nowMs: nowMs()) }
     }
 
     /// What a program's token shows, as far as nothing has to be asked for that; nil when it has.
     func knownCredential(ofToken text: String) -> Credential? {
         stored.known.map { accounts in
-            accounts.identity(ofToken: text, nowMs: SystemClock.wallMs).map(Credential.identity) ?? .invalid
+            accounts.identity(ofToken: text, nowMs: nowMs()).map(Credential.identity) ?? .invalid
         }
     }
 
     /// Whom a program's token stands for; nil when it is not good.
     func identity(ofToken text: String) async throws -> Identity? {
-        try await stored.value().identity(ofToken: text, nowMs: SystemClock.wallMs)
+        try await stored.value().identity(ofToken: text, nowMs: nowMs())
     }
 }

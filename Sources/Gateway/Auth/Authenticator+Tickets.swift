@@ -8,7 +8,7 @@ extension Authenticator {
     ) async throws -> (text: String, expiresMs: UInt64) {
         let (kind, endMs) = try await issuer(of: call)
         let ticket = StreamTicket(
-            kind: kind, name: call.identity.name, expiresMs: min(endMs ?? .max, SystemClock.wallMs + lifetimeMs))
+            kind: kind, name: call.identity.name, expiresMs: min(endMs ?? .max, accounts.nowMs() + lifetimeMs))
         guard let account = try await account(of: ticket) else { throw Problem.forbidden("\(ticket.name) was removed") }
         let key = try await tokens.signingKey()
         return (ticket.text(for: target, generation: account.generation, key: key), ticket.expiresMs)
@@ -16,7 +16,7 @@ extension Authenticator {
 
     /// The present identity of the account that a ticket was issued to.
     func credential(of presented: StreamTicket.Presented) async throws -> Credential {
-        guard let ticket = StreamTicket(unverified: presented.text), SystemClock.wallMs < ticket.expiresMs,
+        guard let ticket = StreamTicket(unverified: presented.text), accounts.nowMs() < ticket.expiresMs,
             let account = try await account(of: ticket)
         else { return .invalidTicket }
         let key = try await tokens.signingKey()
@@ -35,7 +35,7 @@ extension Authenticator {
             let token = try await accounts.token(named: call.identity.name)
             return (.token, token?.expiresMs)
         }
-        let session = try await tokens.session(in: text)
+        let session = try await tokens.session(in: text, now: accounts.now)
         return (.user, UInt64(clamping: session?.expires ?? 0) * 1_000)
     }
 

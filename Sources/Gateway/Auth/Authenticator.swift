@@ -58,7 +58,8 @@ struct Authenticator: Sendable {
     /// Who a token of ours was made out to, with the role that this name has now.
     private func identity(of token: String) async throws -> Identity? {
         if Accounts.isToken(token) { return try await accounts.identity(ofToken: token) }
-        guard let session = try await tokens.session(in: token), let user = try await accounts.user(session.name),
+        guard let session = try await tokens.session(in: token, now: accounts.now),
+            let user = try await accounts.user(session.name),
             // A token has whole seconds.
             UInt64(clamping: session.issued + 1) * 1_000 > user.sinceMs
         else { return nil }

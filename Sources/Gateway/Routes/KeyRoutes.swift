@@ -212,7 +212,7 @@ struct KeyRoutes {
             "stale_possible", "replica",
         ]
 
-        init(_ call: Call, _ computedKeys: [any ComputedKeys]) throws(Problem) {
+        init(_ call: Call, _ computedKeys: [any ComputedKeys], _ client: StormoClient) throws(Problem) {
             key = try KeyName.key(call.parameter("key"), field: "key")
             try computedKeys.refuseWrite(to: key)
             consistency = try call.query.word("consistency", WriteConsistency.self) ?? .quorum
@@ -222,7 +222,7 @@ struct KeyRoutes {
             }
             var fields = try FieldReader(call)
             value = fields.storedValue("value", of: call.body)
-            ttlMs = fields.timeToLive()
+            ttlMs = fields.timeToLive(nowMs: client.timeOfDayMs)
             // A misspelt time to live would make the key permanent. What a read gives is accepted.
             fields.refuseOthers(than: Self.members)
             try fields.check()
@@ -249,7 +249,7 @@ struct KeyRoutes {
     }
 
     private func write(_ call: Call) throws -> Reply {
-        let write = try Write(call, services.computedKeys)
+        let write = try Write(call, services.computedKeys, services.client)
         guard write.condition == .none, call.unfinishedSince == nil else {
             return .task { try await writeAfterChecks(write, call) }
         }
@@ -308,7 +308,7 @@ struct KeyRoutes {
         var fields = try FieldReader(call)
         let name = fields.text("key", bytesMax: WireLimits.keyBytesMax)
         let value = fields.storedValue("new", of: call.body)
-        let ttlMs = fields.timeToLive()
+        let ttlMs = fields.timeToLive(nowMs: services.client.timeOfDayMs)
         let expected = fields.expectedValue(of: call.body)
         fields.refuseOthers(than: [
             "key", "old", StoredValue.base64Name("old"), "version", "new", StoredValue.base64Name("new"), "ttl",
@@ -359,10 +359,10 @@ extension FieldReader {
 
     /// How long a key is to live, in ms: `ttl` or `ttl_sec` in seconds, else until `expires_at`, as a read gives it; nil for
     /// ever.
-    fileprivate mutating func timeToLive() -> UInt64? {
+    fileprivate mutating func timeToLive(nowMs: @autoclosure () -> UInt64) -> UInt64? {
         if let name = timeToLiveName { return seconds(name, msRange: WireLimits.ttlMsRange) }
         guard has("expires_at"), let expiryMs = time("expires_at") else { return nil }
-        let nowMs = SystemClock.wallMs
+        let nowMs = nowMs()
         guard expiryMs > nowMs, WireLimits.ttlMsRange.contains(expiryMs - nowMs) else {
             add(
                 "expires_at",

@@ -34,7 +34,7 @@ struct LeaseTerms {
     /// Stores the length of a lease that has just begun or been renewed, unless `stored` already yields it for the whole lease.
     func record(_ ttlMs: UInt64, of name: String, token: Ballot, replacing stored: Term?) async throws(ClientError) {
         let isCurrent =
-            stored.map { $0.ttlMs == ttlMs && $0.keptUntilMs > SystemClock.wallMs + ttlMs + Self.spareMs / 2 }
+            stored.map { $0.ttlMs == ttlMs && $0.keptUntilMs > client.timeOfDayMs + ttlMs + Self.spareMs / 2 }
             ?? (ttlMs == Self.defaultMs)
         guard !isCurrent else { return }
         try await client.put(key(name), Array("\(token) \(ttlMs)".utf8), ttlMs: ttlMs + Self.spareMs)

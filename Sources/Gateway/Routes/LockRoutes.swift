@@ -36,7 +36,7 @@ struct LockRoutes {
         if services.audit != nil, name == AuditTrail.lock {
             throw Problem.forbidden("\(name) is the lock under which gateways write the audit topic")
         }
-        let sinceMs = body.given("place").map { UInt64($0.whole) } ?? SystemClock.wallMs
+        let sinceMs = body.given("place").map { UInt64($0.whole) } ?? client.timeOfDayMs
         let acquire: @Sendable () async throws -> LockOutcome = {
             try await client.acquire(
                 name, owner: owner, ttlMs: ttlMs, waitMs: UInt64(waitMs), request: call.idempotencyNumber,

@@ -27,7 +27,8 @@ struct RecordRoutes {
     private func publish(_ call: Call) async throws -> Response {
         let topic = try TopicRoutes.name(call)
         try services.context.refuseWrite(toTopic: topic)
-        let (records, delayed) = try RecordDocument.records(of: call, limits: limits, nowMs: SystemClock.wallMs)
+        let (records, delayed) = try RecordDocument.records(
+            of: call, limits: limits, nowMs: services.client.timeOfDayMs)
         // A replay publishes a dead letter to the topic that its header names, with an administrator's rights.
         for origin in records.lazy.compactMap(DeadLetter.init).map(\.topic) {
             try call.identity.require(.write, .topic, origin)

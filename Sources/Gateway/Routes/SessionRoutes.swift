@@ -43,7 +43,7 @@ struct SessionRoutes {
                 headers: [.wwwAuthenticate: "Bearer realm=\"stormo\""])
         }
         services.signIns.withLock { $0.succeeded(name: name, address: call.network) }
-        let token = try await services.tokens.issue(to: user)
+        let token = try await services.tokens.issue(to: user, now: services.accounts.now)
         services.metrics.count(.signIns)
         let identity = user.identity
         call.record.audit(identity, HTTPResponse.Status.ok.code, at: call.channel, in: services.audit)

@@ -13,7 +13,8 @@ struct TransactionRoutes {
     }
 
     private func transact(_ call: Call) async throws -> Response {
-        let transaction = try TransactionDocument.transaction(call.json, of: call.body, nowMs: SystemClock.wallMs)
+        let transaction = try TransactionDocument.transaction(
+            call.json, of: call.body, nowMs: services.client.timeOfDayMs)
         try authorize(transaction, for: call.identity)
         let key = call.head.headers.idempotencyKey
         if let key { try IdempotentAnswers.check(key) }

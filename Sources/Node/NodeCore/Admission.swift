@@ -4,6 +4,20 @@ import Wire
 extension NodeContext {
     /// Why a message is not taken from anybody, or not from its sender.
     mutating func refusal(of message: Message, _ header: FrameHeader, from peer: NodeID) -> ErrorMessage? {
+        if let refusal = timeRefusal(of: message, header, from: peer) { return refusal }
+        guard peer != .none || !message.type.isBetweenNodes else {
+            return ErrorMessage(
+                code: .invalid,
+                detail: "a \(message.type) passes between nodes only: ask a coordinator for the key or topic instead")
+        }
+        guard message.clientKey?.isLocal != true else {
+            return ErrorMessage(code: .invalid, detail: "keys that begin with two bytes of 0 are each node's own")
+        }
+        return nil
+    }
+
+    private mutating func timeRefusal(of message: Message, _ header: FrameHeader, from peer: NodeID) -> ErrorMessage? {
+        guard time.standing.isKnown else { return refusalWithoutTime(of: message, from: peer) }
         guard witness(header.time) else {
             counters.clockDriftRefused += 1
             let ahead = header.time.milliseconds - wallMs
@@ -16,16 +30,21 @@ extension NodeContext {
         // A write that its caller has given up must not replace what was written since: a node that hung finds such ones when it wakes.
         let isOfClient = peer == .none && (message.type == .writeRequest || message.type == .transact)
         let maxMs = isOfClient ? limits.clientWriteAgeMaxMs : limits.operationAgeMaxMs
-        if let refusal = ageRefusal(of: header, maxMs: maxMs) { return refusal }
-        guard peer != .none || !message.type.isBetweenNodes else {
+        return ageRefusal(of: header, maxMs: maxMs)
+    }
+
+    /// The host's clock may be wrong, so the node takes nothing that would store its time or act on it.
+    private func refusalWithoutTime(of message: Message, from peer: NodeID) -> ErrorMessage? {
+        switch message {
+        case .clusterRequest, .bootstrapRequest, .bootstrapVote, .ringRequest, .ringState: return nil
+        case .readRequest(let read) where read.consistency == .local || read.consistency == .one: return nil
+        // Every part refuses these for lack of a ring.
+        case _ where ring == nil && peer == .none: return nil
+        default:
             return ErrorMessage(
-                code: .invalid,
-                detail: "a \(message.type) passes between nodes only: ask a coordinator for the key or topic instead")
+                code: peer != .none ? .recovering : time.standing == .awaited ? .notReady : .noQuorum,
+                detail: "\(identity.name) has reached too few nodes since its start to learn the cluster's time")
         }
-        guard message.clientKey?.isLocal != true else {
-            return ErrorMessage(code: .invalid, detail: "keys that begin with two bytes of 0 are each node's own")
-        }
-        return nil
     }
 
     /// Why the node cannot take a valid message in its present state.
@@ -76,7 +95,7 @@ extension Frame {
 extension Message {
     /// Whether its content makes its admission differ from that of others of its type.
     var needsOwnAdmission: Bool {
-        if case .readRequest(let read) = self, read.consistency == .local { return true }
+        if case .readRequest(let read) = self, read.consistency == .local || read.consistency == .one { return true }
         return clientKey?.isLocal == true
     }
 

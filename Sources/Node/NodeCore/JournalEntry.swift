@@ -61,6 +61,8 @@ package enum NodeFact: UInt8, Sendable, Hashable, CaseIterable {
     case promiseFloor = 7
     /// How often the node lost its logs or was rolled back; see `LogLosses`.
     case logsLost = 8
+    /// A time that the cluster has reached; see `AgreedTime`.
+    case agreedTime = 12
 }
 
 /// What a replica remembers of its log of a partition beside the batches.

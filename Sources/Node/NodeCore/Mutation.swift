@@ -56,6 +56,12 @@ package enum Mutation: String, CaseIterable, Sendable {
     case tombstoneWithFreshPromise
     /// Requests are taken however old they are.
     case noRefusalByAge
+    /// Only a majority moves the cluster's time, also at a start.
+    case minorityMovesTime, loneNodeSetsTime, loneFloorMovesTime, startIgnoresRunningNodes
+    /// The time follows the hosts at a bounded rate, and a leap once it has lasted.
+    case slewIsUnbounded, leapFollowedAtOnce, leapNeverFollowed, timeOfDayStaysAhead
+    /// The nodes have one time, which never goes back.
+    case nodesDriftApart, timeForgetsFloor
     /// A new owner takes its copy from replicas that do not know the joint epoch yet.
     case copyBeforeJointEpoch
     /// A new owner copies from one replica.
@@ -233,6 +239,12 @@ package enum Mutation: String, CaseIterable, Sendable {
 
     /// The rules of consumer groups.
     package static let ofGroups = Array(allCases.drop { $0 != .groupTokenUnchecked })
+
+    /// The rules of the cluster's time.
+    package static let ofClocks: [Mutation] = [
+        .minorityMovesTime, .loneNodeSetsTime, .loneFloorMovesTime, .startIgnoresRunningNodes, .slewIsUnbounded,
+        .leapFollowedAtOnce, .leapNeverFollowed, .timeOfDayStaysAhead, .nodesDriftApart, .timeForgetsFloor,
+    ]
 
     #if MUTANTS
         /// The rule that is broken in this task and those that it starts; nil for none.

@@ -58,7 +58,7 @@ package struct Node {
     /// Takes an input in. What is to be done stands in `outputs` afterwards.
     package mutating func handle(_ input: NodeInput, at time: NodeTime) {
         context.advance(to: time)
-        if isOriginPending { actOnOrigin(before: input) }
+        if isOriginPending, time.standing.isKnown { actOnOrigin(before: input) }
         context.isReplicaReady = replica.isReady && !context.isAwaitingMarks
         partitions.wake(input.disturbed)
         switch input {
@@ -124,7 +124,8 @@ package struct Node {
         case .tick:
             let isIdle =
                 context.ring != nil && context.ring?.next == nil && coordinator.operations.count == 0
-                && !isReadOnly && disk.isIdle && replica.isIdle && repair.isIdle && rollback.isIdle(context)
+                && context.time.standing.isKnown && !isReadOnly && disk.isIdle && replica.isIdle && repair.isIdle
+                && rollback.isIdle(context)
                 && !scrubber.isRunning && transactions.isIdle && !pins.isPausing
             let dueMs = min(context.nowMs + context.limits.idleTickMs, partitions.nextTickMs, watches.nextTickMs)
             nextTickMs = isIdle ? min(dueMs, timers.nextTickMs) : 0
@@ -137,6 +138,11 @@ package struct Node {
     /// Time has passed: every part does what is due.
     private mutating func tick() {
         tickDisk()
+        // Without the cluster's time a node only forms or finds its ring, and ends its wait for marks.
+        guard context.time.standing.isKnown else {
+            if context.time.standing == .unavailable { rollback.tick(&context) }
+            return rings.tickBootstrap(&context)
+        }
         pins.tick(&context)
         if disk.tick(&context) { partitions.wake(.all) }
         rollback.tick(&context)
@@ -180,7 +186,7 @@ package struct Node {
 
     // MARK: An older image of the disk
 
-    /// Recovery needs the cluster's time, which is known by the first tick or contact. Nothing votes before those.
+    /// Recovery needs the cluster's time. Nothing votes before the first tick or contact that has it.
     private mutating func actOnOrigin(before input: NodeInput) {
         switch input {
         case .tick, .request, .requests, .answer, .answers:
@@ -393,6 +399,7 @@ package struct Node {
     }
 
     private mutating func admitAnswer(_ header: FrameHeader, from node: NodeID) -> Bool {
+        guard context.time.standing.isKnown else { return false }
         guard context.witness(header.time) else {
             context.counters.clockDriftRefused += 1
             return false

@@ -17,7 +17,7 @@ struct NodeContext {
     let startedMs: UInt64
 
     /// The time of the input that is being handled.
-    private var time: NodeTime
+    private(set) var time: NodeTime
     /// The cluster's clock as this node has it.
     var clock: HybridClock
     /// Spreads the pauses of colliding proposers.
@@ -74,11 +74,17 @@ struct NodeContext {
     /// Milliseconds by a clock that only goes forward; for deadlines.
     var nowMs: UInt64 { time.monotonicMs }
 
-    /// Milliseconds since 1970 by this host's clock, which may jump.
+    /// The cluster's time, in milliseconds since 1970.
     var wallMs: UInt64 { time.wallMs }
 
-    /// The next input comes at this time.
-    mutating func advance(to time: NodeTime) { self.time = time }
+    /// The time by which timers fire, in milliseconds since 1970. Unlike the cluster's time, it follows clocks that are set back.
+    var timeOfDayMs: UInt64 { time.wallMs - min(time.wallMs, time.leadMs) }
+
+    /// The next input comes at this time. Stamps from before the cluster's time was known are void: no ballot has used them.
+    mutating func advance(to time: NodeTime) {
+        if !self.time.standing.isKnown { clock = HybridClock(driftMaxMs: limits.clockDriftMaxMs) }
+        self.time = time
+    }
 
     /// A stamp of the cluster's clock, greater than every earlier one.
     mutating func stamp() -> HybridTime { clock.now(physicalMs: wallMs) }
@@ -97,7 +103,7 @@ struct NodeContext {
 
     /// Keeps the ceiling ahead of a ballot that is given out or promised.
     mutating func raiseCeiling(for time: HybridTime) {
-        guard ceiling.isDue(time, leadMs: limits.ballotCeilingLeadMs) else { return }
+        guard ceiling.isDue(time, leadMs: limits.ballotCeilingLeadMs), self.time.standing.isKnown else { return }
         let target = ceiling.target(time, leadMs: limits.ballotCeilingLeadMs)
         ceiling.raise(to: target, at: store.apply(.fact(.ballotCeiling, BallotCeiling.encoded(target))))
     }

@@ -2,14 +2,32 @@ package import Wire
 
 /// The time as the shell reads it; the core has no clock of its own.
 package struct NodeTime: Sendable, Hashable {
-    /// Milliseconds since 1970 by this host's clock, which may jump.
+    /// Whether the node may act on the time.
+    package enum Standing: Sendable {
+        case agreed
+        /// The time is agreed, but an earlier release let this node run ahead alone. It can give out no ballot.
+        case behindOwnFloor
+        /// The node has just started, and has only its host's clock.
+        case awaited
+        /// The node has found neither a running node nor a majority since its start.
+        case unavailable
+
+        package var isKnown: Bool { self == .agreed || self == .behindOwnFloor }
+    }
+
+    /// The cluster's time, in milliseconds since 1970.
     package var wallMs: UInt64
     /// Milliseconds by a clock that only goes forward; for deadlines.
     package var monotonicMs: UInt64
+    /// How far the cluster's time is ahead of the time of day.
+    package var leadMs: UInt64
+    package var standing: Standing
 
-    package init(wallMs: UInt64, monotonicMs: UInt64) {
+    package init(wallMs: UInt64, monotonicMs: UInt64, leadMs: UInt64 = 0, standing: Standing = .agreed) {
         self.wallMs = wallMs
         self.monotonicMs = monotonicMs
+        self.leadMs = leadMs
+        self.standing = standing
     }
 }
 

@@ -1,39 +1,50 @@
 import NodeCore
-import Wire
 
 /// What the operator hears of a node's clock: a line when something changes, not at every millisecond of it.
 struct ClockNotes {
     private enum Kind {
-        case right
-        case outvoted
-        case ahead
+        case right, unknown, leap, outvoted, lead
     }
 
     private var last = Kind.right
 
     /// The line for how the time relates to the clocks now; nil when it was said already.
-    mutating func next(_ standing: ClusterClock.Standing, of name: String) -> (NoteLevel, String)? {
-        let (kind, level, text): (Kind, NoteLevel, String) =
-            switch standing {
-            case .host:
-                (.right, .info, "the clock of \(name)'s host agrees with those of the other nodes again")
-            case .outvoted(let aheadMs):
-                (
-                    .outvoted, .error,
-                    "the clock of \(name)'s host is \(Self.seconds(aheadMs)) \(aheadMs > 0 ? "ahead of" : "behind") those of "
-                        + "most nodes: \(name) uses their time; set it right (NTP)"
-                )
-            case .ahead(let ms):
-                (
-                    .ahead, .warning,
-                    "the clocks were set back by \(Self.seconds(ms)), and time must not go back: the time of \(name) runs "
-                        + "slowly until they have caught up"
-                )
-            }
-        guard kind != last else { return nil }
-        last = kind
-        return (level, text)
+    mutating func next(_ clock: ClusterClock, of name: String) -> (NoteLevel, String)? {
+        guard clock.standing != .awaited else { return nil }
+        if clock.standing == .unavailable {
+            return change(
+                to: .unknown, .error,
+                "\(name) reaches too few nodes to learn the cluster's time, and serves only local reads: start the others, or "
+                    + "run 'stormo clock confirm' if its host's clock is right")
+        }
+        if let (aheadMs, waitMs) = clock.pendingLeap {
+            return change(
+                to: .leap, .error,
+                "the clocks of most hosts are \(Self.distance(aheadMs)) the cluster's time, which follows them in "
+                    + "\(Self.seconds(waitMs)): set them right (NTP), or run 'stormo clock confirm' if they are")
+        }
+        if let aheadMs = clock.hostErrorMs {
+            return change(
+                to: .outvoted, .error,
+                "the clock of \(name)'s host is \(Self.distance(aheadMs)) the cluster's time, which \(name) uses; "
+                    + "set it right (NTP)")
+        }
+        guard clock.leadMs > 0 else {
+            return change(to: .right, .info, "the clock of \(name)'s host agrees with the cluster's time again")
+        }
+        return change(
+            to: .lead, .warning,
+            "the clocks were \(Self.seconds(clock.leadMs)) ahead: times of day follow them back, and versions stay ahead"
+        )
     }
 
-    private static func seconds(_ ms: Int64) -> String { "\((ms.magnitude + 500) / 1_000) s" }
+    private mutating func change(to kind: Kind, _ level: NoteLevel, _ text: @autoclosure () -> String)
+        -> (NoteLevel, String)?
+    {
+        exchange(&last, with: kind) == kind ? nil : (level, text())
+    }
+
+    private static func distance(_ ms: Int64) -> String { "\(seconds(ms.magnitude)) \(ms > 0 ? "ahead of" : "behind")" }
+
+    private static func seconds(_ ms: UInt64) -> String { "\((ms + 500) / 1_000) s" }
 }

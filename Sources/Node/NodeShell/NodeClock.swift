@@ -1,56 +1,96 @@
 import NodeCore
+import NodeStorage
 import Wire
 import WireTransport
 
-/// The time that a node goes by, and from when on it may give it out.
-///
-/// What was given out cannot be taken back: a node that started with a wrong clock, and sent its time to anybody, would be
-/// refused until the other clocks have caught up. So it first waits for the clock of another node.
+/// Drives a node's `ClusterClock`: reads the host's clocks, asks the other nodes for theirs, and stores the agreed time.
 struct NodeClock {
-    /// How long after its start a node waits for the clock of another one, in milliseconds. Then it goes by its own, so that its
-    /// data can be read while all others are gone.
-    private static let waitMs: UInt64 = 5_000
+    private static let reviewIntervalMs: UInt64 = 100
+    /// Any id that no operation uses will do, because responses are recognised by their type.
+    private static let requestID = Node.foreignRequest(1)
 
     private var cluster: ClusterClock
+    private var agreed: AgreedTime
     private var notes = ClockNotes()
-    private let startedMs = SystemClock.monotonicMs
-    private var isGivenOut = false
+    /// When each unanswered request was sent. A connection carries one at a time, so a response cannot be taken for a later one's.
+    private var sentMs: [ObjectIdentifier: UInt64] = [:]
+    private var nextPollMs: UInt64 = 0
+    private var nextReviewMs: UInt64 = 0
 
-    /// The clock of a node that has been at `floorMs` in an earlier run.
-    init(driftMaxMs: UInt64, floorMs: UInt64) { cluster = ClusterClock(driftMaxMs: driftMaxMs, floorMs: floorMs) }
-
-    /// The time when the host's clocks say `host`. `latest` is the latest time that the core has given out or taken over; it is
-    /// asked for until there is one.
-    mutating func time(at host: NodeTime, latest: @autoclosure () -> HybridTime) -> NodeTime {
-        if !isGivenOut { isGivenOut = latest() != .zero }
-        let wallMs = cluster.now(wallMs: host.wallMs, monotonicMs: host.monotonicMs, isUnused: !isGivenOut)
-        return NodeTime(wallMs: wallMs, monotonicMs: host.monotonicMs)
+    init(of core: borrowing Node, storage: StorageEngine) {
+        agreed = AgreedTime(stored: storage.fact(.agreedTime))
+        cluster = ClusterClock(
+            of: core.identity.id, limits: core.limits, floorMs: max(core.earlierTimeMs, agreed.storedMs ?? 0),
+            isFloorAgreed: agreed.storedMs != nil, at: Self.host)
+        if let ring = core.ring { follow(ring) }
     }
 
-    /// Whether the time may be given out in this ring: another node's clock is known, or none can be heard. Without a ring it may
-    /// not until one is.
-    func maySay(in ring: @autoclosure () -> Ring?) -> Bool {
-        if isGivenOut || cluster.isCompared { return true }
-        guard let ring = ring() else { return false }
-        return ring.members.count == 1 || SystemClock.monotonicMs - startedMs >= Self.waitMs
+    private static var host: HostClocks {
+        HostClocks(
+            wallMs: SystemClock.wallMs, monotonicMs: SystemClock.monotonicMs, suspendedMs: SystemClock.suspendedMs)
     }
 
-    /// Another node has said what its host's clock shows.
-    mutating func heardHost(_ time: HybridTime, of node: NodeID) {
-        cluster.heardHost(time.milliseconds, of: node, monotonicMs: SystemClock.monotonicMs)
+    var standing: NodeTime.Standing { cluster.standing }
+    var reading: ClockReading { cluster.reading(at: Self.host) }
+    var statistics: [NodeStatistics.Item] { cluster.statistics }
+
+    mutating func now() -> NodeTime { cluster.time(atMs: SystemClock.monotonicMs) }
+
+    mutating func follow(_ ring: Ring) {
+        cluster.set(members: ring.members.map(\.id), nowMs: SystemClock.monotonicMs)
+        cluster.review(at: Self.host)
     }
 
-    /// Another node has said what time it goes by.
-    mutating func heardTime(_ time: HybridTime, of node: NodeID, at host: NodeTime) {
-        cluster.heardTime(time.milliseconds, of: node, monotonicMs: host.monotonicMs)
+    /// Accepts the hosts' clocks on an operator's word.
+    mutating func confirm() { cluster.review(at: Self.host, isConfirmed: true) }
+
+    /// Corrects and stores the time when that is due. Returns a line for the log if the clocks' relation has changed.
+    mutating func review(storing storage: StorageEngine, of name: String) -> (NoteLevel, String)? {
+        let nowMs = SystemClock.monotonicMs
+        guard nowMs >= nextReviewMs else { return nil }
+        nextReviewMs = nowMs + Self.reviewIntervalMs
+        cluster.review(at: Self.host)
+        let time = now()
+        if storage.readOnlyReason == nil, let fact = agreed.renew(at: time) {
+            _ = storage.apply(.fact(.agreedTime, fact))
+        }
+        return notes.next(cluster, of: name)
     }
 
-    /// A node is no member any more.
-    mutating func forget(_ node: NodeID) { cluster.forget(node) }
+    // MARK: The exchange
 
-    /// How far the time is from the host's clock, in milliseconds.
-    var correctionMs: UInt64 { cluster.correctionMs }
+    /// Returns whether the other nodes are to be asked now.
+    mutating func beginPoll() -> Bool {
+        let nowMs = SystemClock.monotonicMs
+        guard nowMs >= nextPollMs else { return false }
+        nextPollMs = nowMs + cluster.pollIntervalMs
+        return true
+    }
 
-    /// What the operator should hear of how the node's time relates to the clocks; nil when that was said already.
-    mutating func news(of name: String) -> (NoteLevel, String)? { notes.next(cluster.standing, of: name) }
+    /// Returns the request for a node, unless it still owes a response. An earlier release shows its clocks in its report on peers.
+    mutating func beginRequest(on connection: Connection) -> (message: Message, id: RequestID)? {
+        guard sentMs[ObjectIdentifier(connection)] == nil else { return nil }
+        sentMs[ObjectIdentifier(connection)] = SystemClock.monotonicMs
+        return (connection.features.contains(.fourthRelease) ? .clockRequest : .peersRequest, Self.requestID)
+    }
+
+    /// Returns false if the frame is not a response to `beginRequest`.
+    mutating func receive(_ frame: Frame, on connection: Connection) -> Bool {
+        let reading: ClockReading
+        switch frame.message {
+        case .clockReading(let body): reading = body
+        case .peers(let report):
+            let timeMs = frame.header.time.milliseconds
+            reading = ClockReading(
+                hostMs: report.clockMs, timeMs: timeMs, decidedMs: 0, decidedLeadMs: 0, floorMs: timeMs,
+                isFloorAgreed: false)
+        default: return false
+        }
+        guard let sentMs = sentMs.removeValue(forKey: ObjectIdentifier(connection)) else { return true }
+        cluster.record(reading, of: connection.peer.id, sentMs: sentMs, receivedMs: SystemClock.monotonicMs)
+        if !standing.isKnown { nextReviewMs = 0 }
+        return true
+    }
+
+    mutating func forget(_ connection: Connection) { sentMs[ObjectIdentifier(connection)] = nil }
 }

@@ -11,6 +11,10 @@ extension NodeDriver {
         let request = frame.header.requestID
         switch frame.message {
         case .peersRequest: connection.send(.peers(peerReport), requestID: request, answer: true)
+        case .clockRequest: connection.send(.clockReading(clock.reading), requestID: request, answer: true)
+        case .confirmClocks:
+            clock.confirm()
+            connection.send(observer.audited(.clockReading(clock.reading)), requestID: request, answer: true)
         case .featuresRequest:
             let report = census.report(of: transport.identity, connections: channels.values)
             connection.send(.featureReport(report), requestID: request, answer: true)
@@ -55,8 +59,8 @@ extension NodeDriver {
             .init(name: "connections_in", value: UInt64(channels.count)),
             .init(name: "peers_connected", value: UInt64(bulk.count)),
             .init(name: "members_alive", value: UInt64(swim.members.count { $0.state == .alive })),
-            .init(name: "clock_correction_ms", value: clock.correctionMs),
         ]
+        items += clock.statistics
         items += listener?.statistics ?? []
         items += observer.statistics
         items += traffic.items + unread.statistics

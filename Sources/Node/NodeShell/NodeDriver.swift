@@ -17,7 +17,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     private let directory: String
     private var identity: NodeIdentity
     private(set) var core: Node
-    private(set) var clock: NodeClock
+    var clock: NodeClock
     private(set) var swim: Swim
     private var wake: Scheduled<Void>?
     private var ticker: Ticker?
@@ -77,8 +77,9 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         core = Node(
             identity: transport.identity, clusterName: configuration.clusterName, limits: configuration.core,
             store: storage,
-            time: SystemClock.now, randomSeed: random.next(), origin: configuration.origin)
-        clock = NodeClock(driftMaxMs: configuration.core.clockDriftMaxMs, floorMs: core.earlierTimeMs)
+            time: NodeTime(wallMs: SystemClock.wallMs, monotonicMs: SystemClock.monotonicMs, standing: .awaited),
+            randomSeed: random.next(), origin: configuration.origin)
+        clock = NodeClock(of: core, storage: storage)
         swim = Swim(
             local: transport.identity, configuration: configuration.membership, seeds: configuration.seeds,
             knownPeers: knownPeers,
@@ -194,28 +195,22 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     // MARK: The core
 
     /// Now, by the time that the node goes by and by the monotonic clock.
-    private var now: NodeTime { time(at: SystemClock.now) }
-
-    private func time(at host: NodeTime) -> NodeTime { clock.time(at: host, latest: core.clock.latest) }
-
-    /// Whether a node that has a ring still waits to hear whether its clock is right.
-    private var isWaitingForClock: Bool { hasRing && !clock.maySay(in: core.ring) }
+    private var now: NodeTime { clock.now() }
 
     /// Whether clients are sent elsewhere: requests that came now would wait for a round to time out.
-    private var isStarting: Bool { isWaitingForClock || core.isAwaitingMarks }
+    private var isStarting: Bool { hasRing && clock.standing == .awaited || core.isAwaitingMarks }
 
     /// Time has passed.
     private func tick() {
-        if !isWaitingForClock { handle(.tick) }
-        if let (level, text) = clock.news(of: transport.identity.name) { note(level, text) }
+        if let (level, text) = clock.review(storing: storage, of: transport.identity.name) { note(level, text) }
+        if clock.beginPoll() { for connection in bulk.values { askForClocks(on: connection) } }
+        handle(.tick)
     }
 
-    /// Another node has said what its host's clock shows. From then on this node may give out its time, and the core has to know
-    /// it first: what it was last at is from when nobody had contradicted this host's clock.
-    private func heardHost(_ time: HybridTime, of node: NodeID) {
-        let hadToWait = isWaitingForClock
-        clock.heardHost(time, of: node)
-        if hadToWait { tick() }
+    private func askForClocks(on connection: Connection) {
+        guard let (message, id) = clock.beginRequest(on: connection) else { return }
+        connection.send(message, requestID: id, answer: false)
+        flushLater(connection)
     }
 
     private func handle(_ input: NodeInput) {
@@ -298,6 +293,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
 
     private func join(_ ring: Ring) {
         hasRing = true
+        clock.follow(ring)
         do throws(StorageOpenError) { try identity.join(ring.clusterID, in: directory) } catch {
             onFailure?(.storage(error))
         }
@@ -373,7 +369,6 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         observer.note(
             .info,
             "\(identity.name) (\(identity.id)) at \(identity.address), \(member.state), is removed from the members")
-        clock.forget(identity.id)
         census.forget(identity.id)
         memberNews.forget(identity.id)
         bulkLinks.removeValue(forKey: identity.id)?.stop()
@@ -417,12 +412,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         bulkLinks[node.id]?.tryNow()
     }
 
-    func stamp() -> (time: HybridTime, epoch: Epoch) {
-        guard clock.maySay(in: core.ring) else {
-            return (HybridTime(milliseconds: now.wallMs), core.ring?.epoch ?? .none)
-        }
-        return core.stamp()
-    }
+    func stamp() -> (time: HybridTime, epoch: Epoch) { core.stamp() }
 
     var hostTime: HybridTime { HybridTime(milliseconds: SystemClock.wallMs) }
 
@@ -438,7 +428,6 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     func connectionOpened(_ connection: Connection) {
         traffic.opened(connection)
         census.record(connection)
-        if connection.purpose != .client { heardHost(connection.peerTime, of: connection.peer.id) }
         tryLinks(to: connection.peer)
         if connection.purpose == .bulk { handle(.peerFeatures(connection.peer.id, connection.features)) }
         switch (connection.purpose, connection.isOutgoing) {
@@ -452,6 +441,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
                 return connection.close(.local("\(connection.peer.name) answers at another node's address"))
             }
             bulk[connection.peer.id] = connection
+            askForClocks(on: connection)
             handle(.peerUp(connection.peer.id))
         default:
             nextChannel += 1
@@ -467,15 +457,14 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
             for frame in frames where connection.isOpen { self.connection(connection, received: frame) }
             return
         }
-        let (peer, host, written) = (connection.peer.id, SystemClock.now, storage.latest)
-        if connection.purpose == .bulk { clock.heardTime(last.time, of: peer, at: host) }
+        let (peer, written) = (connection.peer.id, storage.latest)
         if last.flags.contains(.answer) {
             observer.begin(answers: frames, of: peer, &core)
-            core.handle(.answers(from: peer, frames), at: time(at: host))
+            core.handle(.answers(from: peer, frames), at: now)
         } else if let channel = channelIDs[ObjectIdentifier(connection)] {
             prefetcher.prefetch(for: frames, from: storage)
             observer.begin(requests: frames, on: channel, from: connection)
-            core.handle(.requests(channel, peer: peer, frames), at: time(at: host))
+            core.handle(.requests(channel, peer: peer, frames), at: now)
         }
         if storage.latest != written { observer.wrote(upTo: storage.latest) }
         perform()
@@ -488,20 +477,16 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
             guard case .gossip(let bytes) = frame.message else {
                 return connection.close(.local("a \(frame.message.type) on a control connection"))
             }
-            heardHost(frame.header.time, of: connection.peer.id)
             clocks.hear(connection.peer.id, stamp: frame.header.time, at: SystemClock.now)
             return gossip(.received(from: connection.peer.id, bytes: bytes))
-        }
-        let host = SystemClock.now
-        if connection.purpose == .bulk {
-            clock.heardTime(frame.header.time, of: connection.peer.id, at: host)
         }
         let peer = connection.peer.id
         let written = storage.latest
         if frame.header.flags.contains(.answer) {
             if case .pong = frame.message { return observer.ponged(peer, frame.header.requestID) }
+            if clock.receive(frame, on: connection) { return }
             observer.begin(answerOf: peer, frame.header.requestID, for: core.client(of: frame.header.requestID))
-            core.handle(.answer(from: peer, frame.header, frame.message), at: time(at: host))
+            core.handle(.answer(from: peer, frame.header, frame.message), at: now)
         } else if isDraining, connection.purpose == .client {
             connection.send(.error(goingDown), requestID: frame.header.requestID, answer: true)
         } else {
@@ -509,7 +494,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
             if answer(frame, on: connection) { return }
             guard let channel = channelIDs[ObjectIdentifier(connection)] else { return }
             observer.begin(channel, peer, frame)
-            core.handle(.request(channel, peer: peer, frame.header, frame.message), at: time(at: host))
+            core.handle(.request(channel, peer: peer, frame.header, frame.message), at: now)
         }
         if storage.latest != written { observer.wrote(upTo: storage.latest) }
         perform()
@@ -533,6 +518,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         logger.debug("connection to \(connection.peer.name) (\(connection.remoteAddress)) ended: \(reason)")
         unflushed.removeAll { $0 === connection }
         observer.taps.forget(connection)
+        clock.forget(connection)
         if connection.purpose == .control { return gossip(.disconnected(connection.peer.id)) }
         if bulk[connection.peer.id] === connection {
             bulk[connection.peer.id] = nil

@@ -66,7 +66,7 @@ struct ClockComparison {
         }
     }
 
-    private static func text(_ ms: UInt64) -> String {
+    static func text(_ ms: UInt64) -> String {
         ms < 60_000 ? "\(Text.fixed(Double(ms) / 1_000, digits: 1)) s" : Text.duration(ms: (ms + 500) / 1_000 * 1_000)
     }
 }

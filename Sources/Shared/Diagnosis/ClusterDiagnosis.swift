@@ -35,7 +35,7 @@ package struct ClusterDiagnosis {
         let hosts = HostHealth(answers)
         let nodes = hosts.problems + members.filter { !hosts.reports($0) }.compactMap { node($0, ring) }
         let groups: [[Problem]] = [
-            keys(ring), restore, lostDirectories, nodes, clocks.problems,
+            keys(ring), restore, lostDirectories, nodes, ClusterTimeHealth(answers).problems, clocks.problems,
             StoredDamage(answers, labels).problems,
             ConnectionMatrix(answers, labels).problems, PartitionHealth(cluster).problems(answers, labels),
             Delays(answers).problems, EarlySigns(answers, labels).problems, QueueHealth(answers).problems,
@@ -240,7 +240,7 @@ package struct ClusterDiagnosis {
     /// What is going on and needs no action.
     package var notes: [String] {
         var notes = Redundancy(answers).notes + Delays(answers).notes + QueueHealth(answers).notes
-        notes += UnfinishedUpgrade(answers).notes
+        notes += UnfinishedUpgrade(answers).notes + ClusterTimeHealth(answers).notes
         notes += StoredDamage(answers, labels).notes
         notes += KeyStorageHealth(answers).notes
         for member in members {

@@ -18,7 +18,7 @@ struct DiskSpeed {
 
     /// The finding about the node of this name; nil if its disk is quick enough.
     func problem(of node: String) -> Problem? {
-        let isWithdrawn = statistics["withdrawn"] == 1
+        let isWithdrawn = statistics["withdrawn"] == 1 && statistics[.clockAheadAlone] ?? 0 == 0
         guard let symptom = symptom ?? (isWithdrawn ? "is much slower than those of the other nodes" : nil) else {
             return nil
         }

@@ -247,7 +247,6 @@ package enum NodeMetrics {
         "handshakes_displaced_total": "Of these, those that made room for others.",
         "peers_connected": "Nodes that this one can send to.",
         "members_alive": "Living members: nodes, gateways and agents that gossip.",
-        "clock_correction_ms": "By how much the node's time differs from its host's clock.",
         "wire_bytes_in_total": "Bytes received.",
         "wire_bytes_out_total": "Bytes sent.",
         "wire_frames_in_total": "Frames received.",

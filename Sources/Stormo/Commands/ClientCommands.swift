@@ -6,7 +6,7 @@ package enum ClientCommands {
     package static let everyday: [any ParsableCommand.Type] = [
         StatusCommand.self, KeyCommand.self, TopicCommand.self, GroupCommand.self, QueueCommand.self,
         ScheduleCommand.self, RingCommand.self,
-        MemberCommand.self, RepairCommand.self, LockCommand.self, TransactionCommand.self,
+        MemberCommand.self, RepairCommand.self, ClockCommand.self, LockCommand.self, TransactionCommand.self,
     ]
     /// Those that look for the cause of a problem.
     package static let diagnostic: [any ParsableCommand.Type] = [

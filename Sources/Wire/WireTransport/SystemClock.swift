@@ -19,6 +19,12 @@ package enum SystemClock {
     /// Milliseconds since some moment, never going back: for durations, timeouts and leases.
     package static var monotonicMs: UInt64 { milliseconds(CLOCK_MONOTONIC) }
 
+    /// How long the host has been suspended since it booted, which `monotonicMs` leaves out.
+    package static var suspendedMs: UInt64 {
+        let awakeMs = monotonicMs
+        return max(milliseconds(CLOCK_BOOTTIME), awakeMs) - awakeMs
+    }
+
     /// Nanoseconds since the same moment: for measurements.
     package static var monotonicNs: UInt64 {
         var time = timespec()

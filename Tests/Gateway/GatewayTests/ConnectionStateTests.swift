@@ -9,7 +9,7 @@ extension RequestHead {
     /// The head of an HTTP/1.1 request to the host `a`.
     init(_ method: HTTPMethod, _ target: String, _ headers: HTTPHeaders = [:]) throws {
         let authenticator = Authenticator(
-            adminToken: nil, accounts: AccountDirectory(configured: [], maxAgeMs: 0) { Accounts() },
+            adminToken: nil, accounts: AccountDirectory(configured: [], maxAgeMs: 0, nowMs: { 0 }) { Accounts() },
             tokens: TokenService(lifetimeSeconds: 1, rememberedMax: 1) { [] })
         var parsed = HTTPRequestHead(version: .http1_1, method: method, uri: target, headers: headers)
         parsed.headers.add(name: "Host", value: "a")

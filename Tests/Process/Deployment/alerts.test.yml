@@ -30,3 +30,17 @@ tests:
             exp_annotations:
               summary: The agent or node a1 does not answer.
               action: Read its log (`journalctl -u 'stormo-*'`).
+
+  - name: a leap of the clocks is reported at once
+    interval: 1m
+    input_series:
+      - {series: 'stormo_node_clock_leap_seconds{node="n1"}', values: 0 7200}
+    alert_rule_test:
+      - {eval_time: 0m, alertname: StormoClocksLeapt, exp_alerts: []}
+      - eval_time: 1m
+        alertname: StormoClocksLeapt
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations:
+              summary: The clocks of most hosts have leapt, and the cluster will follow them.
+              action: Set them right at once, or run `stormo clock confirm` if they are.

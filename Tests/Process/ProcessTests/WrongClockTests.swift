@@ -11,35 +11,22 @@ extension ProcessTests {
         /// How long nobody may be served around a change of a clock: as after the loss of a node.
         private static let gapMax = Duration.seconds(2)
 
-        /// Too little to report a wrong clock from late messages: the node is refused, and nothing is lost.
-        @Test func `a node whose clock is a little ahead is refused, and works once it is right`() async throws {
+        @Test func `a node and a gateway whose clock is a second ahead serve keys and all partitions`() async throws {
             let directory = try TestDirectory()
             let clock = try await FakeClock(in: directory)
-            var places = try NodePlace.loopback(3)
+            var places = try NodePlace.loopback(4)
             places[0].environment = clock.environment
-            try await KeyScene.with(places, in: directory) { scene in
-                let cluster = scene.cluster
-                for round in 0..<TestLength.rounds(1, long: 3) {
-                    let refusedBefore = try await refusals(scene)
-                    let node = try id(ofNode: 0, scene)
-                    // This client bears with the clock, so that the nodes themselves have to refuse each other.
-                    let patient = cluster.connect(to: [cluster.seeds[0]], clockDriftMaxMs: 60_000)
-                    try await patient.waitUntilReady(timeoutMs: 10_000)
-                    scene.load.history.resetGaps()
-                    try clock.set(aheadBySeconds: 3)
-                    try await eventually("the refusals are counted", cluster.running) {
-                        try await refusals(scene) > refusedBefore
-                    }
-                    try await scene.expectRecovery(
-                        after: "the clock of n1 is 3 s ahead, round \(round + 1)", within: 60)
-                    #expect(cluster[0].exit == nil)
-
-                    scene.load.history.resetGaps()
-                    try clock.set(aheadBySeconds: 0)
-                    try await expectService(of: node, by: patient, scene)
-                    try await scene.expectRecovery(after: "the clock is right again, round \(round + 1)")
-                    try await cluster.waitUntilReady(scene.client)
-                }
+            places[3].environment = clock.environment
+            let gateway = places.removeLast()
+            try await KeyScene.with(places, gateway: gateway, in: directory) { scene in
+                try await scene.cluster.expect("topic create t --partitions 8")
+                try clock.set(aheadBySeconds: 1)
+                try await scene.cluster.expectStatus(1, "the clock of n1 is", "ahead")
+                try await expectService(of: id(ofNode: 0, scene), by: scene.client, scene)
+                try await scene.expectRecovery(after: "the clock of n1's host is 1 s ahead")
+                let records = (0..<24).map { Record(key: [UInt8($0)], value: [1], timestampMs: 1) }
+                #expect(try await scene.client.publish("t", records).count == 24)
+                #expect(try await refusals(scene) == 0)
             }
         }
 

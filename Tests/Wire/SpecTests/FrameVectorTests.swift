@@ -103,6 +103,13 @@ struct FrameVector: Decodable {
             ),
             ("diskProbe", .diskProbe(DiskProbe(round: 7, isWithdrawn: true))),
             ("diskProbed", .diskProbed(DiskProbed(round: 7, syncMs: 2))),
+            ("clockRequest", .clockRequest),
+            (
+                "clockReading",
+                .clockReading(
+                    ClockReading(hostMs: 1, timeMs: 6, decidedMs: 5, decidedLeadMs: 4, floorMs: 3, isFloorAgreed: true))
+            ),
+            ("confirmClocks", .confirmClocks),
             ("peersRequest", .peersRequest),
             (
                 "peers",

@@ -106,7 +106,9 @@ enum Samples {
         messages += [.clusterRequest, .statsRequest, .peersRequest, .deleted]
         messages += [
             .featuresRequest, .compactRequest, .diskProbe(DiskProbe(round: 7, isWithdrawn: true)),
-            .diskProbed(DiskProbed(round: 7, syncMs: 2)),
+            .diskProbed(DiskProbed(round: 7, syncMs: 2)), .clockRequest, .confirmClocks,
+            .clockReading(
+                ClockReading(hostMs: 1, timeMs: 6, decidedMs: 5, decidedLeadMs: 4, floorMs: 3, isFloorAgreed: true)),
             .featureReport(
                 FeatureReport(processes: [.init(role: .agent, id: .none, name: "a", host: "h", features: 3)])),
         ]

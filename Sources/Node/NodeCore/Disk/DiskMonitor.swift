@@ -42,6 +42,10 @@ struct DiskMonitor {
         syncs.advance(to: context.nowMs)
         let (own, before) = (context.identity.id, context.peers.withdrawn)
         let slowMs = slowSyncMs(context)
+        // A node that can give out no ballot leaves its clients and partitions in the same way.
+        if context.time.standing == .behindOwnFloor, formQuorum(context, peers: context.peers.isAvailable) {
+            renewWithdrawal(of: own, untilMs: context.nowMs + limits.returnMs)
+        }
         guard slowMs != nil || !withdrawals.isEmpty else { return false }
         if let slowMs, areQuicker(than: slowMs, context) || Mutation.withdrawsWithoutComparing.isOn {
             renewWithdrawal(of: own, untilMs: context.nowMs + limits.returnMs)
@@ -98,6 +102,7 @@ struct DiskMonitor {
         let name = context.identity.name
         guard context.isWithdrawn else { return context.note(.info, "\(name) serves clients again") }
         withdrawalsTotal += 1
+        guard slowMs > 0 else { return context.note(.error, context.withdrawalReason) }
         context.note(
             .error,
             "\(name) withdraws: a sync of its journal takes \(slowMs) ms or more, far longer than on the other nodes. They serve its clients and partitions until its disk recovers"

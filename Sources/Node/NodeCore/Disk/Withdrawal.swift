@@ -6,7 +6,10 @@ extension NodeContext {
     var isWithdrawn: Bool { peers.isWithdrawn(identity.id) }
 
     /// Why a withdrawn node sends a client elsewhere.
-    var withdrawalReason: String { "\(identity.name) has withdrawn because its disk is slow: ask another node" }
+    var withdrawalReason: String {
+        let cause = time.standing == .behindOwnFloor ? "its clock was ahead" : "its disk is slow"
+        return "\(identity.name) has withdrawn because \(cause): ask another node"
+    }
 
     /// Whether other replicas should take over a node's partitions.
     func cannotLead(_ node: NodeID) -> Bool {

@@ -62,7 +62,7 @@ struct TimerLane {
     private let prefix: Key
     /// No key up to this one needs firing, so each tombstone is read once.
     private var position: [UInt8]
-    /// No timer is due before this time of the cluster's clock; nil if the lane has none.
+    /// No timer is due before this time of day; nil if the lane has none.
     private var dueMs: UInt64?
     /// By the monotonic clock.
     private var pausedUntilMs: UInt64 = 0
@@ -136,7 +136,7 @@ struct TimerLane {
         oldestDueMs = entries.first?.dueMs
         dueMs = oldestDueMs ?? (isCut ? TimerKey.dueMs(of: Key(position)) ?? 0 : laterMs)
         if entries.isEmpty { (failure, failures) = (nil, 0) }
-        if (oldestDueMs ?? context.wallMs) + limits.patienceMs > context.wallMs { extraPatienceMs = 0 }
+        if (oldestDueMs ?? context.timeOfDayMs) + limits.patienceMs > context.timeOfDayMs { extraPatienceMs = 0 }
         let chosen = choose(among: entries, context)
         let countMax = max(1, limits.roundTimersMax >> halvings)
         hasBacklog = isCut || chosen.count > countMax
@@ -177,7 +177,7 @@ struct TimerLane {
         }
         let idle = entries.filter { $0.accepted.cell.intent == nil }
         let oldest = idle.first { $0.patienceMs > 0 }
-        func isLate(_ entry: Entry) -> Bool { entry.dueMs + entry.patienceMs <= context.wallMs }
+        func isLate(_ entry: Entry) -> Bool { entry.dueMs + entry.patienceMs <= context.timeOfDayMs }
         let isStalled = free.exceedsPatience(oldest, plusMs: extraPatienceMs, nowMs: context.nowMs)
         isTakingOver = (isStalled || isTakingOver) && oldest.map(isLate) == true && !TimerMutation.noTimerTakeover.isOn
         return idle.filter { $0.patienceMs == 0 || isTakingOver && isLate($0) }
@@ -196,7 +196,7 @@ struct TimerLane {
     }
 
     private static func horizonMs(_ context: NodeContext) -> UInt64 {
-        context.wallMs + (TimerMutation.timerFiresEarly.isOn ? 100 : 0)
+        context.timeOfDayMs + (TimerMutation.timerFiresEarly.isOn ? 100 : 0)
     }
 
     private static func dueMs(of key: Key, _ cell: Cell) -> UInt64 {

@@ -18,7 +18,7 @@ struct TimerMove {
         -> [TimerMove]
     {
         var moves = [TimerMove()]
-        let (spread, nowMs) = (context.random.next() >> 1, context.wallMs)
+        let (spread, nowMs) = (context.random.next() >> 1, context.timeOfDayMs)
         for timer in timers {
             while true {
                 let last = moves.count - 1

@@ -63,7 +63,7 @@ struct TimerMover {
         if round.hadConflict { counters.conflicts += 1 }
         if let failure = round.failure {
             counters.failures += 1
-            if let dueMs = lanes[name]?.oldestDueMs, dueMs + Self.warningMs < context.wallMs,
+            if let dueMs = lanes[name]?.oldestDueMs, dueMs + Self.warningMs < context.timeOfDayMs,
                 warned.insert(name).inserted
             {
                 context.note(.warning, "scheduled records for topic '\(round.topicName)' wait: \(failure.detail)")
@@ -74,12 +74,12 @@ struct TimerMover {
     }
 
     func statistics(_ context: NodeContext) -> [NodeStatistics.Item] {
-        let oldestMs = lanes.values.compactMap(\.oldestDueMs).reduce(context.wallMs, min)
+        let oldestMs = lanes.values.compactMap(\.oldestDueMs).reduce(context.timeOfDayMs, min)
         let orphans = lanes.values.count { $0.failure?.code == .unknownTopic }
-        let earliestMs = lanes.values.compactMap(\.earliestRecordMs).reduce(context.wallMs, min)
+        let earliestMs = lanes.values.compactMap(\.earliestRecordMs).reduce(context.timeOfDayMs, min)
         return counters.items + [
             .init(name: "timer_position_ms", value: searchedTo == nil ? earliestMs : 0),
-            .init(name: "timer_overdue_ms", value: context.wallMs - oldestMs),
+            .init(name: "timer_overdue_ms", value: context.timeOfDayMs - oldestMs),
             .init(name: "timer_lanes_without_topic", value: UInt64(orphans)),
         ]
     }

@@ -25,6 +25,7 @@ struct AdministrativeRequest {
             Self("make", "\(name(request.node)) primary of partition \(request.partition) of topic '\(request.topic)'")
         case .repairRequest(let request) where request.begin: Self("begin", "a repair")
         case .pin: Self("begin", "a backup, with users and tokens")
+        case .confirmClocks: Self("confirm", "the hosts' clocks")
         case .compactRequest: Self("begin", "a compaction")
         case .writeRequest(let request) where request.key == .accounts: Self("change", "users or tokens")
         // What is done by a gateway is in the gateway's own log.

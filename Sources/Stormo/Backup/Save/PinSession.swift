@@ -11,7 +11,7 @@ final class PinSession: Sendable {
     private static let controlTimeoutMs: UInt64 = 1_000
     private static let readTimeoutMs: UInt64 = 10_000
 
-    private let client: StormoClient
+    let client: StormoClient
     private let id = UInt64.random(in: .min ... .max)
     private let nodes: [NodeID]
     /// The names of the members that cannot pin, because they run an older release.

@@ -83,6 +83,7 @@ struct DoctorReport: Encodable, Sendable {
         let certificates =
             validMs.map { Finding.well("the first one expires in \(Text.duration(ms: $0))") }
             ?? (isHeard ? .well("none, nodes go without TLS") : .unknown(""))
+        let clockNotes = ClusterTimeHealth(answers).notes
         checks = [
             check(
                 "keys", [.noRing, .noQuorum, .cutOff, .unfinishedRestore, .transactionStuck, .scheduledOverdue],
@@ -97,7 +98,7 @@ struct DoctorReport: Encodable, Sendable {
                         (members.allSatisfy { cluster.state(of: $0.id) == .alive }
                             ? "every node reaches every other one" : "those that live reach each other") + slowest)
                     : .unknown(": others had no answer from \(silent.joined(separator: ", ")) within 1 s")),
-            check("clocks", [.wrongClock], together("they agree")),
+            check("clocks", [.wrongClock], clockNotes.isEmpty ? together("they agree") : .noted(clockNotes)),
             check("disks", [.readOnly, .diskFull, .slowDisk, .dataDirectoryLost, .damagedData], free),
             check("storage", [.mergesBehind, .deadSpace, .conversionNeedsSpace], Self.storage(answers)),
             check(

@@ -50,6 +50,7 @@ extension NodeConfiguration {
         core.virtualNodes = UInt16(clamping: try settings.value(NodeSettings.virtualNodes))
         core.operationTimeoutMs = try settings.value(NodeSettings.operationTimeout)
         core.clockDriftMaxMs = try settings.value(NodeSettings.clockDriftMax)
+        core.clockLeapWaitMs = try settings.value(NodeSettings.clockLeapWait)
         core.operationAgeMaxMs = try settings.value(NodeSettings.operationAgeMax)
         core.partitions.inSyncTimeoutMs = try settings.value(NodeSettings.inSyncTimeout)
         core.coordinator.roundTimeoutMs = try settings.value(NodeSettings.roundTimeout)

@@ -183,8 +183,11 @@ enum NodeSettings {
         "How long a read waits for the first replicas before it also asks the others.")
     static let clockDriftMax = Setting.duration(
         .node, "clock-drift-max", default: "500ms", in: 10...60_000, unit: "ms",
-        "How far the clocks of two hosts may differ. Messages from further ahead are refused. The same on every node."
+        "How far the times of two nodes may differ. Messages from further ahead are refused. The same on every node."
     )
+    static let clockLeapWait = Setting.duration(
+        .node, "clock-leap-wait", default: "10m", in: 1_000...2_592_000_000,
+        "How long a leap ahead of most hosts' clocks must last before the cluster follows it. The same on every node.")
     static let operationAgeMax = Setting.duration(
         .node, "operation-age-max", default: "1m", in: 1_000...3_600_000,
         "Messages that were sent longer ago than this are refused. The same on every node.")
@@ -259,6 +262,7 @@ enum NodeSettings {
         compactionMemory.definition, deletionMarkerAge.definition,
         grace.definition,
         operationTimeout.definition, roundTimeout.definition, readHedge.definition, clockDriftMax.definition,
+        clockLeapWait.definition,
         operationAgeMax.definition, inSyncTimeout.definition, producerAgeMax.definition, probeInterval.definition,
         probeTimeout.definition,
         probesIndirect.definition, suspicion.definition, refusedTimeout.definition, drain.definition,

@@ -84,7 +84,9 @@ struct GroupDirectory: Sendable {
         let isHeld = register?.isHeld(atMs: nowMs) ?? false
         return GroupPartition(
             topic: topic, partition: id.index,
-            holder: isHeld ? register.map { .init(member: $0.owner, leaseEndMs: $0.leaseEndMs) } : nil,
+            holder: isHeld
+                ? register.map { .init(member: $0.owner, leaseEndMs: client.timeOfDayMs(ofClusterMs: $0.leaseEndMs)) }
+                : nil,
             token: register?.token ?? 0, committed: register?.offset, end: found?.highWatermark, lag: lag,
             lost: lost)
     }

@@ -71,14 +71,15 @@ extension StormoClient {
 
     /// How to keep the expiry of a stored value; nil if it has none.
     private func expiryStep(of key: Key, _ stored: VersionedValue?) -> CounterExpiry.Step? {
-        let nowMs = router.nowMs
+        let nowMs = timeOfDayMs
         return increments.updateExpiry(of: key) { expiry in
             guard let stored, let storedMs = stored.expiryMs else {
                 expiry = nil
                 return nil
             }
             expiry = .target(
-                storedMs: storedMs, writtenMs: stored.version.time.milliseconds, remembered: expiry,
+                storedMs: storedMs, writtenMs: timeOfDayMs(ofClusterMs: stored.version.time.milliseconds),
+                remembered: expiry,
                 driftMs: configuration.clockDriftMaxMs)
             return expiry?.step(storedMs: storedMs, nowMs: nowMs)
         }

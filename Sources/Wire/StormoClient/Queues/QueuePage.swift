@@ -70,7 +70,8 @@ public struct QueuePage: Sendable {
                 let ageMs = message.deliveredMs.map { nowMs - min(nowMs, $0) }
                 add(
                     Item(
-                        position: position, record: record, attempt: message.attempt, dueMs: message.dueMs, ageMs: ageMs
+                        position: position, record: record, attempt: message.attempt,
+                        dueMs: queue.client.timeOfDayMs(ofClusterMs: message.dueMs), ageMs: ageMs
                     ))
             }
         }

@@ -2,13 +2,15 @@ import Synchronization
 import Wire
 import WireTransport
 
-/// The client's hybrid clock: stamps its requests and takes in the stamps of answers. It goes by this host's clock, unless
-/// the nodes contradict it: then by their time, since requests from another one would be refused.
+/// The client's hybrid clock: stamps its requests and takes in the stamps of answers. It goes by the cluster's time, as round trips
+/// to the nodes measure it. Without one, as among nodes of earlier releases, it goes by this host's clock unless their stamps contradict it.
 final class ClientClock: Sendable {
     private struct State {
         var clock: HybridClock
         var nodes = RemoteClocks()
         let driftMaxMs: UInt64
+        /// What has to be added to the monotonic clock for the cluster's time; nil before the first reading.
+        var measuredMs: Int64?
         // What has to be added to the monotonic clock for this host's and for the time that the client goes by.
         private var hostMs: Int64 = 0
         private var offsetMs: Int64 = 0
@@ -22,9 +24,11 @@ final class ClientClock: Sendable {
         mutating func physicalMs(_ now: (wallMs: UInt64, monotonicMs: Int64), hasNews: Bool = false) -> UInt64 {
             let hostMs = Int64(clamping: now.wallMs) - now.monotonicMs
             // The two clocks are read one after the other, so they seem to move a little.
-            if hasNews || abs(hostMs - self.hostMs) > 2 {
+            if let measuredMs {
+                offsetMs = measuredMs
+            } else if hasNews || abs(hostMs - self.hostMs) > 2 {
                 self.hostMs = hostMs
-                offsetMs = nodes.agreed(with: hostMs, hasVote: false, driftMaxMs: Int64(clamping: driftMaxMs))
+                offsetMs = nodes.agreed(with: hostMs, driftMaxMs: Int64(clamping: driftMaxMs))
             }
             let physicalMs = UInt64(max(0, now.monotonicMs + offsetMs))
             // A clock that was set back: nothing was promised by stamps that every node refuses.
@@ -36,6 +40,10 @@ final class ClientClock: Sendable {
     }
 
     private let state: Mutex<State>
+    private let lead = Atomic<UInt64>(0)
+
+    /// How far the cluster's time is ahead of the time of day, in milliseconds.
+    var leadMs: UInt64 { lead.load(ordering: .relaxed) }
 
     /// A clock that refuses stamps further ahead than `driftMaxMs`.
     init(driftMaxMs: UInt64) {
@@ -56,9 +64,27 @@ final class ClientClock: Sendable {
         let now = Self.now
         return state.withLock { state in
             let hasNews = state.nodes.heard(time.milliseconds, from: node, atMs: now.monotonicMs)
+            // The cluster's time may step forward between two readings.
+            let stampedMs = Int64(time.milliseconds) - now.monotonicMs
+            if let measuredMs = state.measuredMs, stampedMs - measuredMs > state.driftMaxMs / 2 {
+                let agreedMs = state.nodes.agreed(with: measuredMs, driftMaxMs: Int64(clamping: state.driftMaxMs))
+                state.measuredMs = max(measuredMs, min(stampedMs, agreedMs))
+            }
             let physicalMs = state.physicalMs(now, hasNews: hasNews)
             let isAccepted = state.clock.merge(time, physicalMs: physicalMs)
             return isAccepted ? nil : time.milliseconds - physicalMs
+        }
+    }
+
+    /// Moves the time by as little as a reading demands, so that a slow round trip adds no error.
+    func record(_ reading: ClockReading, sentMs: UInt64) {
+        guard let timeMs = reading.timeMs else { return }
+        let now = Self.now
+        let bounds = ClockBounds(timeMs, sentMs: sentMs, receivedMs: UInt64(now.monotonicMs))
+        lead.store(reading.leadMs, ordering: .relaxed)
+        state.withLock { state in
+            let presentMs = Int64(state.physicalMs(now)) - now.monotonicMs
+            state.measuredMs = bounds.nearest(to: presentMs)
         }
     }
 

@@ -21,17 +21,20 @@ struct LostWrite {
     private let change: RegisterChange
     private let sentAt: HybridTime
     private let driftMaxMs: UInt64
+    private let leadMs: UInt64
 
     /// Nil for anything but a plain overwrite by a majority, the usual way to write.
     /// - Parameters:
     ///   - sentAt: the client's time right before it was sent.
     ///   - driftMaxMs: how far any two clocks may be apart, in milliseconds.
-    init?(_ message: Message, sentAt: HybridTime, driftMaxMs: UInt64) {
+    ///   - leadMs: how far versions are ahead of the time of day, which expiries are given in.
+    init?(_ message: Message, sentAt: HybridTime, driftMaxMs: UInt64, leadMs: UInt64 = 0) {
         guard let request = Self.overwrite(in: message) else { return nil }
         key = request.key
         change = request.change
         self.sentAt = sentAt
         self.driftMaxMs = driftMaxMs
+        self.leadMs = leadMs
     }
 
     /// The request in a message, if it is a plain overwrite by a majority.
@@ -83,7 +86,7 @@ struct LostWrite {
             guard value == found else { return false }
             guard let ttlMs, let expiryMs = cell.expiryMs else { return ttlMs == nil && cell.expiryMs == nil }
             // The time to live is counted from when a node took the write, which is its version's time or a little later.
-            let dueMs = cell.version.time.milliseconds + ttlMs
+            let dueMs = max(cell.version.time.milliseconds, leadMs) - leadMs + ttlMs
             return expiryMs >= dueMs - min(dueMs, driftMaxMs) && expiryMs <= dueMs + driftMaxMs
         case (.delete, .tombstone): return true
         default: return false

@@ -46,6 +46,7 @@ final class NodeLink: ConnectionDelegate, @unchecked Sendable {
     private var hasReportedForwarding = false
     private var link: PeerLink?
     private var lastLogged: String?
+    private var clockProbe = ClockProbe()
 
     init(address: String, engine: RouterEngine, configuration: TransportConfiguration) {
         self.address = address
@@ -157,6 +158,13 @@ final class NodeLink: ConnectionDelegate, @unchecked Sendable {
         return true
     }
 
+    /// Asks the node for the cluster's time. Returns false if it cannot be asked.
+    func askForTime() -> Bool {
+        guard let connection, clockProbe.send(on: connection) else { return false }
+        connection.flush()
+        return true
+    }
+
     /// Notes what an answer of it says about the two clocks.
     private func judgeClock(_ answer: Message) {
         if case .error(let error) = answer {
@@ -186,10 +194,14 @@ final class NodeLink: ConnectionDelegate, @unchecked Sendable {
         isSilent = false
         isClockRight = false
         _ = engine.clock.merge(connection.peerTime, from: connection.peer.id)
+        // The node answers in order, so the time is known before the ring.
+        clockProbe = ClockProbe()
+        _ = askForTime()
         engine.opened(self)
     }
 
     func connection(_ connection: Connection, received frame: Frame) {
+        if clockProbe.receive(frame, correcting: engine.clock) { return }
         if let aheadMs = engine.clock.merge(frame.header.time, from: connection.peer.id) {
             return drifted(connection, aheadMs)
         }

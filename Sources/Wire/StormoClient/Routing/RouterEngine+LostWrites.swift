@@ -9,7 +9,8 @@ extension RouterEngine {
         // Without a bound, it is only known when a node stops that has closed the connection itself, as a killed one has.
         guard configuration.findsLostWrites, reason == .remote || operation.isBounded,
             let write = LostWrite(
-                operation.message, sentAt: operation.sentAt, driftMaxMs: configuration.clockDriftMaxMs)
+                operation.message, sentAt: operation.sentAt, driftMaxMs: configuration.clockDriftMaxMs,
+                leadMs: clock.leadMs)
         else { return endUnknown(operation, error) }
         counters.lostWrites.count()
         let stopMs = Int64(configuration.operationTimeoutMs) + ClientLimits.lostWriteMarginMs

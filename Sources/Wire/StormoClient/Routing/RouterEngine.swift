@@ -83,6 +83,7 @@ final class RouterEngine: @unchecked Sendable {
             guard let self else { return }
             if !isRefreshing { refresh() }
             for link in links { link.forgetRefusals() }
+            _ = open.all.shuffled().first { $0.askForTime() }
             probeDoubtful()
             giveSpans()
         }
@@ -273,7 +274,8 @@ final class RouterEngine: @unchecked Sendable {
             counters.forwarded.count()
             links.first { $0.address == target.address }?.reportForwarding(to: target.name)
         }
-        operation.complete(.success(frame.message))
+        let leadMs = clock.leadMs
+        operation.complete(.success(leadMs == 0 ? frame.message : frame.message.withExpiries(earlierByMs: leadMs)))
     }
 
     private func complained(_ error: ErrorMessage, _ link: NodeLink) {

@@ -138,7 +138,7 @@ extension StormoClient {
     private func transactions(storing records: [DelayedRecord], in topic: String) throws(ClientError) -> [Transaction] {
         var parts: [Transaction] = []
         var (bytes, ids) = (0, Set<[UInt8]>())
-        let nowMs = router.nowMs
+        let nowMs = timeOfDayMs
         for delayed in records {
             if let fault = delayed.fault(nowMs: nowMs) { throw .refused(.invalid, fault.detail) }
             if let id = delayed.id, !ids.insert(Array(id.utf8)).inserted {

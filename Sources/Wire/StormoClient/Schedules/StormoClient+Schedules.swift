@@ -10,7 +10,7 @@ extension StormoClient {
         let key = try Self.key(ofSchedule: name)
         try Publisher.check(schedule.record)
         let fresh: StoredSchedule
-        do throws(ScheduleFault) { fresh = try schedule.stored(fromMs: router.nowMs) } catch {
+        do throws(ScheduleFault) { fresh = try schedule.stored(fromMs: timeOfDayMs) } catch {
             throw .refused(.invalid, "\(error.field): \(error.detail)")
         }
         guard try await router.topicDirectory.askedNow(Self.checked(name: schedule.topic, of: "topic")) != nil else {

@@ -65,7 +65,7 @@ extension StormoClient {
         guard let idempotency else { return nil }
         do throws(ClientError) {
             // If the outcome expired on the way, the empty request would store one of its own.
-            let neededUntilMs = router.nowMs + 2 * configuration.publishTimeoutMs
+            let neededUntilMs = timeOfDayMs + 2 * configuration.publishTimeoutMs
             guard try await get(idempotency.key)?.expiryMs ?? 0 > neededUntilMs else { return nil }
             return try await send(Transact(idempotency: idempotency), inTurnOf: nil)
         } catch { throw .cluster(error) }
@@ -84,7 +84,7 @@ extension StormoClient {
                 let found = try await values(ofSystemKeys: delayed.pointers + delayed.topicKeys)
                 mayUseCache = delayed.topicKeys.allSatisfy(found.keys.contains)
                 request.writes += try Self.coding { () throws(WireError) in
-                    try delayed.writes(nowMs: router.nowMs, pointers: found)
+                    try delayed.writes(nowMs: timeOfDayMs, pointers: found)
                 }
             } catch { throw .cluster(error) }
         }

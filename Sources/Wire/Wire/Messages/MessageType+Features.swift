@@ -15,6 +15,7 @@ extension MessageType {
         case .batchQuery, .batchCopies: .batchRepair
         case .diskProbe, .diskProbed: .diskProbes
         case .featuresRequest, .featureReport: .featureReports
+        case .clockRequest, .clockReading, .confirmClocks: .fourthRelease
         case .compactRequest: .storageCompaction
         case .transact, .transacted, .hold, .held, .release, .publishTagged: .transactions
         case .pin, .pinned, .keepPin, .unpin, .scanPin, .fetchPin, .pinnedLog: .backupPins

@@ -102,6 +102,11 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
     case diskProbe = 106
     case diskProbed = 107
 
+    // Time.
+    case clockRequest = 108
+    case clockReading = 109
+    case confirmClocks = 110
+
     // Copies and comparisons between replicas.
     case rangeRequest = 112
     case rangePage = 113
@@ -140,8 +145,8 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
         case .clusterRequest, .statsRequest, .peersRequest, .featuresRequest, .compactRequest, .pin, .keepPin,
             .unpin, .fetchPin, .offsetRequest, .offsetAnswer, .elected, .subscribed, .reconfigured, .logQuery,
             .logState, .batchQuery, .ringRequest, .rangesTransferred, .done, .diskProbe, .diskProbed,
-            .repairRequest, .repairStatus, .ping, .pong, .reachRequest, .aboutRequest, .eventsRequest,
-            .historyRequest, .countRequest, .traceRequest:
+            .clockRequest, .clockReading, .confirmClocks, .repairRequest, .repairStatus, .ping, .pong,
+            .reachRequest, .aboutRequest, .eventsRequest, .historyRequest, .countRequest, .traceRequest:
             64
         case .hello, .challenge, .proof, .welcome, .error, .scanPin, .watchRequest, .hold, .electPrimary,
             .subscribe, .changeRing, .forgetMember, .rangeRequest, .treeRequest, .marks, .tapRequest:

@@ -12,11 +12,6 @@ package struct RemoteClocks: Sendable {
 
     /// How long a clock must seem to have gone back before that is believed, in milliseconds.
     private static let doubtMs: Int64 = 1_000
-    /// How old an offset may be that a present process is taken to have, in milliseconds: the greatest of the last time of
-    /// doubt holds for the next one.
-    static let ageMaxMs = 2 * doubtMs
-    /// How long after its last message a process counts as present, in milliseconds.
-    static let presenceMs: Int64 = 5_000
     /// Longest time that a message may wait on its way, in milliseconds. A clock that others seem to be behind by less may
     /// well be right.
     private static let delayMaxMs: Int64 = 10_000
@@ -28,9 +23,6 @@ package struct RemoteClocks: Sendable {
 
     /// None was heard yet.
     package init() {}
-
-    /// Whether none was heard yet.
-    package var isEmpty: Bool { readings.isEmpty }
 
     /// A message of a process has come with a time of its clock.
     ///
@@ -53,27 +45,11 @@ package struct RemoteClocks: Sendable {
         return isCertain
     }
 
-    /// A process is gone for good.
-    package mutating func forget(_ node: NodeID) { readings[node] = nil }
-
-    /// The offset to go by: `own`, that of this host's clock, unless the median contradicts it. `hasVote` says whether `own`
-    /// counts for the median. Of the two in the middle of an even number it is the one nearer to `present`, or without that
-    /// the lower, since a clock that is behind does less harm.
-    package func agreed(with own: Int64, hasVote: Bool = true, present: Int64? = nil, driftMaxMs: Int64) -> Int64 {
+    /// The offset to go by: `own`, unless the median contradicts it. Of the two in the middle of an even number it is the lower,
+    /// since a clock that is behind does less harm.
+    package func agreed(with own: Int64, driftMaxMs: Int64) -> Int64 {
         guard !readings.isEmpty else { return own }
-        let all = (readings.values.map(\.offsetMs) + (hasVote ? [own] : [])).sorted()
-        let (lower, upper) = (all[(all.count - 1) / 2], all[all.count / 2])
-        let median = present.map { abs($0 - upper) < abs($0 - lower) ? upper : lower } ?? lower
+        let median = readings.values.map(\.offsetMs).sorted()[(readings.count - 1) / 2]
         return median - own > driftMaxMs / 2 || own - median > max(Self.delayMaxMs, driftMaxMs) ? median : own
-    }
-
-    /// The processes that were heard lately.
-    func present(atMs monotonicMs: Int64) -> Set<NodeID> {
-        Set(readings.lazy.filter { monotonicMs - $0.value.heardMs < Self.presenceMs }.map(\.key))
-    }
-
-    /// The greatest offset of a process that was heard lately.
-    func greatest(atMs monotonicMs: Int64) -> Int64? {
-        readings.values.lazy.filter { monotonicMs - $0.heardMs < Self.presenceMs }.map(\.offsetMs).max()
     }
 }

@@ -16,6 +16,8 @@ package enum Workload: CaseIterable, Sendable {
     case transactions
     /// Delayed records and a schedule. `TimerRun` takes only the seed from the scenario.
     case timers
+    /// The cluster's time under wrong clocks. `ClockRun` takes only the seed from the scenario.
+    case clocks
 
     var hasLogs: Bool { self == .logs || self == .transactions || self == .backups }
 
@@ -25,6 +27,7 @@ package enum Workload: CaseIterable, Sendable {
         case .queue: self = .queues
         case .transaction: self = .transactions
         case .timer: self = .timers
+        case .node(let mutation) where Mutation.ofClocks.contains(mutation): self = .clocks
         case .node(let mutation) where Mutation.ofBackups.contains(mutation): self = .backups
         case .node(let mutation):
             self =

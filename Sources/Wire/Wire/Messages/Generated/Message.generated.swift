@@ -169,6 +169,12 @@ public enum Message: Hashable, Sendable {
     indirect case diskProbe(DiskProbe)
     /// One-way: answers a `diskProbe` once the sender's journal is synced.
     indirect case diskProbed(DiskProbed)
+    /// Asks for a node's clocks.
+    case clockRequest
+    /// A node's clocks.
+    indirect case clockReading(ClockReading)
+    /// Makes a node follow the clocks of most hosts at once.
+    case confirmClocks
     /// Asks for the registers of a range.
     indirect case rangeRequest(RangeRequest)
     /// A page of a replica's registers with their promises.
@@ -305,6 +311,9 @@ public enum Message: Hashable, Sendable {
         case .done: .done
         case .diskProbe: .diskProbe
         case .diskProbed: .diskProbed
+        case .clockRequest: .clockRequest
+        case .clockReading: .clockReading
+        case .confirmClocks: .confirmClocks
         case .rangeRequest: .rangeRequest
         case .rangePage: .rangePage
         case .treeRequest: .treeRequest
@@ -416,6 +425,9 @@ public enum Message: Hashable, Sendable {
         case .done: break
         case .diskProbe(let body): body.encode(into: &writer)
         case .diskProbed(let body): body.encode(into: &writer)
+        case .clockRequest: break
+        case .clockReading(let body): body.encode(into: &writer)
+        case .confirmClocks: break
         case .rangeRequest(let body): body.encode(into: &writer)
         case .rangePage(let body): body.encode(into: &writer)
         case .treeRequest(let body): body.encode(into: &writer)
@@ -527,6 +539,9 @@ public enum Message: Hashable, Sendable {
         case .done: self = .done
         case .diskProbe: self = .diskProbe(try DiskProbe(from: &reader))
         case .diskProbed: self = .diskProbed(try DiskProbed(from: &reader))
+        case .clockRequest: self = .clockRequest
+        case .clockReading: self = .clockReading(try ClockReading(from: &reader))
+        case .confirmClocks: self = .confirmClocks
         case .rangeRequest: self = .rangeRequest(try RangeRequest(from: &reader))
         case .rangePage: self = .rangePage(try RangePage(from: &reader))
         case .treeRequest: self = .treeRequest(try TreeRequest(from: &reader))

@@ -1,0 +1,75 @@
+import Wire
+
+/// One node's clocks, as a round trip has measured them.
+struct ClockSample {
+    let node: NodeID
+    let reading: ClockReading
+    let receivedMs: UInt64
+    let host: ClockBounds
+    /// Nil while the node does not know the cluster's time.
+    private(set) var time: ClockBounds?
+
+    /// A node of an earlier release reports the time of its last step, which may be an idle tick ago.
+    private static let staleMsMax: Int64 = 500
+
+    init(_ reading: ClockReading, of node: NodeID, sentMs: UInt64, receivedMs: UInt64) {
+        (self.node, self.reading, self.receivedMs) = (node, reading, receivedMs)
+        host = ClockBounds(reading.hostMs, sentMs: sentMs, receivedMs: receivedMs)
+        time = reading.timeMs.map { ClockBounds($0, sentMs: sentMs, receivedMs: receivedMs) }
+        if reading.decidedMs == 0 { time?.upper += Self.staleMsMax }
+    }
+
+    /// Nil for a node that has just started, or runs an earlier release.
+    var decision: ClockDecision? {
+        reading.decidedMs == 0 ? nil : ClockDecision(timeMs: reading.decidedMs, leadMs: reading.decidedLeadMs)
+    }
+}
+
+/// A step of the cluster's time or of its time of day. Any node may take one for a majority, and all adopt the latest.
+struct ClockDecision: Comparable {
+    /// The cluster's time right after the step.
+    let timeMs: UInt64
+    let leadMs: UInt64
+
+    static func < (a: Self, b: Self) -> Bool { (a.timeMs, a.leadMs) < (b.timeMs, b.leadMs) }
+}
+
+/// What a majority of the ring's members vouches for. Every result holds whatever the clocks of a minority show.
+struct ClockPoll {
+    /// The samples of the members that answer, this node's included.
+    let samples: [ClockSample]
+    let majority: Int
+
+    /// The latest time that a majority of the hosts' clocks has reached.
+    var hostsReached: ClockBounds? { reached(samples.map(\.host)) }
+
+    /// The earliest time that a majority of the hosts' clocks has not passed. It differs if their number is even or some are silent.
+    var hostsNotPassed: ClockBounds? {
+        reached(samples.map { ClockBounds(lower: -$0.host.upper, upper: -$0.host.lower) })
+            .map { ClockBounds(lower: -$0.upper, upper: -$0.lower) }
+    }
+
+    /// The latest time that a majority of the nodes has reached. A node that has not heard of `decision` may be about to step.
+    func nodesReached(under decision: ClockDecision) -> ClockBounds? {
+        reached(
+            samples.compactMap { sample in
+                guard let known = sample.decision, known < decision else { return sample.time }
+                return sample.time.map { ClockBounds(lower: $0.lower, upper: .max) }
+            })
+    }
+
+    /// The latest time beyond `timeMs` that earlier runs have reached. An earlier release let a lone node run ahead, so its floors
+    /// count only in a majority.
+    func floorMs(beyond timeMs: UInt64) -> UInt64? {
+        let ahead = samples.map(\.reading).filter { $0.floorMs > timeMs }
+        let areAllValid = ahead.count >= majority || Mutation.loneFloorMovesTime.isOn
+        return ahead.filter { areAllValid || $0.isFloorAgreed }.map(\.floorMs).max()
+    }
+
+    private func reached(_ clocks: [ClockBounds]) -> ClockBounds? {
+        let rank = Mutation.minorityMovesTime.isOn ? 0 : majority - 1
+        guard clocks.count >= majority else { return nil }
+        return ClockBounds(
+            lower: clocks.map(\.lower).sorted(by: >)[rank], upper: clocks.map(\.upper).sorted(by: >)[rank])
+    }
+}

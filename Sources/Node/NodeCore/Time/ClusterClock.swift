@@ -1,0 +1,248 @@
+package import Wire
+
+/// The clocks of a node's host at one moment, in milliseconds.
+package struct HostClocks: Sendable {
+    package let wallMs: UInt64
+    package let monotonicMs: UInt64
+    /// How long the host has been suspended since it booted. The monotonic clock leaves that time out.
+    package let suspendedMs: UInt64
+
+    package init(wallMs: UInt64, monotonicMs: UInt64, suspendedMs: UInt64) {
+        (self.wallMs, self.monotonicMs, self.suspendedMs) = (wallMs, monotonicMs, suspendedMs)
+    }
+
+    var offsetMs: Int64 { Int64(wallMs) - Int64(monotonicMs) }
+}
+
+/// A node's copy of the cluster's time and of its time of day (ADR 50).
+///
+/// The cluster's time advances with the monotonic clock, never goes back, and is moved only for a majority. Ballots, expiries and
+/// retention use it. The time of day, which timers use, is behind it by a *lead* after the hosts' clocks were ahead.
+package struct ClusterClock: Sendable {
+    /// A slower round trip proves too little.
+    static let roundTripMsMax: UInt64 = 1_000
+    private static let sampleAgeMsMax: UInt64 = 4_000
+    /// How long a starting node that could set its time waits for the silent members, which may know better.
+    private static let gatheringMs: UInt64 = 2_000
+    /// How long a starting node sends clients elsewhere before it admits that it finds no majority.
+    private static let searchMs: UInt64 = 5_000
+    /// The time follows the hosts' clocks by one millisecond in so many.
+    private static let slewDivisor: UInt64 = 100
+
+    private let own: NodeID
+    /// A larger difference from the hosts' clocks is a leap.
+    private let leapMsMin: Int64
+    /// How far nodes may be apart before they close the gap.
+    private let spreadMsMax: Int64
+    private let floorMs: UInt64
+    private let isFloorAgreed: Bool
+
+    private var members: [NodeID] = []
+    private var samples: [ClockSample] = []
+    private var leaps: LeapWatch
+    /// The host's clocks at the last review.
+    private var host: HostClocks
+    private var searchEndMs = UInt64.max
+    private var gatheringEndMs: UInt64?
+
+    /// Nil until the node knows the cluster's time.
+    private var decision: ClockDecision?
+    /// What is added to the monotonic clock. It may shrink, and the time then waits at `latestMs`.
+    private var offsetMs: Int64
+    private var latestMs: UInt64 = 0
+    private var aheadOfNodesMs: Int64 = 0
+    /// How far the cluster's time is ahead of the time of day.
+    package private(set) var leadMs: UInt64 = 0
+    package private(set) var standing = NodeTime.Standing.awaited
+
+    /// An earlier run has reached `floorMs`. It is agreed if that run had its time from a majority.
+    package init(of node: NodeID, limits: CoreLimits, floorMs: UInt64, isFloorAgreed: Bool, at host: HostClocks) {
+        (own, self.host, offsetMs) = (node, host, host.offsetMs)
+        (self.floorMs, self.isFloorAgreed) = (Mutation.timeForgetsFloor.isOn ? 0 : floorMs, isFloorAgreed)
+        leapMsMin = Int64(max(limits.clockDriftMaxMs, 500))
+        spreadMsMax = Int64(min(limits.clockDriftMaxMs, 500) / 10)
+        leaps = LeapWatch(waitMs: limits.clockLeapWaitMs)
+    }
+
+    /// Returns the time for a step of the node. Until it is known, it is the host's and commits to nothing.
+    package mutating func time(atMs monotonicMs: UInt64) -> NodeTime {
+        let timeMs = timeMs(atMs: monotonicMs)
+        if standing.isKnown { latestMs = timeMs }
+        return NodeTime(wallMs: timeMs, monotonicMs: monotonicMs, leadMs: leadMs, standing: standing)
+    }
+
+    /// Returns the response to a `clockRequest`.
+    package func reading(at host: HostClocks) -> ClockReading {
+        ClockReading(
+            hostMs: host.wallMs, timeMs: decision == nil ? nil : timeMs(atMs: host.monotonicMs),
+            decidedMs: decision?.timeMs ?? 0, decidedLeadMs: decision?.leadMs ?? 0, floorMs: floorMs,
+            isFloorAgreed: isFloorAgreed)
+    }
+
+    /// How often the other nodes are asked for their readings.
+    package var pollIntervalMs: UInt64 { standing.isKnown ? 1_000 : 100 }
+
+    /// Sets the nodes whose clocks count: those of the ring in force.
+    package mutating func set(members: [NodeID], nowMs: UInt64) {
+        self.members = members
+        searchEndMs = min(searchEndMs, nowMs + Self.searchMs)
+    }
+
+    /// Keeps another node's reading for the next reviews.
+    package mutating func record(_ reading: ClockReading, of node: NodeID, sentMs: UInt64, receivedMs: UInt64) {
+        guard receivedMs - sentMs <= Self.roundTripMsMax else { return }
+        samples.removeAll { $0.node == node }
+        samples.append(ClockSample(reading, of: node, sentMs: sentMs, receivedMs: receivedMs))
+    }
+
+    /// Corrects the time by the latest readings. With `isConfirmed`, an operator vouches for the clocks of the hosts that answer.
+    package mutating func review(at host: HostClocks, isConfirmed: Bool = false) {
+        let previous = exchange(&self.host, with: host)
+        samples.removeAll { $0.receivedMs + Self.sampleAgeMsMax < host.monotonicMs }
+        if decision == nil {
+            start(isConfirmed: isConfirmed)
+        } else if case let sleptMs = Int64(host.suspendedMs) - Int64(previous.suspendedMs), sleptMs > leapMsMin {
+            leaps.expect(upTo: dayMs + sleptMs, nowMs: host.monotonicMs)
+        }
+        guard let known = decision else {
+            standing = gatheringEndMs == nil && host.monotonicMs >= searchEndMs ? .unavailable : .awaited
+            return
+        }
+        let latest = samples.compactMap(\.decision).reduce(known, max)
+        adopt(latest)
+        if closeGapToNodes(under: latest, sinceMs: previous.monotonicMs) {
+            passFloors()
+            followHosts(sinceMs: previous.monotonicMs, isConfirmed: isConfirmed)
+        } else {
+            leaps.reset()
+        }
+        standing = floorMs > nowMs + UInt64(leapMsMin) ? .behindOwnFloor : .agreed
+    }
+
+    private func timeMs(atMs monotonicMs: UInt64) -> UInt64 {
+        max(latestMs, UInt64(clamping: Int64(monotonicMs) + offsetMs))
+    }
+
+    private var nowMs: UInt64 { timeMs(atMs: host.monotonicMs) }
+
+    /// The time of day, as an offset to the monotonic clock.
+    private var dayMs: Int64 { offsetMs - Int64(leadMs) }
+
+    private var poll: ClockPoll {
+        let mine = ClockSample(reading(at: host), of: own, sentMs: host.monotonicMs, receivedMs: host.monotonicMs)
+        return ClockPoll(
+            samples: (samples + [mine]).filter { members.contains($0.node) }, majority: members.count / 2 + 1)
+    }
+
+    // MARK: Starting
+
+    /// Takes the time of a running node. If there is none, the cluster was off, and only the hosts' clocks can tell for how long.
+    private mutating func start(isConfirmed: Bool) {
+        offsetMs = host.offsetMs
+        var poll = poll
+        if isConfirmed || Mutation.loneNodeSetsTime.isOn && standing == .unavailable {
+            poll = ClockPoll(samples: poll.samples, majority: poll.samples.count / 2 + 1)
+        }
+        let newest = Mutation.startIgnoresRunningNodes.isOn ? nil : samples.compactMap(\.decision).max()
+        let running = samples.filter { $0.decision == newest }.compactMap(\.time).min { $0.upper < $1.upper }
+        guard newest != nil || poll.hostsReached != nil else {
+            gatheringEndMs = nil
+            return
+        }
+        let endMs = gatheringEndMs ?? host.monotonicMs + Self.gatheringMs
+        gatheringEndMs = endMs
+        let isComplete = isConfirmed || host.monotonicMs >= endMs || poll.samples.count == max(members.count, 1)
+        if let newest, let running {
+            let guessMs = host.offsetMs + Int64(clamping: samples.map(\.reading.leadMs).max() ?? 0)
+            guard isComplete || abs(running.nearest(to: guessMs) - guessMs) <= leapMsMin else { return }
+            offsetMs = running.nearest(to: guessMs)
+            adopt(newest)
+        } else if isComplete, let reached = poll.hostsReached, let notPassed = poll.hostsNotPassed {
+            // Of clocks that disagree the earlier one wins, because a late time deletes nothing.
+            offsetMs = reached.nearest(to: host.offsetMs)
+            decide(dayMs: offsetMs, atLeastMs: poll.floorMs(beyond: nowMs + UInt64(leapMsMin)) ?? 0)
+            leaps.expect(upTo: notPassed.upper, nowMs: host.monotonicMs)
+        }
+        if decision != nil, floorMs <= nowMs + UInt64(leapMsMin) { latestMs = floorMs }
+    }
+
+    // MARK: Running
+
+    /// Steps forward to the other nodes, or waits for them. Returns whether a majority has this node's time.
+    private mutating func closeGapToNodes(under decision: ClockDecision, sinceMs: UInt64) -> Bool {
+        let poll = poll
+        aheadOfNodesMs = 0
+        guard let nodes = poll.nodesReached(under: decision), let hosts = poll.hostsReached else { return false }
+        if Mutation.nodesDriftApart.isOn { return true }
+        // One node's monotonic clock suffices as far as most hosts' clocks bear it out: the other nodes were suspended.
+        let borneOutMs = hosts.lower + Int64(leadMs)
+        let targetMs = max(nodes.lower, min(borneOutMs, poll.samples.compactMap(\.time?.lower).max() ?? .min))
+        if targetMs > offsetMs + spreadMsMax {
+            offsetMs = targetMs
+        } else if case let limitMs = max(nodes.upper, borneOutMs), offsetMs - spreadMsMax > limitMs {
+            offsetMs = max(limitMs, offsetMs - Int64(host.monotonicMs - sinceMs))
+            aheadOfNodesMs = offsetMs - limitMs
+        }
+        return aheadOfNodesMs == 0
+    }
+
+    /// A member that was absent at the cluster's start may have reached a later time before.
+    private mutating func passFloors() {
+        if let floorMs = poll.floorMs(beyond: nowMs + UInt64(leapMsMin)) { decide(dayMs: dayMs, atLeastMs: floorMs) }
+    }
+
+    private mutating func followHosts(sinceMs: UInt64, isConfirmed: Bool) {
+        let poll = poll
+        guard let reached = poll.hostsReached, let notPassed = poll.hostsNotPassed else { return }
+        let gapMs = ClockBounds(lower: reached.lower, upper: notPassed.upper).nearest(to: dayMs) - dayMs
+        guard abs(gapMs) > leapMsMin else {
+            let slewMs = Int64(host.monotonicMs / Self.slewDivisor - sinceMs / Self.slewDivisor)
+            offsetMs += Mutation.slewIsUnbounded.isOn ? gapMs : min(max(gapMs, -slewMs), slewMs)
+            return leaps.reset()
+        }
+        let targetMs = (gapMs > 0 ? reached : notPassed).nearest(to: host.offsetMs)
+        if leaps.record(leapTo: targetMs, from: dayMs, nowMs: host.monotonicMs) || isConfirmed {
+            decide(dayMs: targetMs, atLeastMs: 0)
+        }
+    }
+
+    /// Sets the time of day. The cluster's time follows only forward, and the rest becomes the lead.
+    private mutating func decide(dayMs: Int64, atLeastMs: UInt64) {
+        let timeOfDayMs = UInt64(clamping: Int64(host.monotonicMs) + dayMs)
+        let timeMs = max(nowMs, timeOfDayMs, atLeastMs, (decision?.timeMs ?? 0) + 1)
+        let hasLead = timeMs - timeOfDayMs > leapMsMin && !Mutation.timeOfDayStaysAhead.isOn
+        adopt(ClockDecision(timeMs: timeMs, leadMs: hasLead ? timeMs - timeOfDayMs : 0))
+    }
+
+    private mutating func adopt(_ new: ClockDecision) {
+        if new != decision {
+            // Clocks that have leapt back may return.
+            if decision != nil { leaps.expect(upTo: dayMs, nowMs: host.monotonicMs) }
+            leaps.reset()
+            offsetMs = max(offsetMs, Int64(clamping: new.timeMs) - Int64(host.monotonicMs))
+            decision = new
+        }
+        leadMs = ClockReading.leadMs(new.leadMs, decidedMs: new.timeMs, atMs: nowMs)
+    }
+
+    // MARK: For operators
+
+    /// How far the host's clock is ahead of the time of day; nil if they agree.
+    package var hostErrorMs: Int64? { abs(host.offsetMs - dayMs) > leapMsMin ? host.offsetMs - dayMs : nil }
+
+    /// How far most hosts' clocks have leapt ahead, and how long the cluster still waits.
+    package var pendingLeap: (aheadMs: Int64, waitMs: UInt64)? {
+        leaps.pending.map { ($0.dayMs - dayMs, $0.dueMs - min($0.dueMs, host.monotonicMs)) }
+    }
+
+    package var statistics: [NodeStatistics.Item] {
+        let aloneMs = standing == .behindOwnFloor ? Int64(floorMs) - Int64(nowMs) : aheadOfNodesMs
+        return [
+            Statistic.clockCorrection.item(abs(host.offsetMs - dayMs)),
+            Statistic.clockLeap.item(abs(pendingLeap?.aheadMs ?? 0)),
+            Statistic.clockLeapWait.item(pendingLeap?.waitMs ?? 0), Statistic.clockLead.item(leadMs),
+            Statistic.clockUnknown.item(standing == .unavailable ? 1 : 0),
+            Statistic.clockAheadAlone.item(aloneMs > leapMsMin ? aloneMs : 0),
+        ]
+    }
+}

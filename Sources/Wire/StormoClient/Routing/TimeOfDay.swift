@@ -1,0 +1,77 @@
+import NIOCore
+package import Wire
+import WireTransport
+
+extension StormoClient {
+    /// The cluster's time of day in milliseconds since 1970, whatever this host's clock shows. Expiries and due times are on its scale.
+    package var timeOfDayMs: UInt64 { timeOfDayMs(ofClusterMs: router.nowMs) }
+
+    /// Converts a time of the cluster, such as that of a version.
+    package func timeOfDayMs(ofClusterMs timeMs: UInt64) -> UInt64 { timeMs - min(timeMs, router.engine.clock.leadMs) }
+
+    /// Makes a node accept the clocks of the hosts at once. Returns its clocks afterwards.
+    package func confirmClocks(at node: NodeID) async throws(ClientError) -> ClockReading {
+        guard
+            case .clockReading(let reading) = try await router.send(
+                .confirmClocks, to: .node(node), safety: .repeatable)
+        else { throw Router.unexpectedAnswer }
+        return reading
+    }
+}
+
+/// Times a link's requests for the cluster's time. They are no operations: nothing waits for them, and none is repeated.
+struct ClockProbe {
+    /// Responses are recognised by their type.
+    private static let requestID = RequestID(.max)
+
+    private var sentMs: UInt64?
+
+    /// Returns false if the node still owes a response, or runs an earlier release.
+    mutating func send(on connection: Connection) -> Bool {
+        guard sentMs == nil, connection.features.contains(.fourthRelease) else { return false }
+        sentMs = SystemClock.monotonicMs
+        connection.send(.clockRequest, requestID: Self.requestID, answer: false)
+        return true
+    }
+
+    /// Returns false if the frame is not the response.
+    mutating func receive(_ frame: Frame, correcting clock: ClientClock) -> Bool {
+        guard frame.header.requestID == Self.requestID, case .clockReading(let reading) = frame.message,
+            let sentMs = sentMs.take()
+        else { return false }
+        clock.record(reading, sentMs: sentMs)
+        return true
+    }
+}
+
+extension Message {
+    /// Turns the expiries in a response from the cluster's time into times of day.
+    func withExpiries(earlierByMs leadMs: UInt64) -> Message {
+        func shifted(_ ms: UInt64?) -> UInt64? { ms.map { $0 - min($0, leadMs) } }
+        func shifted(_ cell: Cell) -> Cell {
+            var cell = cell
+            cell.expiryMs = shifted(cell.expiryMs)
+            return cell
+        }
+        func shifted(_ item: ScanItem) -> ScanItem { ScanItem(key: item.key, cell: shifted(item.cell)) }
+        switch self {
+        case .readAnswer(var body):
+            body.cell = body.cell.map(shifted)
+            return .readAnswer(body)
+        case .writeAnswer(var body):
+            (body.expiryMs, body.current) = (shifted(body.expiryMs), body.current.map(shifted))
+            return .writeAnswer(body)
+        case .scanAnswer(var body):
+            body.items = body.items.map(shifted)
+            return .scanAnswer(body)
+        case .watchAnswer(var body):
+            body.items = body.items.map(shifted)
+            return .watchAnswer(body)
+        case .transacted(var body):
+            for index in body.reads.indices { body.reads[index].cell = body.reads[index].cell.map(shifted) }
+            for index in body.writes.indices { body.writes[index].expiryMs = shifted(body.writes[index].expiryMs) }
+            return .transacted(body)
+        default: return self
+        }
+    }
+}

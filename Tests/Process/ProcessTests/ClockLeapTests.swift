@@ -1,0 +1,116 @@
+import Glibc
+import StormoClient
+import Synchronization
+import Testing
+import Wire
+import WireTransport
+
+extension ProcessTests {
+    /// What wrong clocks must not do to records, expiries, locks and timers.
+    @Suite(.enabled(if: FakeClock.obstacle == nil, Comment(rawValue: FakeClock.obstacle ?? "")))
+    struct ClockLeapTests {
+        private static let month: Int32 = 30 * 86_400
+        private static let hourMs: UInt64 = 3_600_000
+
+        /// Runs three nodes with a topic of one record. The first `count` of them read the fake clock.
+        private func withCluster(
+            faking count: Int, aheadBySeconds seconds: Int32 = 0,
+            _ body: (TestCluster, StormoClient, FakeClock) async throws -> Void
+        ) async throws {
+            let directory = try TestDirectory()
+            let clock = try await FakeClock(in: directory)
+            try clock.set(aheadBySeconds: seconds)
+            var places = try NodePlace.loopback(3)
+            for index in 0..<count { places[index].environment = clock.environment }
+            try await TestCluster.with(places, in: directory) { cluster, client in
+                try await cluster.waitUntilReady(client)
+                try await cluster.expect("topic create t --partitions 1")
+                try await cluster.expect("topic publish t first")
+                try await body(cluster, client, clock)
+            }
+        }
+
+        private func records(_ client: StormoClient) async throws -> [String?] {
+            try await client.fetch("t", partition: 0, offset: 0).records.map(\.record.text)
+        }
+
+        private func isNear(_ ms: UInt64?, _ expectedMs: UInt64) -> Bool {
+            ms.map { max($0, expectedMs) - min($0, expectedMs) < 10_000 } ?? false
+        }
+
+        @Test func `a leap of all clocks ends nothing until an operator confirms it`() async throws {
+            try await withCluster(faking: 3) { cluster, client, clock in
+                try await client.put("session", "1", ttlMs: 168 * Self.hourMs)
+                try await cluster.expect("topic publish t later --delay 14d")
+                #expect(try await client.acquire("lock", owner: "first", ttlMs: 600_000).applied)
+                try clock.set(aheadBySeconds: Self.month)
+                try await cluster.expectStatus(1, "have leapt by 30d", "stormo clock confirm")
+                try await cluster.expect("doctor", code: 1, says: "have leapt")
+                #expect(try await client.get("session") != nil)
+                #expect(try await !client.acquire("lock", owner: "second", ttlMs: 600_000).applied)
+                try clock.set(aheadBySeconds: 0)
+                try await cluster.expectStatus(0, within: 90)
+                #expect(try await records(client) == ["first"])
+
+                try clock.set(aheadBySeconds: Self.month)
+                try await cluster.expectStatus(1, "have leapt")
+                try await cluster.expect("clock confirm", says: "n3  20")
+                try await eventually("the key expires and the timer fires", cluster.running) {
+                    guard try await client.get("session") == nil else { return false }
+                    return try await client.fetch("t", partition: 0, offset: 1).records.count == 1
+                }
+            }
+        }
+
+        @Test func `a node that starts alone and ahead moves no time, but a cluster that was off does`() async throws {
+            try await withCluster(faking: 1) { cluster, client, clock in
+                try await client.put("session", "1", ttlMs: 168 * Self.hourMs)
+                for process in cluster.running { try await process.killNow() }
+                try clock.set(aheadBySeconds: Self.month)
+                try cluster.start(0)
+                try await cluster.expectStatus(2, "n1 has reached too few nodes")
+                try cluster.start(1)
+                try await eventually("two nodes serve", cluster.running) {
+                    isNear(try await client.put("k", "v").version?.time.milliseconds, SystemClock.wallMs)
+                }
+                #expect(try await client.get("session") != nil)
+                try await eventually("the record is there", cluster.running) { try await records(client) == ["first"] }
+
+                for index in 0..<2 { try await cluster[index].killNow() }
+                try clock.set(aheadBySeconds: 12 * Self.month)
+                cluster.places.withLock { for index in 0..<3 { $0[index].environment = clock.environment } }
+                for index in 0..<3 { try cluster.start(index) }
+                try await eventually("the key has expired", cluster.running) { try await client.get("session") == nil }
+            }
+        }
+
+        @Test func `times of day are true after the clocks were ahead, at a gateway that still is`() async throws {
+            try await withCluster(faking: 3, aheadBySeconds: 7_200) { cluster, client, clock in
+                let before = try #require(try await client.put("k", "1").version)
+                try clock.set(aheadBySeconds: 0)
+                try await cluster.expectStatus(0, "ahead of the time of day", within: 90)
+                let directory = try TestDirectory()
+                let gatewayClock = try await FakeClock(in: directory)
+                try gatewayClock.set(aheadBySeconds: 1_800)
+                var place = try NodePlace.loopback(1)[0]
+                place.environment = gatewayClock.environment
+                try await cluster.waitUntilReady(try cluster.startGateway(place), at: place)
+
+                let dueMs = SystemClock.wallMs + Self.hourMs
+                let due = Timestamp.rfc3339(milliseconds: dueMs)
+                let put = try await cluster.http(place).call(
+                    "PUT", "/kv/k", #"{"value":2,"expires_at":"\#(due)"}"#)
+                #expect(
+                    isNear(put.json["expires_at"].text.flatMap { Timestamp.milliseconds(rfc3339: $0) }, dueMs), "\(put)"
+                )
+                #expect(try #require(try await client.get("k")).version > before)
+                try await cluster.expect("topic publish t later --at \(due)")
+                try await cluster.expect("topic publish t soon --delay 1s")
+                try await eventually("only the short delay ends", cluster.running) {
+                    try await records(client) == ["first", "soon"]
+                }
+                withExtendedLifetime(directory) {}
+            }
+        }
+    }
+}

@@ -1,0 +1,121 @@
+import NodeCore
+import Wire
+
+/// Hosts with clocks of their own, whose nodes exchange readings over a network with delays. It checks what must always hold.
+final class ClockCluster {
+    struct Host {
+        /// Nil while the node is down.
+        var clock: ClusterClock?
+        /// How far the wall clock is from the true time.
+        var errorMs: Int64 = 0
+        /// What the monotonic clock gains in a step, as when a time daemon slews it.
+        var gainMs: UInt64 = 0
+        var monotonicMs: UInt64
+        var suspendedMs: UInt64 = 0
+        var nextPollMs: UInt64 = 0
+        /// The latest time that the node has acted on.
+        var floorMs: UInt64 = 0
+        /// A floor that an earlier release has left.
+        var oldFloorMs: UInt64?
+    }
+
+    static let stepMs: UInt64 = 100
+
+    var hosts: [Host]
+    /// The true time of day.
+    var trueMs: UInt64 = VirtualCluster.wallOffsetMs
+    private(set) var limits = CoreLimits()
+    private(set) var failures: [Failure] = []
+    private var network: Dice
+
+    init(count: Int, seed: UInt64) {
+        hosts = (1...count).map { Host(monotonicMs: UInt64($0) * 1_000_000) }
+        network = Dice(seed: seed, 1)
+        limits.clockLeapWaitMs = 30_000
+    }
+
+    /// Starts nodes, or kills and starts them.
+    func start(_ indexes: some Sequence<Int>) {
+        for index in indexes {
+            let host = hosts[index]
+            var clock = ClusterClock(
+                of: id(index), limits: limits, floorMs: host.oldFloorMs ?? host.floorMs,
+                isFloorAgreed: host.oldFloorMs == nil, at: clocks(of: index))
+            clock.set(members: hosts.indices.map(id), nowMs: host.monotonicMs)
+            (hosts[index].clock, hosts[index].nextPollMs) = (clock, 0)
+        }
+    }
+
+    func stop(_ indexes: some Sequence<Int>) { for index in indexes { hosts[index].clock = nil } }
+
+    func setClocks(of indexes: some Sequence<Int>, aheadByMs errorMs: Int64) {
+        for index in indexes { hosts[index].errorMs = errorMs }
+    }
+
+    func confirm(at index: Int) {
+        let clocks = clocks(of: index)
+        hosts[index].clock?.review(at: clocks, isConfirmed: true)
+    }
+
+    /// Lets time pass. Meanwhile the cluster's time must stay within `aheadMs` of the true one on every node that knows it.
+    func run(forMs: UInt64, _ check: String = "", aheadMs: ClosedRange<Int64> = .min ... .max) {
+        for _ in 0..<forMs / Self.stepMs {
+            trueMs += Self.stepMs
+            for index in hosts.indices { hosts[index].monotonicMs += Self.stepMs + hosts[index].gainMs }
+            for index in hosts.indices {
+                guard let time = step(index), time.standing.isKnown else { continue }
+                let errorMs = Int64(time.wallMs) - Int64(trueMs)
+                require(aheadMs.contains(errorMs), check, "n\(index + 1) is \(errorMs) ms ahead, outside \(aheadMs)")
+                guard time.standing == .agreed else { continue }
+                require(time.wallMs >= hosts[index].floorMs, "order", "the time of n\(index + 1) has gone back")
+                (hosts[index].floorMs, hosts[index].oldFloorMs) = (time.wallMs, nil)
+            }
+        }
+    }
+
+    /// Requires that all running nodes have one time, and that their time of day is so far ahead of the true one.
+    func requireTimeOfDay(aheadByMs: Int64, _ check: String) {
+        let times = hosts.indices.compactMap(time)
+        let driftMs = limits.clockDriftMaxMs
+        require(times.allSatisfy(\.standing.isKnown), "service", "a node does not know the time")
+        require(
+            times.allSatisfy { one in times.allSatisfy { one.wallMs <= $0.wallMs + driftMs / 2 } }, "agreement",
+            "the nodes are at \(times.map(\.wallMs))")
+        let errorsMs = times.map { Int64($0.wallMs - $0.leadMs) - Int64(trueMs) - aheadByMs }
+        require(errorsMs.allSatisfy { $0.magnitude <= driftMs }, check, "the times of day are off by \(errorsMs) ms")
+    }
+
+    private func require(_ condition: Bool, _ check: String, _ detail: @autoclosure () -> String) {
+        if !condition, failures.isEmpty { failures.append(Failure(check: check, detail: detail())) }
+    }
+
+    private func step(_ index: Int) -> NodeTime? {
+        guard var clock = hosts[index].clock else { return nil }
+        let nowMs = hosts[index].monotonicMs
+        if nowMs >= hosts[index].nextPollMs {
+            hosts[index].nextPollMs = nowMs + clock.pollIntervalMs
+            for other in hosts.indices where other != index {
+                guard let reading = hosts[other].clock?.reading(at: clocks(of: other)) else { continue }
+                clock.record(reading, of: id(other), sentMs: nowMs - delayMs(), receivedMs: nowMs + delayMs())
+            }
+        }
+        clock.review(at: clocks(of: index))
+        hosts[index].clock = clock
+        return time(of: index)
+    }
+
+    private func time(of index: Int) -> NodeTime? {
+        let nowMs = hosts[index].monotonicMs
+        return hosts[index].clock?.time(atMs: nowMs)
+    }
+
+    private func delayMs() -> UInt64 { network.pick(0...(network.chance(0.05) ? 90 : 10) as ClosedRange<UInt64>) }
+
+    private func id(_ index: Int) -> NodeID { NodeID(UInt64(index + 1)) }
+
+    private func clocks(of index: Int) -> HostClocks {
+        let host = hosts[index]
+        return HostClocks(
+            wallMs: UInt64(Int64(trueMs) + host.errorMs), monotonicMs: host.monotonicMs, suspendedMs: host.suspendedMs)
+    }
+}

@@ -1,0 +1,144 @@
+import NodeCore
+
+/// The clocks of one, most or all hosts leap, under running nodes and at a start. The seed chooses the story and its numbers.
+final class ClockRun {
+    private static let right: ClosedRange<Int64> = -250...250
+    private static let yearMs: UInt64 = 365 * 86_400_000
+
+    private let seed: UInt64
+    private let cluster: ClockCluster
+    private var dice: Dice
+    private let all: Range<Int>
+    private let minority: Range<Int>
+    /// A majority, or all.
+    private let most: Range<Int>
+
+    init(seed: UInt64) {
+        var dice = Dice(seed: seed, 0)
+        let count = [1, 2, 3, 3, 3, 4, 5][dice.pick(0...6)]
+        (all, minority, most) = (0..<count, 0..<(count - 1) / 2, 0..<dice.pick(count / 2 + 1...count))
+        (self.seed, self.dice, cluster) = (seed, dice, ClockCluster(count: count, seed: seed))
+    }
+
+    func run() -> RunResult {
+        let stories = [
+            setMinorityWrong, startMinorityAhead, leapBriefly, leapForGood, setClocksBack, sleepForAYear, stepSlightly,
+        ]
+        cluster.start(all)
+        cluster.run(forMs: 3_000, "start", aheadMs: Self.right)
+        stories[Int(seed % UInt64(stories.count))]()
+        return RunResult(failures: cluster.failures, digest: cluster.hosts[0].floorMs)
+    }
+
+    private var waitMs: UInt64 { cluster.limits.clockLeapWaitMs }
+
+    /// From five seconds to two months.
+    private func leapMs() -> Int64 { 5_000 << Int64(dice.pick(0...20 as ClosedRange<Int>)) }
+
+    private func setMinorityWrong() {
+        for _ in 0..<6 {
+            for index in minority {
+                cluster.hosts[index].errorMs = (dice.chance(0.3) ? 1_000 : leapMs()) * (dice.chance(0.5) ? 1 : -1)
+                cluster.hosts[index].gainMs = dice.chance(0.5) ? 4 : 0
+            }
+            if dice.chance(0.6) { cluster.start(all.filter { _ in dice.chance(0.6) }) }
+            cluster.run(forMs: dice.chance(0.2) ? waitMs + 5_000 : 5_000, "minority", aheadMs: Self.right)
+            cluster.requireTimeOfDay(aheadByMs: 0, "minority")
+        }
+    }
+
+    private func startMinorityAhead() {
+        let aheadMs = 20 * leapMs()
+        cluster.stop(all)
+        cluster.setClocks(of: minority, aheadByMs: aheadMs)
+        for index in minority where dice.chance(0.5) {
+            cluster.hosts[index].oldFloorMs = cluster.trueMs + UInt64(aheadMs)
+        }
+        cluster.start(minority)
+        cluster.run(forMs: 8_000, "lone start", aheadMs: Self.right)
+        if dice.chance(0.5) { cluster.setClocks(of: minority, aheadByMs: 0) }
+        for index in minority.upperBound..<all.upperBound {
+            cluster.start([index])
+            cluster.run(forMs: dice.pick(100...4_000), "lone start", aheadMs: Self.right)
+        }
+        cluster.run(forMs: 3_000, "lone start", aheadMs: Self.right)
+        cluster.stop(all.suffix(minority.count))
+        cluster.run(forMs: waitMs + 5_000, "lone start", aheadMs: Self.right)
+        cluster.requireTimeOfDay(aheadByMs: 0, "lone start")
+    }
+
+    /// All nodes but one may restart meanwhile.
+    private func leapBriefly() {
+        for _ in 0..<3 {
+            let isAhead = dice.chance(0.7)
+            cluster.setClocks(of: most, aheadByMs: isAhead ? leapMs() : -leapMs())
+            if dice.chance(0.5) { cluster.start(all.dropLast()) }
+            cluster.run(forMs: dice.pick(500...waitMs - 3_000), "brief leap", aheadMs: Self.right)
+            if isAhead { cluster.requireTimeOfDay(aheadByMs: 0, "brief leap") }
+            cluster.setClocks(of: most, aheadByMs: 0)
+            cluster.run(forMs: 12_000, "brief leap", aheadMs: Self.right)
+            cluster.requireTimeOfDay(aheadByMs: 0, "brief leap")
+        }
+    }
+
+    private func leapForGood() {
+        let aheadMs = leapMs()
+        cluster.setClocks(of: most, aheadByMs: aheadMs)
+        cluster.run(forMs: 2_000, "brief leap", aheadMs: Self.right)
+        if dice.chance(0.5) { cluster.confirm(at: all.upperBound - 1) } else { cluster.run(forMs: waitMs) }
+        cluster.run(forMs: 3_000)
+        cluster.requireTimeOfDay(aheadByMs: aheadMs, "lasting leap")
+    }
+
+    /// The hosts boot ahead, under this release or an earlier one, and are set right.
+    private func setClocksBack() {
+        let aheadMs = 20 * leapMs()
+        if dice.chance(0.5) {
+            for index in most { cluster.hosts[index].oldFloorMs = cluster.trueMs + UInt64(aheadMs) }
+        } else {
+            cluster.setClocks(of: most, aheadByMs: aheadMs)
+        }
+        cluster.start(all)
+        cluster.run(forMs: 3_000)
+        cluster.setClocks(of: all, aheadByMs: 0)
+        cluster.run(forMs: 12_000)
+        for _ in 0..<4 {
+            cluster.requireTimeOfDay(aheadByMs: 0, "time of day")
+            let stopped = dice.chance(0.5) ? Array(all) : all.filter { _ in dice.chance(0.5) }
+            for index in stopped {
+                cluster.stop([index])
+                cluster.run(forMs: dice.pick(0...3_000))
+            }
+            for index in stopped {
+                cluster.start([index])
+                cluster.run(forMs: dice.pick(0...3_000))
+            }
+            cluster.run(forMs: 5_000)
+        }
+        cluster.requireTimeOfDay(aheadByMs: 0, "time of day")
+    }
+
+    /// The hosts are off, or suspended and aware of it, or paused as virtual machines while the others run on.
+    private func sleepForAYear() {
+        cluster.trueMs += Self.yearMs
+        var recoveryMs: UInt64 = 12_000
+        switch dice.pick(0...2 as ClosedRange<Int>) {
+        case 0: cluster.start(all)
+        case 1: for index in all { cluster.hosts[index].suspendedMs += Self.yearMs }
+        default:
+            let running = all.filter { _ in dice.chance(0.3) }
+            for index in running { cluster.hosts[index].monotonicMs += Self.yearMs }
+            if running.isEmpty { recoveryMs += waitMs }
+        }
+        cluster.run(forMs: recoveryMs, "long sleep", aheadMs: .min...Self.right.upperBound)
+        cluster.requireTimeOfDay(aheadByMs: 0, "long sleep")
+    }
+
+    private func stepSlightly() {
+        let aheadMs: Int64 = dice.chance(0.5) ? 400 : -400
+        cluster.setClocks(of: most, aheadByMs: aheadMs)
+        cluster.run(forMs: 10_000, "rate", aheadMs: -120...120)
+        cluster.run(forMs: 40_000)
+        cluster.run(forMs: 1_000, "rate", aheadMs: aheadMs - 30...aheadMs + 30)
+    }
+}
