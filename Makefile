@@ -3,7 +3,8 @@
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
 .PHONY: help up deb http-clients release static-libraries cxx-headers sample-data tests test test-long test-slow test-processes test-upgrade sim sim-mutants \
-  sim-mutants-recorded stormo-sim-with-mutants sim-long bench measure verify fix packages swift lint test-packages test-tools
+  sim-mutants-recorded stormo-sim-with-mutants sim-long bench measure verify fix packages swift lint test-packages test-tools \
+  debug debug-tests test-all stress soak
 
 # Flags for `stormo up`, as in: make up ARGS="--http 9000 --apps fleet"
 ARGS ?=
@@ -22,26 +23,35 @@ FUZZ_TARGETS ?=
 # How often `make measure` kills each thing that it kills.
 REPETITIONS ?= 20
 # The earlier commit that `make test-upgrade` begins with.
-FROM ?= HEAD~1
+FROM ?= $(shell cat .ci/last-release)
+# How often `make stress` repeats its suites.
+TIMES ?= 20
 # With how many keys `make measure` adds a node.
 MEASURE_KEYS ?= 1000000
 RELEASE := .build/release/stormo
+DEBUG := .build/debug/stormo
+# `make up` and `make test` use the debug build, which compiles sooner and runs slower. OPTIMISED=1 gives them the release build.
+CONFIGURATION := $(if $(filter 1,$(OPTIMISED)),release,debug)
 # What users run: one file that needs no other libraries than those of every Debian. pkg-config leads the linker to a folder that
 # has archives only.
 STATIC := $(CURDIR)/.build/static-libraries
-# Line tables serve backtraces and profiles, and compile faster than full debug information.
-OPTIMISED := -c release -Xswiftc -gline-tables-only -Xcc -gline-tables-only
 CXX_HEADERS := $(shell realpath -m .build)/cxx-headers
 # The compilers spend a tenth of their time in the C library's allocator, so they get jemalloc, with huge pages.
-COMPILE := LD_PRELOAD=$$(compgen -G /usr/lib/$$(uname -m)-linux-gnu/libjemalloc.so.2) MALLOC_CONF=thp:always,metadata_thp:always,dirty_decay_ms:-1 \
-  swift build $(OPTIMISED)
-BUILD := PKG_CONFIG_PATH=$(STATIC) $(COMPILE) -Xcxx -gline-tables-only -Xcxx -include-pch -Xcxx $(CXX_HEADERS).pch
+SWIFT_BUILD := env LD_PRELOAD=$$(compgen -G /usr/lib/$$(uname -m)-linux-gnu/libjemalloc.so.2) \
+  MALLOC_CONF=thp:always,metadata_thp:always,dirty_decay_ms:-1 swift build
+# Line tables serve backtraces and profiles, and compile faster than full debug information.
+COMPILE := $(SWIFT_BUILD) -c release -Xswiftc -gline-tables-only -Xcc -gline-tables-only
+BUILD := PKG_CONFIG_PATH=$(STATIC) deploy/with-pages $(RELEASE) $(COMPILE) -Xcxx -gline-tables-only -Xcxx -include-pch -Xcxx $(CXX_HEADERS).pch
+# Each batch of files parses its whole module again, so the batches are large.
+BUILD_DEBUG := deploy/with-pages $(DEBUG) $(SWIFT_BUILD) -debug-info-format none --disable-index-store -Xswiftc -use-ld=lld \
+  -Xswiftc -driver-batch-size-limit -Xswiftc 200 -Xcxx -include-pch -Xcxx $(CXX_HEADERS)-debug.pch
 # Package.swift reads these. Every target sets them, so that the program and its tests share one build.
 export STORMO_PINNED := 1
 export STORMO_TESTABLE := 1
 export STORMO_UNCHECKED_CORE := 1
-# Tests are compiled with what users run, and once: a second build with other options would take as long again.
-TEST := Tests/run swift test -c release --skip-build
+TEST := Tests/run .build/$(CONFIGURATION)/stormoPackageTests.xctest --testing-library swift-testing
+TEST_RELEASE := STORMO_BINARY=$(CURDIR)/$(RELEASE) Tests/run $(RELEASE)PackageTests.xctest --testing-library swift-testing --no-parallel
+RUN_LANES = STORMO_BINARY=$(CURDIR)/$(RELEASE) Tests/run-lanes --lanes $(LANES) $(RELEASE)PackageTests.xctest
 # Suites without connections, processes and waiting.
 DECISIONS := '^(WireTests|QueueCoreTests|SpecTests|MembershipTests|NodeCoreTests|SimulationTests|SampleDataTests|TidyTests)\.'
 
@@ -49,9 +59,6 @@ DECISIONS := '^(WireTests|QueueCoreTests|SpecTests|MembershipTests|NodeCoreTests
 SIMULATOR := .build/mutants/release/stormo-sim
 MUTANTS := $(SIMULATOR) mutants
 RECORDED := Tests/Simulation/SimulationTests/Fixtures/mutants.csv
-# The simulator's sources, and their checksum at the last run on this machine that caught every mutant.
-CORE := Sources/Shared/JSON Sources/Shared/TimeZones Sources/Wire/Wire Sources/Wire/QueueCore Sources/Node/Membership Sources/Node/NodeCore Tests/Simulation/Simulation
-CAUGHT := .build/mutants-caught
 
 # Suites that start whole clusters, break them, and open pages. `make test-slow` runs those that CONTRIBUTING.md names as slow, and
 # `make test-long` the others.
@@ -64,25 +71,29 @@ LANES ?= 2
 
 SWIFT_MIN := 6.2
 PACKAGES := liblz4-dev libsqlite3-dev libssl-dev libjemalloc-dev libmosquitto-dev libjs-leaflet libjs-chart.js tzdata ca-certificates
-TEST_PACKAGES := python3 strace sqlite3 openssl mosquitto mosquitto-clients
+TEST_PACKAGES := python3 strace sqlite3 openssl git
 # Tools of the process tests. Debian starts some of them as services, so only `make test-tools` installs them.
-TOOL_PACKAGES := python3-venv curl jq git xz-utils chromium iproute2 openssh-server tshark prometheus haproxy \
-  prometheus-alertmanager systemd
+TOOL_PACKAGES := python3-venv curl jq xz-utils chromium iproute2 openssh-server tshark prometheus haproxy \
+  prometheus-alertmanager systemd mosquitto mosquitto-clients
 
 help:
-	@echo "make up      build and run a cluster with its applications on this machine (Ctrl-C stops it)"
+	@echo "make up      build and run a cluster with its applications on this machine (Ctrl-C stops it); OPTIMISED=1 for full speed"
+	@echo "make release build the optimised program, $(RELEASE)"
 	@echo "make sample-data  generate the sample orders and meter readings again"
 	@echo "make deb     make a Debian package of the release build, in .build"
 	@echo "make test    build and run the tests of everything that runs within one process"
-	@echo "make test-long  test real clusters, faults and pages with the release build; STORMO_LONG=1 adds many more rounds"
+	@echo "make test-long  test mutants, and real clusters, faults and pages with the release build; STORMO_LONG=1 adds many more rounds"
 	@echo "make test-slow  the slowest of such tests, which test-long leaves out; make test-processes runs both"
+	@echo "make test-all  run the linters, every test, and the rolling upgrade from the last release"
+	@echo "make stress SUITES=NAME  repeat process suites TIMES times beside a CPU load"
+	@echo "make soak    run all features together under random faults; ARGS='--seed 1 --seconds 600'"
 	@echo "make test-tools  install the browser, servers and HTTP clients that test-long uses"
 	@echo "make test-upgrade FROM=COMMIT  upgrade a cluster from an earlier commit (or a program: EARLIER=PATH) under load"
 	@echo "make sim     run the core through SEEDS random histories of faults, checked for linearizability and lost records"
 	@echo "make sim-mutants  break one rule of the core after the other: each must be noticed"
 	@echo "make sim-long  many more histories, and every broken rule until it is noticed"
 	@echo "make fuzz    run libFuzzer on each parser (or on FUZZ_TARGETS) for FUZZ_SECONDS"
-	@echo "make bench   measure the cluster that runs by 'make up'"
+	@echo "make bench   measure the cluster that runs by 'make up OPTIMISED=1'"
 	@echo "make figures  measure the tables of docs/benchmarks, in about ten minutes; ARGS=--update writes them into the page"
 	@echo "make bench-peers  measure Stormo beside NATS, Valkey, etcd and nginx, and write the result into docs/benchmarks"
 	@echo "make bench-peers ARGS=--large  compare the stores with ten million keys and with values of 64 KiB, in about an hour"
@@ -91,15 +102,18 @@ help:
 	@echo "make verify  check format and rules; writes nothing"
 	@echo "make fix     renew what follows from the table of messages and the settings, format the sources"
 
-up: release
+up: $(CONFIGURATION)
 	@$(if $(ORDERS),STORMO_FLEET_REPLAY=$(ORDERS)) STORMO_FLEET_FLIGHT_SPEED=$(FLIGHT_SPEED) STORMO_FLEET_AT_ONCE=20 STORMO_FLEET_DRONES=100 \
 	  STORMO_FLEET_ORDERS=2.3 \
 	  $(if $(METER),STORMO_ENERGY_REPLAY=$(METER) STORMO_ENERGY_REPLAY_SPEED=100000 STORMO_ENERGY_THEN_LIVE=true,$(if $(STORMO_ENERGY_MQTT_BROKER)$(findstring --mqtt-broker,$(ARGS)),,STORMO_ENERGY_SAMPLE_BUILDING=true)) \
 	  STORMO_ENERGY_THRESHOLDS=$(THRESHOLDS) \
-	  exec $(RELEASE) up --speed $(SPEED) $(ARGS)
+	  exec .build/$(CONFIGURATION)/stormo up --speed $(SPEED) $(ARGS)
 
 release: packages static-libraries
 	$(BUILD) --product stormo
+
+debug: cxx-headers
+	$(BUILD_DEBUG) --product stormo
 
 # BoringSSL's 283 files would spend a third of their compile time parsing these headers. Swift's own clang must precompile them,
 # with the options that it later compiles with. Without timestamps, a system update that reinstalls them does not fail a running build.
@@ -107,8 +121,9 @@ cxx-headers: packages
 	@mkdir -p .build
 	@[ -e $(CXX_HEADERS).h ] || printf '#include <%s>\n' algorithm array atomic functional iterator limits memory optional \
 	  string_view tuple utility variant > $(CXX_HEADERS).h
-	@"$$(swift -print-target-info | sed -n 's/.*"runtimeResourcePath": "\(.*\)".*/\1/p')/../../bin/clang" -x c++-header -std=c++17 \
-	  -O2 -fPIC -fblocks -fpch-instantiate-templates -Xclang -fno-pch-timestamp $(CXX_HEADERS).h -o $(CXX_HEADERS).pch
+	@clang="$$(swift -print-target-info | sed -n 's/.*"runtimeResourcePath": "\(.*\)".*/\1/p')/../../bin/clang"; \
+	  for kind in 2: 0:-debug; do "$$clang" -x c++-header -std=c++17 -O$${kind%:*} -fPIC -fblocks -fpch-instantiate-templates \
+	    -Xclang -fno-pch-timestamp $(CXX_HEADERS).h -o $(CXX_HEADERS)$${kind#*:}.pch || exit 1; done
 
 # jemalloc goes in as an object: Swift hides the symbols of archives, and the C library must find the same malloc as the program.
 static-libraries: packages cxx-headers
@@ -136,13 +151,22 @@ sample-data: packages
 	swift run stormo-sample-data deploy/sample-data
 
 # Tests of decisions have both cores; those that open connections or measure time run one after another.
-test: tests sim-mutants-recorded
+test: $(if $(filter debug,$(CONFIGURATION)),debug-tests,tests)
 	$(TEST) --filter $(DECISIONS)
 	$(TEST) --no-parallel --skip $(DECISIONS) --skip $(PROCESSES)
 
 # The program that users run, and everything that tests it.
 tests: test-packages static-libraries
 	$(BUILD) --build-tests
+
+debug-tests: test-packages cxx-headers
+	$(BUILD_DEBUG) --build-tests
+
+test-all: lint test-tools
+	$(MAKE) test OPTIMISED=1
+	$(MAKE) sim-mutants-recorded
+	$(MAKE) test-processes
+	$(MAKE) test-upgrade
 
 # Upgrades a cluster under load from an earlier version to the present one: the program EARLIER, or the release build of FROM.
 test-upgrade: tests
@@ -152,10 +176,10 @@ ifeq ($(EARLIER),)
 	$(MAKE) test-upgrade EARLIER=$(CURDIR)/.build-earlier/$(RELEASE)
 	git worktree remove --force .build-earlier
 else
-	STORMO_BINARY=$(CURDIR)/$(RELEASE) STORMO_EARLIER_BINARY=$(EARLIER) $(TEST) --no-parallel --filter '^ProcessTests\..*UpgradeTests'
+	STORMO_EARLIER_BINARY=$(EARLIER) $(TEST_RELEASE) --filter '^ProcessTests\..*UpgradeTests'
 endif
 
-test-long:
+test-long: sim-mutants-recorded
 	$(MAKE) test-processes SUITES="'^(?!.*[./]($(SLOW))/)ProcessTests\.'"
 
 test-slow:
@@ -164,7 +188,10 @@ test-slow:
 # These start the program that users run: the release build. The first build of the outside package can take longer than a test may.
 test-processes: tests
 	! grep -Pq $(SUITES) <<< ProcessTests.ProcessTests/SwiftPackageTests/ || Tests/Process/SwiftClient/build.py
-	STORMO_BINARY=$(CURDIR)/$(RELEASE) Tests/run-lanes --lanes $(LANES) .build/release/stormoPackageTests.xctest $(SUITES)
+	$(RUN_LANES) $(SUITES)
+
+stress: tests
+	$(RUN_LANES) $(SUITES) --times $(TIMES) --load
 
 test-tools: test-packages
 	@.ci/packages $(TOOL_PACKAGES)
@@ -184,18 +211,16 @@ sim: stormo-sim-with-mutants
 	$(SIMULATOR) run --transactions --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --backups --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --timers --seeds $(SEEDS) $(ARGS)
+	$(SIMULATOR) run --clocks --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --groups --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --queues --seeds $(SEEDS) $(ARGS)
 
 sim-mutants: stormo-sim-with-mutants
 	$(MUTANTS) $(ARGS)
 
-# Runs each mutant with its recorded seed. The simulator is deterministic, so the same compiler, sources and seeds need only one run.
-sim-mutants-recorded: swift
-	@sum="$$({ swift --version 2>&1; find $(CORE) $(RECORDED) Package.swift -type f | LC_ALL=C sort | xargs sha256sum; } | sha256sum)"; \
-	if [ "$$sum" = "$$(cat $(CAUGHT) 2> /dev/null)" ]; then \
-	  echo "Mutants not run: an earlier run on this machine caught all of them in the same sources ($(CAUGHT))"; exit 0; fi; \
-	$(MAKE) stormo-sim-with-mutants && $(MUTANTS) --recorded $(RECORDED) && echo "$$sum" > $(CAUGHT)
+# Runs each mutant with its recorded seed.
+sim-mutants-recorded: stormo-sim-with-mutants
+	$(MUTANTS) --recorded $(RECORDED)
 
 stormo-sim-with-mutants: packages
 	unset SWIFTPM_BUILD_DIR STORMO_UNCHECKED_CORE; $(COMPILE) --scratch-path .build/mutants -Xswiftc -DMUTANTS --product stormo-sim
@@ -222,24 +247,23 @@ bench-peers: release
 	Tests/Benchmarks/peers.py $(RELEASE) $(ARGS)
 
 measure: tests
-	STORMO_MEASURE=$(REPETITIONS) STORMO_MEASURE_KEYS=$(MEASURE_KEYS) STORMO_BINARY=$(CURDIR)/$(RELEASE) $(TEST) --no-parallel --filter Measurements
+	STORMO_MEASURE=$(REPETITIONS) STORMO_MEASURE_KEYS=$(MEASURE_KEYS) $(TEST_RELEASE) --filter Measurements
 
 lint: swift
 	@.ci/lint
 
-verify: packages
+verify: debug-tests
 	python3 proto-spec/generate.py --check
 	swift format lint --strict --parallel --recursive Package.swift Sources Tests
-	swift build --build-tests
-	swift test --skip-build --filter TidyTests
+	$(DEBUG)PackageTests.xctest --testing-library swift-testing --filter TidyTests
 
 fix: packages
 	python3 proto-spec/generate.py
 	swift format --in-place --parallel --recursive Package.swift Sources Tests
-	swift build --product stormo
+	$(MAKE) debug
 	mkdir -p docs
-	.build/debug/stormo reference > docs/configuration.md
-	.build/debug/stormo reference --http > docs/http.md
+	$(DEBUG) reference > docs/configuration.md
+	$(DEBUG) reference --http > docs/http.md
 
 # Says clearly what is missing before the compiler says it unclearly.
 swift:
@@ -248,7 +272,9 @@ swift:
 	@version=$$(swift --version 2> /dev/null | sed -n 's/.*Swift version \([0-9][0-9.]*\).*/\1/p' | head -n 1); \
 	  lowest=$$(printf '%s\n' "$(SWIFT_MIN)" "$$version" | sort -V | head -n 1); \
 	  if [ "$$lowest" != "$(SWIFT_MIN)" ]; then \
-	    echo "Swift $(SWIFT_MIN) or newer is needed, this is $${version:-unknown}: see https://www.swift.org/install/linux/" >&2; exit 1; fi
+	    echo "Swift $(SWIFT_MIN) or newer is needed, this is $${version:-unknown}: see https://www.swift.org/install/linux/" >&2; exit 1; fi; \
+	  [ "$$version" = "$$(cat .swift-version)" ] || \
+	    echo "warning: Stormo is tested with Swift $$(cat .swift-version), and this is $$version: run 'make test-all' before you deploy" >&2
 
 packages: swift
 	@.ci/packages $(PACKAGES)

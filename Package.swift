@@ -237,7 +237,7 @@ let package = Package(
         library(
             "Backup", "Stormo/Backup",
             ofCommands + ["Diagnosis", "Telemetry", "Gateway", "NodeCore", "NodeStorage", "QueueCore"]),
-        library("Bench", "Stormo/Bench", ofCommands + [histogram]),
+        library("Bench", "Stormo/Bench", ofCommands + ["Telemetry", histogram]),
 
         // Stormo: configuration and composition of all processes. The program is its main function.
         library(

@@ -3,6 +3,7 @@ import Logging
 import Settings
 import StormoClient
 import Synchronization
+import Telemetry
 import Wire
 import WireTransport
 
@@ -122,6 +123,12 @@ struct BenchRunner: Sendable {
         let line = Mutex(LiveLine())
         let progress: @Sendable (String) -> Void = { text in line.withLock { $0.show(text, change: nil) } }
         defer { line.withLock { $0.clear() } }
-        return try await session.run { try await body($0, progress) }
+        return try await session.run { client in
+            let nodes = await client.fromNodes { client, node throws(ClientError) in try await client.about(node) }
+            if nodes.values.contains(where: { $0.version.hasSuffix(ProgramVersion.unoptimisedMark) }) {
+                Console.warning("the nodes run a build that is not optimised: start them with 'make up OPTIMISED=1'")
+            }
+            return try await body(client, progress)
+        }
     }
 }

@@ -55,12 +55,15 @@ struct StormoCommand: AsyncParsableCommand {
 
     /// In the order of `stormo --help`.
     private static var subcommands: [any ParsableCommand.Type] {
-        var all: [any ParsableCommand.Type] = [UpCommand.self, NodeCommand.self, GatewayCommand.self, AgentCommand.self]
+        var all: [any ParsableCommand.Type] = [
+            UpCommand.self, NodeCommand.self, GatewayCommand.self, AgentCommand.self,
+        ]
         all += ClientCommands.everyday + Applications.commands
         all += [BackupCommand.self, UserCommand.self, TokenCommand.self, CertCommand.self]
         all += ClientCommands.diagnostic
         all += [
-            BenchCommand.self, ContextCommand.self, ConfigCommand.self, ReferenceCommand.self, AttachedPagesCommand.self,
+            BenchCommand.self, ContextCommand.self, ConfigCommand.self, ReferenceCommand.self,
+            AttachedPagesCommand.self,
         ]
         return all
     }
@@ -75,6 +78,7 @@ struct StormoCommand: AsyncParsableCommand {
         do {
             let command = try parseAsRoot()
             running = type(of: command)
+            if CommandLine.arguments.dropFirst().first == "bench" { ProgramVersion.warning.map(Console.warning) }
             if var asynchronous = command as? any AsyncParsableCommand {
                 try await asynchronous.run()
             } else {

@@ -13,7 +13,10 @@ package enum InternalVariables {
             "STORMO_MESSAGE_\($0)"
         }
     /// Those of the project's tests. Who has exported them for `make test` runs `make up` too.
-    static let ofTests = ["STORMO_BINARY", "STORMO_BUILD_CACHE", "STORMO_LONG", "STORMO_TEST_DATA"]
+    static let ofTests = [
+        "STORMO_BINARY", "STORMO_BUILD_CACHE", "STORMO_LONG", "STORMO_TEST_DATA", "STORMO_PINNED", "STORMO_TESTABLE",
+        "STORMO_UNCHECKED_CORE",
+    ]
     /// All of them.
     package static let all = [lifeline, lockName, lockToken] + ofMessages + ofTests
 }

@@ -24,6 +24,7 @@ enum ServiceRunner {
         _ services: [any Service], context: CommandContext, logger: Logger, reload: SettingsReload? = nil,
         isWorking: @escaping @Sendable () async -> Bool = { true }
     ) async throws {
+        if let warning = ProgramVersion.warning { logger.notice("\(warning)") }
         let manager = ServiceManagerLink(context.environment, isWorking: isWorking).map { [$0 as any Service] } ?? []
         let services = manager + services
         let graceMs = try context.settings.value(CommonSettings.shutdownGrace)

@@ -130,6 +130,7 @@ struct UpCommand: AsyncParsableCommand {
         Console.line(
             "stormo \(ProgramVersion.text): \(isFirst ? "a new cluster" : "going on with the cluster") \"\(plan.state.cluster)\""
         )
+        if let warning = ProgramVersion.warning { Console.line("  note      \(warning)") }
         Console.line("  data      \(directory.path)")
         Console.line("  logs      \(directory.logsPath)")
         Console.line("  nodes     \(plan.state.seeds.map(\.description).joined(separator: "  "))")
