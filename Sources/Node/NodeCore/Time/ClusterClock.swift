@@ -140,7 +140,7 @@ package struct ClusterClock: Sendable {
     private mutating func start(isConfirmed: Bool) {
         offsetMs = host.offsetMs
         var poll = poll
-        if isConfirmed || Mutation.loneNodeSetsTime.isOn && standing == .unavailable {
+        if isConfirmed || Mutation.loneNodeSetsTime.isOn && host.monotonicMs >= searchEndMs {
             poll = ClockPoll(samples: poll.samples, majority: poll.samples.count / 2 + 1)
         }
         let newest = Mutation.startIgnoresRunningNodes.isOn ? nil : samples.compactMap(\.decision).max()
