@@ -43,7 +43,7 @@ SWIFT_BUILD := env LD_PRELOAD=$$(compgen -G /usr/lib/$$(uname -m)-linux-gnu/libj
 COMPILE := $(SWIFT_BUILD) -c release -Xswiftc -gline-tables-only -Xcc -gline-tables-only
 BUILD := PKG_CONFIG_PATH=$(STATIC) deploy/with-pages $(RELEASE) $(COMPILE) -Xcxx -gline-tables-only -Xcxx -include-pch -Xcxx $(CXX_HEADERS).pch
 # Each batch of files parses its whole module again, so the batches are large.
-BUILD_DEBUG := deploy/with-pages $(DEBUG) $(SWIFT_BUILD) -debug-info-format none --disable-index-store -Xswiftc -use-ld=lld \
+BUILD_DEBUG := deploy/with-pages $(DEBUG) $(SWIFT_BUILD) -debug-info-format none -Xswiftc -index-ignore-system-modules -Xswiftc -use-ld=lld \
   -Xswiftc -driver-batch-size-limit -Xswiftc 200 -Xcxx -include-pch -Xcxx $(CXX_HEADERS)-debug.pch
 # Package.swift reads these. Every target sets them, so that the program and its tests share one build.
 export STORMO_PINNED := 1
@@ -198,7 +198,7 @@ test-tools: test-packages
 	$(MAKE) http-clients
 
 # The process tests' Python environment: an OpenAPI tester, a client generator, and the tools that build and test the client packages.
-PYTHON_PACKAGES := schemathesis==4.32.5 openapi-python-client==0.29.1 httpx==0.28.1 pytest==9.2.0 flit_core==4.2.0 \
+PYTHON_PACKAGES := schemathesis==4.32.5 openapi-python-client==0.29.1 httpx==0.28.1 httptools==0.9.0 pytest==9.2.0 flit_core==4.2.0 \
   pymavlink==2.4.50 pyserial==3.5 shapely==2.2.0 mavsdk==4.1.0 deno==2.9.8
 http-clients:
 	.build/python/bin/schemathesis --version > /dev/null 2>&1 || { rm -rf .build/python && python3 -m venv .build/python; }
@@ -242,8 +242,9 @@ figures: release
 	Tests/Benchmarks/figures.py $(RELEASE) $(ARGS)
 
 .PHONY: bench-peers
-bench-peers: release
+bench-peers: release http-clients
 	@.ci/packages python3 python3-venv
+	$(if $(ARGS),,Tests/Benchmarks/packages.py $(RELEASE))
 	Tests/Benchmarks/peers.py $(RELEASE) $(ARGS)
 
 measure: tests
