@@ -4,7 +4,6 @@ import asyncio
 import contextlib
 import random
 import time
-import traceback
 import uuid
 
 import stormo
@@ -74,8 +73,9 @@ class Load:
                 await step()
             except OUTAGES as error:
                 self._log_error(error)
-            except Exception:  # noqa: BLE001 (no fault excuses another error, and the other checks go on)
-                self.fail(traceback.format_exc())
+            except Exception as error:
+                self.fail(repr(error))
+                self.run.log.exception(self.name)
             await asyncio.sleep(PAUSE_SECONDS_MIN)
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(next_at - time.monotonic()):
