@@ -3,7 +3,7 @@ package import Settings
 /// How webhooks are reached: through which proxy, and with which credentials.
 package struct WebhookAccess: Sendable {
     private var proxy: WebhookURL?
-    private var directHosts: [String] = []
+    private var directHosts: [ProxyException] = []
     private var credentials: [(origin: WebhookURL, value: String)] = []
 
     /// Direct connections without credentials.
@@ -14,7 +14,8 @@ package struct WebhookAccess: Sendable {
         guard let url = WebhookURL(text), !url.isSecure, url.path == "/" else {
             throw ValueProblem(expected: "http://HOST:PORT, without a user or a path")
         }
-        (proxy, directHosts) = (url, direct.split(separator: ",").map { Text.trimmed($0).lowercased() })
+        proxy = url
+        directHosts = direct.split { $0 == "," || $0.isWhitespace }.map(ProxyException.init)
     }
 
     /// Reads entries `ORIGIN=VALUE` that are separated by commas. The error does not repeat them.
@@ -31,7 +32,7 @@ package struct WebhookAccess: Sendable {
     }
 
     func proxy(for url: WebhookURL) -> WebhookURL? {
-        directHosts.contains { ("." + url.host.lowercased()).hasSuffix("." + $0) } ? nil : proxy
+        directHosts.contains { $0.covers(url) } ? nil : proxy
     }
 
     /// Credentials belong to one origin, so neither another destination nor a redirect receives them.

@@ -38,10 +38,15 @@ package struct WebhookSettings: Sendable {
         [secret, furtherSecrets, authorities, authorization, proxy, noProxy].map(\.definition)
     }
 
+    /// In the order of their signatures.
+    func signingKeys(_ settings: ResolvedSettings) throws(ConfigurationError) -> [String] {
+        let further = (try settings.optional(furtherSecrets) ?? "").split(separator: ",").map { Text.trimmed($0) }
+        return (further + [try settings.optional(secret) ?? ""]).filter { !$0.isEmpty }
+    }
+
     /// Throws if a setting is malformed, or the file of authorities cannot be read.
     package func client(_ settings: ResolvedSettings) throws(ConfigurationError) -> WebhookClient {
-        let further = try settings.optional(furtherSecrets)?.split(separator: ",").map(String.init) ?? []
-        let (key, path) = (try settings.optional(secret), try settings.optional(authorities))
+        let (keys, path) = (try signingKeys(settings), try settings.optional(authorities))
         var access = WebhookAccess()
         let direct = try settings.optional(noProxy) ?? ""
         if let text = try settings.optional(proxy) {
@@ -56,7 +61,7 @@ package struct WebhookSettings: Sendable {
         }
         do {
             return try WebhookClient(
-                secret: key, furtherSecrets: further, authoritiesPath: path,
+                secret: keys.last, furtherSecrets: keys.dropLast(), authoritiesPath: path,
                 authoritiesFlag: authorities.definition.flag, access: access)
         } catch {
             throw .refused(
