@@ -1,6 +1,6 @@
 // The columns of the tables on the queues page. Links and buttons only carry data; the page listens for their clicks.
 
-import { age, nothing, number, parseTime } from "./format.js";
+import { age, nothing, number, parseTime, utcTime } from "./format.js";
 import { el, timeElement } from "./dom.js";
 import { serverNow } from "./api.js";
 
@@ -12,10 +12,24 @@ const seconds = (value) => typeof value === "number" ? age(value * 1_000) : noth
 const chip = (level, text) => el("span", { class: `chip ${level}` }, text);
 const count = (title, member) => ({ title, kind: "n", show: (item) => number(item[member]) });
 
-function due(time) {
+/** Shows a time in a schedule's own zone, so that it matches the cron expression. */
+function zonedTime(time, timeZone) {
+    const node = timeElement(time);
+    try {
+        const format = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short", hourCycle: "h23", timeZone });
+        node.textContent = `${format.format(parseTime(time))} ${timeZone}`;
+    } catch {
+        // The browser may know fewer zones than the cluster.
+        node.textContent = utcTime(parseTime(time));
+    }
+    return node;
+}
+
+function due(time, timeZone) {
     if (!time) return nothing;
     const remainingMs = parseTime(time) - serverNow();
-    return [timeElement(time), el("span", { class: "muted" }, remainingMs > 0 ? ` in ${age(remainingMs)}` : " due")];
+    const shown = timeZone ? zonedTime(time, timeZone) : timeElement(time);
+    return [shown, el("span", { class: "muted" }, remainingMs > 0 ? ` in ${age(remainingMs)}` : " due")];
 }
 
 function expandable(summary, detail) {
@@ -64,6 +78,7 @@ export function queueColumns(isChosen) {
 
 const job = { title: "Job", kind: "text", show: content };
 const id = { title: "Id", show: (item) => item.id };
+const reason = { title: "Reason", kind: "text", show: reasonOf };
 const dueTime = { title: "Due", show: (item) => due(item.deliver_at) };
 
 export const inFlightColumns = [
@@ -72,14 +87,14 @@ export const inFlightColumns = [
     { title: "Deadline", show: (item) => timeElement(item.deadline) },
 ];
 
-export const delayedColumns = [job, id, count("Attempts", "attempt"), dueTime];
+export const delayedColumns = [job, reason, id, count("Attempts", "attempt"), dueTime];
 export const scheduledColumns = [job, { ...id, kind: "text" }, dueTime];
 
 export function deadColumns(mayWrite) {
     const button = (label, action, id) => el("button", { type: "button", "aria-label": `${label} ${id}`, data: { action, id } }, label);
     const buttons = ({ id }) => el("span", { class: "buttons" }, button("Retry", "redrive", id), button("Discard", "discard", id));
     return [
-        job, { title: "Reason", kind: "text", show: reasonOf }, id, count("Attempts", "attempt"),
+        job, reason, id, count("Attempts", "attempt"), { title: "Died", show: (item) => timeElement(item.dead_at) },
         { title: "", kind: "controls", show: (item) => mayWrite() ? buttons(item) : null },
     ];
 }
@@ -89,5 +104,5 @@ export const scheduleColumns = [
     { title: "Topic", kind: "text", show: ({ topic }) => topic },
     { ...job, show: ({ record }) => content(record) },
     { title: "Cron", kind: "text", show: ({ cron, time_zone }) => [el("code", {}, cron), ` ${time_zone}`] },
-    { title: "Next", show: ({ next }) => due(next[0]) },
+    { title: "Next", show: ({ next, time_zone }) => due(next[0], time_zone) },
 ];

@@ -151,18 +151,18 @@ async function act(button, request) {
     }
 }
 
-/** Redrives or discards one dead letter, or all without an id. */
-async function closeLetters(button, action, id) {
-    const { name, dead_open: open } = shown;
+/** Redrives or discards one dead letter or, without an id, all that exist before the question is asked. */
+function closeLetters(button, action, id) {
+    const { name } = shown;
     const [verb, past] = action === "redrive" ? ["Retry", "Retried"] : ["Discard", "Discarded"];
-    const subject = id ? `the dead letter ${id} of ${name}` : `all dead letters of ${name} (${number(open)} now)`;
-    if ((!id || action === "discard") && !await confirmed(`${verb} ${subject}? This cannot be undone.`, verb)) return;
-    await act(button, async () => {
+    return act(button, async () => {
+        const [{ until }, { dead_open: open }] = id ? [{}, shown] : await Promise.all([get(`${pathOf(name)}/messages?state=dead&limit=1`), get(pathOf(name))]);
+        const subject = id ? `the dead letter ${id} of ${name}` : `all dead letters of ${name} (${number(open)} now)`;
+        if ((!id || action === "discard") && !await confirmed(`${verb} ${subject}? This cannot be undone.`, verb)) return;
         for (let count = 0, hasMore = true; hasMore;) {
-            const { body } = await call("POST", `${pathOf(name)}/${action}`, { body: { ids: id && [id] }, timeoutMs: ACTION_TIMEOUT_MS });
+            const { body } = await call("POST", `${pathOf(name)}/${action}`, { body: { ids: id && [id], until }, timeoutMs: ACTION_TIMEOUT_MS });
             count += body.count;
-            // Retried jobs may die again as fast as they are retried.
-            hasMore = body.more && count < open;
+            hasMore = body.more;
             setText(byId("outcome"), `${past} ${number(count)} in ${name}${hasMore ? "…" : "."}`);
         }
     });

@@ -77,15 +77,15 @@ def queues(other):
     for name in names:
         other.create_topic(name, partitions=1)
         other.create_queue(name, name, ack_wait=600)
-        other.put_schedule(name, name, "nightly", cron="0 3 29 2 *")
+        other.put_schedule(name, name, "nightly", cron="0 3 29 2 *", time_zone="Asia/Tokyo")
         other.publish_later(name, MARKUP, delay=600, id="w" * 100)
         count = 23 if name == "page-mail" else 1
         other.publish_many(name, [stormo.NewRecord(2**63 - 1)] * count)
         other.work(name, lambda job: job.reject(MARKUP), concurrency=count, limit=count)
     other.publish_many("page-mail", map(stormo.NewRecord, [b"running", "later"]))
-    other.receive("page-mail", wait=30)
-    other.nack("page-mail", other.receive("page-mail", wait=30), delay=600)
-    yield
+    running = other.receive("page-mail", wait=30)
+    other.nack("page-mail", other.receive("page-mail", wait=30), delay=600, reason="busy")
+    yield running
     for name in names:
         other.delete_schedule(name)
 
@@ -110,6 +110,9 @@ def test_the_queues_page_on_a_phone_with_limited_grants(phone, gateway, other, q
     expect(phone, "#dead [data-label=Reason]", [MARKUP] * 20)
     expect(phone, ":is(#in_flight, #delayed, #scheduled) summary", ["running", '"later"', f'"{MARKUP}"'])
     assert phone.texts("[data-label='Running for']")[0].endswith("s")
+    assert phone.texts("#delayed [data-label=Reason]") == ["busy"]
+    assert len(phone.texts("#dead [data-label=Died] time[datetime]")) == 20
+    assert "3:00 Asia/Tokyo" in phone.texts("#schedules [data-label=Next]")[0]
     assert phone.evaluate("document.documentElement.scrollWidth") == 360
 
     click("#dead .pager :last-child")
@@ -121,9 +124,14 @@ def test_the_queues_page_on_a_phone_with_limited_grants(phone, gateway, other, q
     click("#confirm")
     expect_counts(1, 21)
     click("#retry-all")
+    kit.eventually(lambda: phone.on("#confirmation", "open"))
+    other.reject("page-mail", queues, "died during the question")
+    click("#confirm")
+    expect_counts(22, 1)
+    click("#discard-all")
     click("#confirm")
     expect_counts(22, 0)
-    expect(phone, "#backlog-chart b", ["22", "1", "1"])
+    expect(phone, "#backlog-chart b", ["22", "0", "1"])
     expect(phone, "#dead .empty", ["There are no dead letters."])
     click("#pause")
     expect(phone, "#pause", ["Resume"])
