@@ -37,12 +37,19 @@ extension Schema {
         .required("queue", .text(1...QueueLimits.nameBytesMax)), .required("receipt", .text),
     ]).named("TransactionAck")
 
+    private static let cancel = closed([
+        .required("topic", .text(1...WireLimits.nameBytesMax)), .required("id", .text(1...ScheduleLimits.idBytesMax)),
+    ]).named("TransactionCancel")
+
     fileprivate static let transaction = closed([
         .optional("checks", .list(check, 0...WireLimits.transactionKeysMax)),
         .optional("reads", .list(.keyName, 0...WireLimits.transactionKeysMax)),
         .optional("writes", .list(write, 0...WireLimits.transactionKeysMax), "Each key at most once."),
         .optional("records", .list(publish, 0...WireLimits.transactionRecordsMax)),
         .optional("acks", .list(ack, 0...WireLimits.transactionRecordsMax)),
+        .optional(
+            "cancels", .list(cancel, 0...WireLimits.transactionKeysMax / 3),
+            "Delayed records to cancel, if they still wait."),
     ]).named("Transaction")
 
     private static let stored: [Member] = [.optional("version", .version), .optional("expires_at", .moment)]

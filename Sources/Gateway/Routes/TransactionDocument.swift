@@ -25,13 +25,14 @@ package enum TransactionDocument {
             throw .invalidBody([FieldError(field: place, detail: "has two members of the same name")])
         }
         var fields = FieldReader(object)
-        fields.refuseOthers(than: ["checks", "reads", "writes", "records", "acks"])
-        let transaction = Transaction(
+        fields.refuseOthers(than: ["checks", "reads", "writes", "records", "acks", "cancels"])
+        var transaction = Transaction(
             checks: fields.entries("checks") { $0.check(of: body) },
             reads: fields.list("reads").enumerated().compactMap { fields.batchKey($1, field: "reads[\($0)]") },
             writes: fields.entries("writes") { $0.write(of: body) },
             records: fields.entries("records") { $0.publish(of: body, nowMs: nowMs) },
             acks: fields.entries("acks") { $0.ack() })
+        transaction.cancels = fields.entries("cancels") { $0.cancel() }
         do { try fields.check() } catch {
             let isOfReceipts = error.errors.allSatisfy { $0.field.hasPrefix("acks[") && $0.field.hasSuffix(".receipt") }
             throw isOfReceipts ? .invalidReceipts(error.errors) : error
@@ -214,6 +215,13 @@ extension FieldReader {
         let queue = plainName("queue", bytesMax: QueueLimits.nameBytesMax)
         guard let receipt = parsed("receipt", "a received message's receipt", QueueReceipt.init) else { return nil }
         return queue.map { .init($0, receipt) }
+    }
+
+    fileprivate mutating func cancel() -> Transaction.Cancel? {
+        refuseOthers(than: ["topic", "id"])
+        let topic = plainName("topic", bytesMax: WireLimits.nameBytesMax)
+        guard let id = string("id") else { return nil }
+        return topic.map { .init($0, id: id) }
     }
 
     private mutating func key(_ name: String) -> Key? { string(name).flatMap { batchKey(.string($0), field: name) } }

@@ -55,6 +55,10 @@ struct TransactionRoutes {
             }
         }
         try each("acks", transaction.acks) { ack throws(Problem) in try identity.require(.consume, .queue, ack.queue) }
+        try each("cancels", transaction.cancels) { cancel throws(Problem) in
+            try identity.require(.write, .topic, cancel.topic)
+            try services.context.refuseWrite(toTopic: cancel.topic)
+        }
     }
 
     private func authorize(_ write: Transaction.Write, for identity: Identity) throws(Problem) {

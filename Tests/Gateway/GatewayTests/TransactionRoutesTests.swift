@@ -105,10 +105,12 @@ struct TransactionRoutesTests {
         try await withGateway { gateway, receipt in
             let grants = [
                 "checks[0]": "read:key:c", "reads[0]": "read:key:r", "writes[0]": "write:key:w",
-                "records[0]": "write:topic:t", "acks[0]": "read:queue:q",
+                "records[0]": "write:topic:t", "acks[0]": "read:queue:q", "cancels[0]": "write:topic:later",
             ]
+            _ = try await gateway.client.topic("later", creating: TopicConfiguration(partitions: 1))
             let body = """
                 {"checks":[{"key":"c","absent":true}],"reads":["r"],"writes":[{"key":"w","increment":1}],
+                 "cancels":[{"topic":"later","id":"i"}],
                  "records":[{"topic":"t","value":1}],"acks":[{"queue":"q","receipt":"\(receipt)"}]}
                 """
             let (worker, key) = (try await gateway.account("worker"), ["Idempotency-Key: k"])

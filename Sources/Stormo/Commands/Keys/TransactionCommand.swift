@@ -10,7 +10,7 @@ struct TransactionCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "txn", abstract: "Change keys, publish records and acknowledge messages, all or nothing.",
         discussion: """
-            The file has the JSON of POST /txn, with the lists checks, reads, writes, records and acks. With -o json the \
+            The file has the JSON of POST /txn, with the lists checks, reads, writes, records, acks and cancels. With -o json the \
             result is that route's too. Exits with 1 when nothing was done, and with 3 when that is unknown.
 
               stormo txn order.json --idempotency-key order-17

@@ -53,7 +53,7 @@ extension StormoClient {
             throw .cluster(.refused(.idempotencyKeyReused, "the stored outcome belongs to a different transaction"))
         }
         var result = TransactionResult(outcome)
-        if !delayed.isEmpty {
+        if !delayed.isEmpty || !transaction.cancels.isEmpty {
             result.scheduled = delayed.scheduled(outcome.writes.dropFirst(counts.writes))
             result.writes = Array(result.writes.prefix(counts.writes))
         }
@@ -88,6 +88,7 @@ extension StormoClient {
                 }
             } catch { throw .cluster(error) }
         }
+        if !transaction.cancels.isEmpty { request.writes += try await deletions(for: transaction.cancels) }
         while true {
             if !transaction.records.isEmpty {
                 request.batches = try await batches(of: transaction, mayUseCache: mayUseCache)

@@ -31,7 +31,7 @@ extension Transaction.Write {
 
 extension Transaction {
     /// Whether it changes anything if it commits.
-    package var hasEffects: Bool { !writes.isEmpty || !records.isEmpty || !acks.isEmpty }
+    package var hasEffects: Bool { !writes.isEmpty || !records.isEmpty || !acks.isEmpty || !cancels.isEmpty }
 
     /// Tells a retry from another transaction with the same idempotency key. It leaves out what differs between retries: the records'
     /// timestamps and trace headers. Nodes store it, so its definition must never change.
@@ -70,6 +70,11 @@ extension Transaction {
             case .at(let ms): writer.text("\(index) at \(ms)")
             }
             writer.text(publish.id ?? "")
+        }
+        for cancel in cancels {
+            writer.text("cancel")
+            writer.text(cancel.topic)
+            writer.text(cancel.id)
         }
         return XXH64.hash(writer.bytes)
     }

@@ -16,6 +16,7 @@ extension Transaction {
         for (index, write) in writes.enumerated() { try tally.add(write.encoded, at: ("writes", index)) }
         for (index, record) in records.enumerated() { try tally.add(record, at: ("records", index)) }
         for (index, ack) in acks.enumerated() { try tally.add(ack, at: ("acks", index)) }
+        for (index, cancel) in cancels.enumerated() { try tally.add(cancel, at: ("cancels", index)) }
     }
 
     private static func limit(_ list: String, _ count: Int, to max: Int) throws(TransactionError) {
@@ -89,6 +90,18 @@ extension Transaction {
             }
             // This stands in for the partition's register, whose name needs the queue's id.
             try count(.system("queue/\(ack.queue)/\(ack.receipt.partition)"), at: place)
+        }
+
+        mutating func add(_ cancel: Cancel, at place: Place) throws(TransactionError) {
+            guard TopicInfo.isName(cancel.topic) else { throw invalid(place, "its topic's name is invalid") }
+            if let fault = DelayedRecord.fault(ofID: cancel.id) { throw invalid(place, fault) }
+            guard written.updateValue(place.index, forKey: cancel.timerID.pointer) == nil else {
+                throw invalid(place, "another entry stores or cancels a record with the same id")
+            }
+            timerKeys += 3
+            try limit(
+                keys.count + timerKeys, WireLimits.transactionKeysMax, "keys (a cancellation counts as three)",
+                at: place)
         }
 
         private mutating func count(_ key: Key, at place: Place) throws(TransactionError) {

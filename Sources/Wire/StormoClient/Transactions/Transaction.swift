@@ -59,11 +59,23 @@ public struct Transaction: Hashable, Sendable {
         }
     }
 
+    /// The cancellation of a delayed record. It has no effect unless that record waits, and counts as three of the transaction's keys.
+    public struct Cancel: Hashable, Sendable {
+        public var topic: String
+        public var id: String
+
+        public init(_ topic: String, id: String) {
+            self.topic = topic
+            self.id = id
+        }
+    }
+
     public var checks: [Check]
     public var reads: [Key]
     public var writes: [Write]
     public var records: [Publish]
     public var acks: [Ack]
+    public var cancels: [Cancel] = []
 
     public init(
         checks: [Check] = [], reads: [Key] = [], writes: [Write] = [], records: [Publish] = [], acks: [Ack] = []
