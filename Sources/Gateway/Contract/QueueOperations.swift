@@ -90,6 +90,7 @@ extension Schema {
     fileprivate static let message = object(
         [
             .required("receipt", .text, "Identifies this delivery at any gateway."),
+            .optional("max_run_sec", .number, "The queue's time limit, which counts from this delivery."),
             .required("attempt", .count, "1 for the first delivery."), messageID, .required("queue", .text),
             .optional("alone", .flag, "A worker has died with this message. Do not run it beside others."),
         ] + recordMembers

@@ -102,6 +102,7 @@ struct QueueMessageRoutes {
                         $0.member("id", message.id)
                         $0.member("queue", received.queue)
                         if message.isAlone { $0.member("alone", true) }
+                        if let ms = message.runMsMax { $0.member("max_run_sec", Double(ms) / 1_000) }
                     }
                 }
             }

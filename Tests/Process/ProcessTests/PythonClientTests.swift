@@ -9,10 +9,11 @@ extension ProcessTests {
         private static let hasPython = FileManager.default.isExecutableFile(atPath: python)
         /// The tests that concern both packages get a cluster and a deadline of their own.
         private static let shared = "test_browser or test_examples or test_scenarios or test_workers"
+        private static let model = "test_worker_model"
 
         @Test(
             .enabled(if: hasPython, "no Python environment: run `make http-clients`"),
-            arguments: [shared, "not (\(shared))"])
+            arguments: [shared, model, "not (\(shared) or \(model))"])
         func `the Python and TypeScript packages, the guide's snippets and the queues page work`(selection: String)
             async throws
         {

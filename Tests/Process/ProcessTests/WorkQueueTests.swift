@@ -32,6 +32,8 @@ extension ProcessTests {
                 try await publish(["slow"], by: client)
                 let gate = cluster.directory.newPath("gate")
                 let aborted = try await startWorker(cluster, waitingFor: gate)
+                // Signals within a second are one request.
+                try await Task.sleep(for: .seconds(1))
                 aborted.signal(SIGTERM)
                 #expect(try await aborted.waitForExit() == .code(143), "\(aborted.log)")
                 let finishing = try await startWorker(cluster, waitingFor: gate)

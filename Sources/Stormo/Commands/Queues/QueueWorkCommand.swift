@@ -1,6 +1,7 @@
 import ArgumentParser
 import CommandKit
 import StormoClient
+import WireTransport
 
 /// `stormo queue work`: runs a command for each message.
 struct QueueWorkCommand: AsyncParsableCommand {
@@ -13,17 +14,21 @@ struct QueueWorkCommand: AsyncParsableCommand {
             attempt. Of several queues, the first one that has a message is served.
 
             The deadline is extended while the command runs. The command is killed if that fails until the deadline, or if \
-            this process dies, because another worker then gets the message.
+            this process dies, because another worker then gets the message. A message that two workers have died with runs alone.
 
             The environment has STORMO_QUEUE, and STORMO_MESSAGE_ followed by ID, TOPIC, PARTITION, OFFSET, ATTEMPT, TIMESTAMP, \
             KEY, KEY_BASE64 and HEADERS (JSON).
 
-            After SIGINT, SIGTERM or SIGHUP the worker lets the running commands finish and exits with 0. A second signal \
-            stops them and returns their messages. Exits with 126 or 127 when the command cannot be started.
+            After SIGINT, SIGTERM or SIGHUP the worker lets the running commands finish and exits with 0. A further signal, \
+            a second or more later, stops them and returns their messages. Exits with 126 or 127 when the command \
+            cannot be started.
 
             Standard output is the command's. With -o json or jsonl, it ends with the numbers of commands that succeeded \
             and failed.
             """)
+
+    /// Signals within this time are one request: a launcher forwards its own copy of a signal to the process group.
+    private static let signalCopiesMs: UInt64 = 1_000
 
     @Argument(help: "The queue.") var queue: String
     @Argument(help: "Queues of lower priority.") var moreQueues: [String] = []
@@ -72,9 +77,12 @@ struct QueueWorkCommand: AsyncParsableCommand {
         let listening = Task { () -> Int32? in
             var received = signals.makeAsyncIterator()
             guard await received.next() != nil else { return nil }
+            let copiesEndMs = SystemClock.monotonicMs + signalCopiesMs
             working.cancel()
             if worker.isBusy { Console.error("stormo: waiting for the command to finish; a second signal stops it") }
-            guard let second = await received.next() else { return nil }
+            var second = await received.next()
+            while second != nil, SystemClock.monotonicMs < copiesEndMs { second = await received.next() }
+            guard let second else { return nil }
             // Giving the message back must not keep the process alive while the cluster is down.
             EndingSignals.exit(128 + second, afterSeconds: UInt32(2 * QueueWorker.stopGraceMs / 1_000))
             await worker.abort()

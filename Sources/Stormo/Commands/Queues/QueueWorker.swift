@@ -11,6 +11,10 @@ final class QueueWorker: Sendable {
     static let stopGraceMs: UInt64 = 5_000
     /// Pauses between attempts while the cluster fails, in ms.
     private static let retryPauseMs: ClosedRange<UInt64> = 50...1_000
+    /// An isolated job begins only after the last receive has returned, so the wait is short.
+    private static let receiveWaitMs: UInt64 = 2_000
+    /// How often the deadlines of waiting jobs are checked.
+    private static let tickMs = 20
 
     /// How the commands have ended.
     struct Tally: Encodable, Sendable {
@@ -20,8 +24,8 @@ final class QueueWorker: Sendable {
 
     private struct State {
         var tally = Tally()
-        /// Receives that were begun.
-        var begun = 0
+        /// The first error that stopped the worker.
+        var failure: (any Error)?
         var running: [QueueReceipt: GuardedCommand] = [:]
         var isAborted = false
     }
@@ -46,17 +50,67 @@ final class QueueWorker: Sendable {
 
     /// Handles `count` messages. Cancellation and errors end it after the present messages are settled.
     func run(count: Int, concurrency: Int) async throws {
-        try await withThrowingDiscardingTaskGroup { group in
-            for _ in 0..<concurrency {
-                group.addTask { [self] in
-                    while state.withLock({ exchange(&$0.begun, with: $0.begun + 1) }) < count {
-                        guard let (message, queue) = try await nextMessage() else { return }
-                        try await Task { try await handle(message, of: queue) }.value
-                    }
+        let (inputs, inbox) = AsyncStream.makeStream(of: WorkerSlots.Input.self)
+        // Cancellation would end the stream, so a task of its own reads it.
+        let driving = Task { await drive(WorkerSlots(concurrency: concurrency, count: count), inputs, inbox) }
+        await withTaskCancellationHandler {
+            await driving.value
+        } onCancel: {
+            inbox.yield(.stop)
+        }
+        if let failure = state.withLock(\.failure) { throw failure }
+    }
+
+    private func drive(
+        _ slots: WorkerSlots, _ inputs: AsyncStream<WorkerSlots.Input>,
+        _ inbox: AsyncStream<WorkerSlots.Input>.Continuation
+    ) async {
+        var slots = slots
+        var receiving: Task<Void, Never>?
+        var isTicking = true
+        inbox.yield(.tick)
+        for await input in inputs {
+            if case .stop = input { receiving?.cancel() }
+            if case .tick = input { isTicking = false }
+            for output in slots.handle(input, nowMs: SystemClock.monotonicMs) {
+                let task = Task {
+                    let result = await perform(output)
+                    if state.withLock({ $0.failure != nil }) { inbox.yield(.stop) }
+                    inbox.yield(result)
                 }
+                if case .receive = output { receiving = task }
+            }
+            if slots.isFinished { return }
+            guard slots.needsTicks, !isTicking else { continue }
+            isTicking = true
+            Task {
+                try? await Task.sleep(for: .milliseconds(Self.tickMs))
+                inbox.yield(.tick)
             }
         }
     }
+
+    private func perform(_ output: WorkerSlots.Output) async -> WorkerSlots.Input {
+        switch output {
+        case .receive(let max):
+            do { return .received(try await receive(max: max)) } catch { recordFailure(error) }
+            return .received([])
+        case .start(let job):
+            do { try await handle(job) } catch { recordFailure(error) }
+            return .ended(job.message.receipt)
+        case .extend(let job):
+            let sentMs = SystemClock.monotonicMs
+            let stale = try? await client.extend([job.message.receipt], in: job.queue, ackWaitMs: ackWaitMs)
+            return .extended(job.message.receipt, sentMs: stale?.isEmpty == true ? sentMs : nil)
+        case .release(let job):
+            try? await settle(job.message) { () throws(QueueError) in
+                try await client.release([job.message.receipt], in: job.queue)
+            }
+            return .ended(job.message.receipt)
+        }
+    }
+
+    private func recordFailure(_ error: any Error) { state.withLock { $0.failure = $0.failure ?? error } }
 
     /// Stops the running commands. Their messages go back to their queues, and the attempts do not count.
     func abort() async {
@@ -69,15 +123,19 @@ final class QueueWorker: Sendable {
         }
     }
 
-    /// Waits through failures of the cluster. Returns nil when the task is cancelled.
-    private func nextMessage() async throws(QueueError) -> (QueueMessage, QueueInfo)? {
+    /// Waits through failures of the cluster. Returns no job when the task is cancelled.
+    private func receive(max: Int) async throws(QueueError) -> [HeldJob] {
         var pause = Backoff(pauseMs: Self.retryPauseMs)
         while !Task.isCancelled {
+            let waitEndMs = SystemClock.monotonicMs + Self.receiveWaitMs
             do {
                 let found = try await client.receive(
-                    fromFirstOf: queues.map(\.name), waitMs: QueueLimits.waitMsMax, ackWaitMs: ackWaitMs)
-                if let message = found?.messages.first, let queue = queues.first(where: { $0.name == found?.queue }) {
-                    return (message, queue)
+                    fromFirstOf: queues.map(\.name), max: max, waitMs: Self.receiveWaitMs, ackWaitMs: ackWaitMs)
+                guard let found else { break }
+                // The response may have waited for a suspended process.
+                let ms = min(SystemClock.monotonicMs, waitEndMs)
+                return found.messages.map {
+                    HeldJob(message: $0, queue: found.queue, ackWaitMs: ackWaitMs, takenMs: ms, renewedMs: ms)
                 }
             } catch {
                 if Task.isCancelled { break }
@@ -86,23 +144,25 @@ final class QueueWorker: Sendable {
                 try? await Task.sleep(for: .milliseconds(pause.nextMs()))
             }
         }
-        return nil
+        return []
     }
 
-    private func handle(_ message: QueueMessage, of info: QueueInfo) async throws {
-        let (receipts, queue, settings) = ([message.receipt], info.name, info.configuration)
+    private func handle(_ job: HeldJob) async throws {
+        let (message, receipts, queue) = (job.message, [job.message.receipt], job.queue)
+        let topic = queues.first { $0.name == queue }?.configuration.topic ?? ""
+        if message.isAlone { report(message, "it runs alone, because earlier workers have died with it") }
         let running: GuardedCommand
         do {
             running = try GuardedCommand.start(
-                command, variables: MessageVariables.of(message, queue: queue, topic: settings.topic),
-                input: message.record.value, deadlineMs: deadlineMs(from: SystemClock.monotonicMs))
+                command, variables: MessageVariables.of(message, queue: queue, topic: topic),
+                input: message.record.value, deadlineMs: job.deadlineMs)
         } catch {
             _ = try? await client.release(receipts, in: queue)
             throw error
         }
         state.withLock { $0.running[message.receipt] = running }
-        let extending = Task { await keepExtending(message, in: queue, for: running) }
-        let limiting = Task { await enforceLimit(on: running, settings) }
+        let extending = Task { await keepExtending(job, for: running) }
+        let limiting = Task { await enforceLimit(of: job, on: running) }
         let exit = await running.wait()
         extending.cancel()
         limiting.cancel()
@@ -127,35 +187,36 @@ final class QueueWorker: Sendable {
 
     /// Stops a command that runs too long, and returns why. At the queue's own limit another worker gets the message, so the
     /// command has no time to clean up beyond that.
-    private func enforceLimit(on running: GuardedCommand, _ settings: QueueConfiguration) async -> String? {
-        let queueMs = settings.runMsMax ?? .max
-        let ms = min(limitMs ?? .max, queueMs)
-        guard ms < .max, (try? await Task.sleep(for: .milliseconds(ms))) != nil else { return nil }
+    private func enforceLimit(of job: HeldJob, on running: GuardedCommand) async -> String? {
+        guard let shortestMs = [limitMs, job.message.runMsMax].compactMap(\.self).min() else { return nil }
+        let queueMs = Self.remainingMs(until: job.runEndMs)
+        let ms = min(shortestMs, queueMs)
+        guard (try? await Task.sleep(for: .milliseconds(ms))) != nil else { return nil }
         await running.stop(graceMs: min(Self.stopGraceMs, queueMs - ms))
-        return "exceeded its time limit of \(Quantity.durationText(ms))"
+        return "exceeded its time limit of \(Quantity.durationText(shortestMs))"
     }
 
-    /// When the command must be dead if the message was taken or extended at `ms`. The margin covers the delay of a delivery.
-    private func deadlineMs(from ms: UInt64) -> UInt64 { ms + ackWaitMs * 9 / 10 }
+    private static func remainingMs(until ms: UInt64) -> UInt64 { ms - min(ms, SystemClock.monotonicMs) }
 
     /// Extends the message's deadline and the command's until it is cancelled, and stops the command if the message is lost.
-    private func keepExtending(_ message: QueueMessage, in queue: String, for running: GuardedCommand) async {
-        let intervalMs = ackWaitMs / 4
-        var pauseMs = intervalMs
+    private func keepExtending(_ job: HeldJob, for running: GuardedCommand) async {
+        var job = job
+        var pauseMs = Self.remainingMs(until: job.extensionDueMs)
         while (try? await Task.sleep(for: .milliseconds(pauseMs))) != nil {
             let sentMs = SystemClock.monotonicMs
             do {
-                guard try await client.extend([message.receipt], in: queue, ackWaitMs: ackWaitMs).isEmpty
+                guard try await client.extend([job.message.receipt], in: job.queue, ackWaitMs: ackWaitMs).isEmpty
                 else { break }
-                running.setDeadline(deadlineMs(from: sentMs))
-                pauseMs = intervalMs
+                job.renewedMs = sentMs
+                running.setDeadline(job.deadlineMs)
+                pauseMs = Self.remainingMs(until: job.extensionDueMs)
             } catch {
                 guard error.isTransient else { break }
-                pauseMs = min(intervalMs, Self.retryPauseMs.upperBound)
+                pauseMs = min(ackWaitMs / 10, Self.retryPauseMs.upperBound)
             }
         }
         guard !Task.isCancelled else { return }
-        report(message, "this worker no longer holds it, and stops the command")
+        report(job.message, "this worker no longer holds it, and stops the command")
         await running.stop(graceMs: Self.stopGraceMs)
     }
 

@@ -73,8 +73,9 @@ actor QueueEngine {
         } onCancel: {
             Task { await self.handle(.cancel(number)) }
         }
+        let runMsMax = scheduler.definition.policy.runMsMax
         let messages = ((try? result.get()) ?? []).flatMap { batch in
-            batch.handouts.map { QueueMessage($0, in: batch.partition, ofQueue: id) }
+            batch.handouts.map { QueueMessage($0, in: batch.partition, ofQueue: id, runMsMax: runMsMax) }
         }
         do throws(QueueFault) {
             let stale = try await ack?.result.first { @Sendable _ in true }?.get() ?? []

@@ -9,6 +9,8 @@ public struct QueueMessage: Hashable, Sendable {
     public let attempt: Int
     public let position: RecordPosition
     public let record: Record
+    /// The queue's time limit for this attempt, which counts from the delivery.
+    public internal(set) var runMsMax: UInt64?
 
     public init(receipt: QueueReceipt, attempt: Int, position: RecordPosition, record: Record) {
         self.receipt = receipt
@@ -23,11 +25,12 @@ public struct QueueMessage: Hashable, Sendable {
     /// Whether a worker has died with the message. It comes without others, and should not run beside others either.
     public var isAlone: Bool { QueueToken.isAlone(receipt.delivery.token) }
 
-    init(_ handout: QueueHandout, in partition: UInt32, ofQueue id: UInt64) {
+    init(_ handout: QueueHandout, in partition: UInt32, ofQueue id: UInt64, runMsMax: UInt64?) {
         self.init(
             receipt: QueueReceipt(queueID: id, partition: partition, delivery: handout.delivery),
             attempt: handout.attempt,
             position: RecordPosition(partition: partition, offset: handout.delivery.offset), record: handout.record)
+        self.runMsMax = runMsMax
     }
 }
 
