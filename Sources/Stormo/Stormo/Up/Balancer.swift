@@ -77,6 +77,7 @@ struct Balancer: Sendable {
                 option redispatch 1
                 option http-buffer-request
                 option http-server-close
+                option abortonclose
                 retry-on conn-failure empty-response response-timeout 503
                 option forwardfor
                 option http-ignore-probes
@@ -98,6 +99,7 @@ struct Balancer: Sendable {
                 balance roundrobin
                 option httpchk GET /ready
                 http-check expect status 200
+                http-request disable-l7-retry if { req.hdr(Idempotency-Scope) -m found }
                 http-request disable-l7-retry if METH_POST !{ req.hdr(Idempotency-Key) -m found } !{ path_end /telemetry /mission /readings /mark_read /acknowledge /cancel /ack /nack /extend /reject }
                 http-request disable-l7-retry if !METH_GET { req.hdr(If-Match) -m found } or !METH_GET { req.hdr(If-None-Match) -m found }
                 default-server check inter 500ms fall 1 rise 2 maxconn 4000
@@ -110,17 +112,17 @@ struct Balancer: Sendable {
                 http-request disable-l7-retry if METH_POST !{ req.hdr(Idempotency-Key) -m found }
                 option httpchk GET /ready
                 http-check expect status 200
+                http-request disable-l7-retry if { req.hdr(Idempotency-Scope) -m found }
                 default-server check inter 500ms fall 1 rise 2 maxconn 4000
             \(servers.joined(separator: "\n"))
 
             backend streams
                 balance roundrobin
                 timeout server 75s
-                # The gateway must learn that a waiting client has left, or it hands that client a message or a lock.
-                option abortonclose
                 http-request disable-l7-retry if { path /lock/acquire } !{ req.hdr(Idempotency-Key) -m found }
                 option httpchk GET /ready
                 http-check expect status 200
+                http-request disable-l7-retry if { req.hdr(Idempotency-Scope) -m found }
                 default-server check inter 500ms fall 1 rise 2 maxconn 4000 on-marked-down shutdown-sessions
             \(servers.joined(separator: "\n"))
 
