@@ -21,6 +21,11 @@ package enum AccessRole: Int, Sendable, Hashable, Comparable, CaseIterable {
         }
     }
 
+    /// How to get a token with this role.
+    fileprivate var tokenAdvice: String {
+        "create one with `stormo token create NAME --role \(name)`, or sign in at POST /login"
+    }
+
     /// The role of a name.
     package init?(name: String) {
         guard let role = Self.allCases.first(where: { $0.name == name }) else { return nil }
@@ -49,6 +54,13 @@ package struct Identity: Sendable, Hashable {
 
     /// The role as responses, lists and the audit log show it.
     package var roleName: String { grants == nil ? role.name : "limited" }
+
+    /// The 403 for a role that is too low.
+    func lacks(_ required: AccessRole, for action: String) -> Problem {
+        .forbidden(
+            "the token of \(name) has the role \(roleName), and \(action) needs one with the role \(required.name); \(required.tokenAdvice)"
+        )
+    }
 
     /// Nobody in particular.
     static let anonymous = Identity(name: "anonymous", role: .open)
@@ -92,24 +104,24 @@ enum AccessPolicy {
         switch credential {
         case .identity(let identity):
             if identity.role >= required { return identity }
-            throw .forbidden("\(identity.name) is \(identity.roleName), this call needs \(required.name)")
+            throw identity.lacks(required, for: "this request")
         case .none:
             if required == .open { return .anonymous }
             if isOpen, required <= .operator { return Identity(name: "developer", role: .operator) }
             throw Problem(
                 .unauthorized, "unauthorized", "A token is needed",
-                "get one from POST /login, or by stormo token, and send it as a bearer",
+                "no token was sent, and this request needs one with the role \(required.name); \(required.tokenAdvice)",
                 headers: [.wwwAuthenticate: "Bearer realm=\"stormo\""])
         case .invalidTicket:
             throw Problem(
                 .unauthorized, "invalid_token", "The ticket is not valid",
-                "it has expired, was revoked, or belongs to another stream; get a new one from POST /stream-tickets",
+                "the stream ticket has expired, was revoked, or belongs to another stream; get a new one from POST /stream-tickets",
                 headers: [.wwwAuthenticate: "Bearer realm=\"stormo\", error=\"invalid_token\""])
         case .invalid:
             if required == .open { return .anonymous }
             throw Problem(
                 .unauthorized, "invalid_token", "The token is not valid",
-                "expected Authorization: Bearer and a token that has not expired; get one from POST /login with name and password",
+                "the token is unknown, expired, revoked or not sent as Authorization: Bearer TOKEN, and this request needs one with the role \(required.name); \(required.tokenAdvice)",
                 headers: [.wwwAuthenticate: "Bearer realm=\"stormo\", error=\"invalid_token\""])
         }
     }

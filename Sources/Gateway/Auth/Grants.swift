@@ -84,7 +84,9 @@ extension Identity {
     }
 
     /// The 403 for a missing grant.
-    func lacks(_ grant: String) -> Problem { .forbidden("\(name) lacks the grant \(grant)") }
+    func lacks(_ grant: String) -> Problem {
+        .forbidden("the token of \(name) lacks the grant \(grant), which this request needs")
+    }
 }
 
 extension Problem {

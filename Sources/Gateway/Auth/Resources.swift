@@ -59,7 +59,8 @@ package enum Resources: Sendable {
     func authorizeHead(of call: Call, _ grants: Grants) throws(Problem) {
         let identity = call.identity
         switch self {
-        case .closed: throw .forbidden("\(identity.name) is limited to its grants, and no grant permits this call")
+        case .closed:
+            throw identity.lacks(call.record.route?.role ?? .admin, for: "this request, which no grant permits,")
         case .everything:
             guard grants.readsEverything else { throw identity.lacks("\(Grant.readEverything)") }
         case .all(let access, let kind): try identity.require(access, kind, prefix: "")

@@ -63,7 +63,7 @@ struct TransactionRoutes {
 
     private func authorize(_ write: Transaction.Write, for identity: Identity) throws(Problem) {
         guard identity.grants != nil || identity.role >= .operator else {
-            throw .forbidden("\(identity.name) is \(identity.roleName), and writing a key needs operator")
+            throw identity.lacks(.operator, for: "writing a key")
         }
         try identity.require(.write, .key, write.key.description)
         try services.computedKeys.refuseWrite(to: write.key)
