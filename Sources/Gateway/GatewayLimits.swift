@@ -39,6 +39,8 @@ package struct GatewayLimits: Sendable, Hashable {
     package var lingerMs: UInt64 = 1_000
     /// Open event streams.
     package var streamsMax = 5_120
+    /// Open streams of one ticket: enough for a few tabs and reconnects, and a small part of its token's share.
+    package var ticketStreamsMax = 8
     /// Events waiting for one client of a stream: three ticks of a fleet of 10,000. A client that is further behind does not read
     /// and is dropped.
     package var streamQueueMax = 32_768

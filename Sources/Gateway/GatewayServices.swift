@@ -20,6 +20,9 @@ final class GatewayServices: Sendable {
     let topicStreams: ClientSlots
     /// See ``BodyAllowance``.
     let largeBodies: ClientSlots
+    /// One slot for each stream that a ticket has opened.
+    let ticketStreams: ClientSlots
+    let writeIDs: WriteIDOffer
     /// Milliseconds of a monotonic clock, by which attempts to sign in are counted.
     let monotonicMs: @Sendable () -> Int64
     private let openAPI = Mutex<[UInt8]?>(nil)
@@ -41,6 +44,10 @@ final class GatewayServices: Sendable {
         largeBodies = ClientSlots(
             "requests with a body over \(limits.bodyBytesMax) bytes", capacity: limits.largeBodiesMax,
             clientPercent: limits.clientSharePercent)
+        ticketStreams = ClientSlots(
+            "streams by ticket", capacity: limits.connectionsMax, clientPercent: 100, clientMax: limits.ticketStreamsMax
+        ) { context.metrics.count(.streamsRefused) }
+        writeIDs = WriteIDOffer(client: client)
         health = HealthMonitor(client: client, maxAgeMs: limits.healthMs)
         self.accounts = AccountDirectory(
             configured: configuration.users, maxAgeMs: limits.accountsMs, nowMs: { client.timeOfDayMs }, load: accounts)

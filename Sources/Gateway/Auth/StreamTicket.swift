@@ -1,3 +1,4 @@
+import Wire
 import WireTransport
 
 /// Permission to open one stream in the name of an account, for clients that cannot send a header.
@@ -26,6 +27,9 @@ struct StreamTicket: Sendable {
     struct Presented: Sendable {
         let text: String
         let target: Target
+
+        /// Names the ticket in errors and logs without revealing it.
+        var label: String { "ticket \(Hex.fixed(XXH64.hash(Array(text.utf8))))" }
 
         /// Nil if the query is malformed or has no ticket.
         init?(path: Substring, query: Substring) {

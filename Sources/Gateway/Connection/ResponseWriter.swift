@@ -71,7 +71,7 @@ struct ResponseWriter: Sendable {
         channel.writeAndFlush(bytes).whenComplete { _ in memory.release() }
     }
 
-    /// The status line and all headers of a bounded length take 340 bytes at most.
+    /// The status line and all headers of a bounded length take 371 bytes at most.
     private static let fixedBytesMax = 400
     private static let spareBytesMax = 2 << 10
 
@@ -129,6 +129,11 @@ extension ByteCursor {
         guard let stamp = response.stamp else { return }
         header("Date", stamp.date)
         header("X-Request-Id", stamp.requestID)
+        if let time = stamp.time {
+            literal("Stormo-Time: ")
+            hex(time.rawValue)
+            literal("\r\n")
+        }
         literal("Traceparent: ")
         stamp.trace.writeTraceparent(to: &self)
         literal("\r\n")

@@ -86,7 +86,7 @@ extension Operation {
                 "consistency", .words(["any", "one", "quorum", "all", "serial"]),
                 "How many replicas must store the write. Default: `quorum`. A conditional write needs `quorum` or `serial`."
             ),
-            .ifMatch, .ifNoneMatch,
+            .ifMatch, .ifNoneMatch, .retry,
         ],
         body: .either([
             .closed([.required("value", .any, "Any JSON."), Schema.timeToLive]).named("NewValue"),
@@ -97,7 +97,7 @@ extension Operation {
     ).carryingValues(1)
 
     static let deleteKey = Operation(
-        "deleteKey", .keys, "Deletes a key.", parameters: [key, .ifMatch], idempotencyKey: .resumes,
+        "deleteKey", .keys, "Deletes a key.", parameters: [key, .ifMatch, .retry], idempotencyKey: .resumes,
         answers: [.empty("the key was deleted or did not exist"), preconditionFailed, computedKey, invalidKey])
 
     static let compareAndSetKey = Operation(
@@ -259,6 +259,7 @@ extension Operation {
         "writeKeys", .keys, "Writes and deletes many keys, each with its own outcome.",
         details:
             "Unlike `POST /txn`, it is not atomic. A key may appear once. If any entry is invalid, nothing is written.",
+        parameters: [.firstAttempt],
         body: .closed([
             .required(
                 "writes",

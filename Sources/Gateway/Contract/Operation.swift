@@ -1,5 +1,6 @@
 package import HTTPTypes
 import JSON
+import Wire
 
 /// What a call takes and answers, as clients have to know it. The gateway checks requests by it, and `/openapi.json` and
 /// `docs/http.md` are made of it.
@@ -168,6 +169,11 @@ package struct Operation: Sendable {
     /// The longest body that it accepts, in bytes.
     func bodyBytesMax(_ limits: GatewayLimits) -> Int {
         fileBytesMax ?? max(limits.bodyBytesMax, valuesInBody * limits.valueTextBytesMax)
+    }
+
+    /// The most JSON values in a body that it could accept. Each takes two bytes of what is stored, apart from a few that frame it.
+    func jsonValuesMax(_ limits: GatewayLimits) -> Int {
+        max(limits.bodyBytesMax, valuesInBody * WireLimits.valueBytesMax) / 2 + 16_384
     }
 
     /// See ``takingFile(bytesMax:)``.

@@ -56,6 +56,9 @@ package struct Call: Sendable {
     /// its work.
     package var unfinishedSince: Ballot?
 
+    /// Nil for a request without a write id.
+    var attempt: WriteAttempt?
+
     /// Whether what has this version may be the work of a first attempt of which nobody knows what became.
     func mayHaveWritten(_ version: Ballot?) -> Bool {
         if let unfinishedSince, let version { version > unfinishedSince } else { false }

@@ -25,17 +25,21 @@ package final class ClientSlots: Sendable {
 
     private let what: String
     private let clientPercent: Int
+    private let clientMax: Int
     private let countRefusal: @Sendable () -> Void
     private let state: Mutex<State>
 
     /// - Parameters:
     ///   - what: a plural for error messages, such as "watches".
     ///   - clientPercent: the share of `capacity` that one client may hold; see ``GatewayLimits/clientSharePercent``.
+    ///   - clientMax: a further bound on what one client may hold.
     package init(
-        _ what: String, capacity: Int, clientPercent: Int, countRefusal: @escaping @Sendable () -> Void = {}
+        _ what: String, capacity: Int, clientPercent: Int, clientMax: Int = .max,
+        countRefusal: @escaping @Sendable () -> Void = {}
     ) {
         self.what = what
         self.clientPercent = clientPercent
+        self.clientMax = clientMax
         self.countRefusal = countRefusal
         state = Mutex(State(capacity: capacity))
     }
@@ -62,7 +66,7 @@ package final class ClientSlots: Sendable {
     func fitting(_ count: Int) -> Int { min(count, state.withLock { share(of: $0.capacity) }) }
 
     // Rounded up, so that every client can have one.
-    private func share(of capacity: Int) -> Int { (capacity * clientPercent + 99) / 100 }
+    private func share(of capacity: Int) -> Int { min(clientMax, (capacity * clientPercent + 99) / 100) }
 
     /// Returns why the slots were not added.
     private func add(_ count: Int, for client: String) -> String? {

@@ -6,7 +6,8 @@ struct CrossOrigin: Sendable {
     let origins: [String]
 
     private static let exposed =
-        "ETag, Idempotency-Replayed, Location, RateLimit, RateLimit-Policy, Retry-After, X-Request-Id, X-Served-By"
+        "ETag, Idempotency-Replayed, Location, RateLimit, RateLimit-Policy, Retry-After, X-Request-Id, X-Served-By, "
+        + "Stormo-Time"
     private static let requestHeaders =
         "Authorization, Content-Type, Idempotency-Key, Idempotency-Scope, If-Match, If-None-Match, Last-Event-ID, "
         + "X-Request-Id, traceparent, tracestate, baggage"

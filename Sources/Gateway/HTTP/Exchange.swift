@@ -32,6 +32,7 @@ final class Exchange {
     private var grants: Grants?
     /// The ticket in a stream's query, which overrides the credentials in the headers.
     private var ticket: StreamTicket.Presented?
+    private var ticketSlot: ClientSlots.Slot?
     private var allowance: BodyAllowance?
     /// The client whose share of memory the response counts against. Nil for pages and probes, which are never refused for it.
     private var client: String?
@@ -79,6 +80,7 @@ final class Exchange {
             self.grants = grants
         }
         if route.isStream, headers.method == .head { return .answered(.events { _ in }) }
+        if let ticket { ticketSlot = try pipeline.ticketStreams.acquire(for: ticket.label) }
         if route.body != .none {
             let problem = route.body == .file ? FileBody.problem(with: headers.fields) : headers.bodyProblem
             if let problem { throw problem }
@@ -121,7 +123,11 @@ final class Exchange {
         // Work that could hold up the loop's other connections leaves it, the parsing of a large body included.
         let isQuick = route.operation?.isQuick == true || route.isStream
         guard isQuick, call.body.count <= pipeline.configuration.limits.quickBodyBytesMax else {
-            return startTask(on: nil, done) { [pipeline] in try await pipeline.reply(to: call, by: route).response() }
+            return startTask(on: nil, done) { [pipeline] in
+                let tree = try await pipeline.reserveTree(for: call, by: route)
+                defer { tree?.release() }
+                return try await pipeline.reply(to: call, by: route).response()
+            }
         }
         do {
             switch try pipeline.reply(to: call, by: route) {
@@ -170,6 +176,13 @@ final class Exchange {
         if let stream = response.stream, let route = record.route, route.role != .open {
             response.stream = pipeline.authorizing(stream, head.headers, ticket, for: route, grants: grants)
         }
+        if let stream = response.stream, let slot = ticketSlot.take() {
+            response.stream = { writer in
+                defer { slot.release() }
+                try await stream(writer)
+            }
+        }
+        ticketSlot?.release()
         return response
     }
 }

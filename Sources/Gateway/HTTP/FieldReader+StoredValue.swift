@@ -1,4 +1,5 @@
 import JSON
+import Wire
 
 extension FieldReader {
     /// The bytes that the members `name` and `name_base64` stand for; a problem is noted when there are none.
@@ -12,7 +13,8 @@ extension FieldReader {
             return nullMeans == .empty && member.value == .null ? [] : Array(body[member.range])
         }
         guard let bytes = base64(base64Name) else { return [] }
-        if has(name), object[name] != StoredValue.json(bytes) {
+        // Bytes that are too long to be stored are not parsed.
+        if has(name), bytes.count <= WireLimits.valueBytesMax, object[name] != StoredValue.json(bytes) {
             add(base64Name, "is another value than \"\(name)\": leave one of the two out")
         }
         return bytes

@@ -11,7 +11,11 @@ struct GatewayMemory: Sendable {
     /// What one page of a node takes here, in bytes.
     static let pageBytes = copies * WireLimits.valueBytesMax
 
+    /// What one value of a parsed body takes on average, in bytes. Its text may have only two.
+    private static let treeValueBytes = 64
+
     let bodies: ClientSlots
+    private let trees: ClientSlots
     let pages: ClientSlots
     let responses: ClientSlots
     private let waitMs: UInt64
@@ -23,6 +27,7 @@ struct GatewayMemory: Sendable {
                 countRefusal: countRefusal)
         }
         bodies = share("request bodies", limits.bodyMemoryBytes)
+        trees = share("parsed bodies", limits.bodyMemoryBytes / 2)
         pages = share("listings and other large reads", limits.pageMemoryBytes)
         responses = share("unread responses", limits.responseMemoryBytes)
         waitMs = limits.memoryWaitMs
@@ -31,6 +36,12 @@ struct GatewayMemory: Sendable {
     /// Takes room for one page from the cluster. Throws 503 if none becomes free in time.
     func reservePage(for call: Call) async throws -> ClientSlots.Slot {
         try await pages.acquire(for: call.identity.name, count: Self.pageBytes, waitMs: waitMs)
+    }
+
+    /// Takes room to parse a body. Throws 503 if none becomes free in time.
+    func reserveTree(values: Int, for call: Call) async throws -> ClientSlots.Slot {
+        try await trees.acquire(
+            for: call.identity.name, count: trees.fitting(values * Self.treeValueBytes), waitMs: waitMs)
     }
 
     /// Takes room to render and send the events of `bytes` of stored data; nil if they are small. The stream waits for as long as that

@@ -30,10 +30,19 @@ enum JSONBody {
         let bytes = withoutMark(body)
         do {
             return (bytes, try JSONValue(parsing: bytes, takingNonFinite: takingNonFinite))
-        } catch {
-            let isUTF16 = bytes.starts(with: [0xFF, 0xFE]) || bytes.starts(with: [0xFE, 0xFF])
-            throw .malformed(isUTF16 ? "the text is UTF-16: send it as UTF-8" : error.description)
+        } catch { throw problem(error, in: bytes) }
+    }
+
+    /// Counts the values of a body without building any; throws 400 for one that is not JSON.
+    static func countValues(_ body: [UInt8], takingNonFinite: Bool) throws(Problem) -> Int {
+        do { return try JSONCheck.countValues(withoutMark(body), takingNonFinite: takingNonFinite) } catch {
+            throw problem(error, in: body)
         }
+    }
+
+    private static func problem(_ error: JSONError, in bytes: [UInt8]) -> Problem {
+        let isUTF16 = bytes.starts(with: [0xFF, 0xFE]) || bytes.starts(with: [0xFE, 0xFF])
+        return .malformed(isUTF16 ? "the text is UTF-16: send it as UTF-8" : error.description)
     }
 
     /// The body without a byte order mark, which some editors and shells put before UTF-8.

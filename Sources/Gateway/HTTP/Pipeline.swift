@@ -18,6 +18,8 @@ final class Pipeline: Sendable {
     /// Takes in what the gateway has to add to traces.
     private let client: StormoClient
     private let deferredAnswers: DeferredAnswers
+    private let writeIDs: WriteIDOffer
+    let ticketStreams: ClientSlots
     /// Whether calls need no token as long as the cluster has no users.
     private let isOpen: Bool
     private let date = DateHeader()
@@ -44,6 +46,7 @@ final class Pipeline: Sendable {
         logger = services.logger
         client = services.client
         deferredAnswers = DeferredAnswers(store: client)
+        (writeIDs, ticketStreams) = (services.writeIDs, services.ticketStreams)
         hosts = HostCheck(configuration)
         largeBodies = services.largeBodies
         memory = services.context.memory
@@ -192,6 +195,18 @@ final class Pipeline: Sendable {
 
     // MARK: The handler
 
+    /// Counts the values of a large body before a tree is built of them, and takes memory for that tree. Throws 413 if the route could
+    /// not accept so many, and 503 without the memory.
+    func reserveTree(for call: Call, by route: Route) async throws -> ClientSlots.Slot? {
+        guard route.body == .json, call.body.count > GatewayMemory.smallBytesMax else { return nil }
+        let count = try JSONBody.countValues(call.body, takingNonFinite: route.operation?.takesNonFinite ?? false)
+        if let most = route.operation?.jsonValuesMax(configuration.limits), count > most {
+            throw Problem.bodyTooLarge(
+                "it has \(count) JSON values, and more than \(most) exceed what one request can store")
+        }
+        return try await memory.reserveTree(values: count, for: call)
+    }
+
     /// Parses the body and calls the route's handler, at most once for each `Idempotency-Key`.
     func reply(to call: consuming Call, by route: Route) throws -> Reply {
         var call = call
@@ -200,10 +215,20 @@ final class Pipeline: Sendable {
                 call.body, takingNonFinite: route.operation?.takesNonFinite ?? false)
         }
         if call.identity.grants != nil { try route.resources?.authorizeBody(of: call) }
-        guard let key = call.head.headers.idempotencyKey, ![.ignored, .isKeptByNode].contains(route.idempotencyKey)
-        else {
-            return try route.handler(call)
+        call.attempt = try WriteAttempt(call, route, client: client)
+        var key = call.head.headers.idempotencyKey
+        switch call.attempt {
+        case .first(let id)? where client.hybridTime <= id.window.start:
+            // The id's time came from a gateway whose clock is ahead.
+            return .task { [call, client] in
+                _ = await client.waitUntil(
+                    after: id.window.start.milliseconds, waitMsMax: client.configuration.clockDriftMaxMs)
+                return try await route.handler(call).response()
+            }
+        case .retry(let id)?: key = id.text
+        default: break
         }
+        guard let key, ![.ignored, .isKeptByNode].contains(route.idempotencyKey) else { return try route.handler(call) }
         let answers = IdempotentAnswers(
             client: client, kind: route.idempotencyKey,
             deferred: call.header(.idempotencyScope) == "retries" && !draining.isSet ? deferredAnswers : nil)
@@ -249,7 +274,7 @@ final class Pipeline: Sendable {
 
     /// Adds the headers that every answer has, and each its own.
     func decorate(_ response: inout Response, _ request: RequestHeaders, _ record: RequestRecord) {
-        response.stamp = .init(date: date.now, requestID: record.id, trace: record.trace.context)
+        response.stamp = .init(date: date.now, requestID: record.id, trace: record.trace.context, time: writeIDs.time)
         if !crossOrigin.origins.isEmpty {
             response.headers.append(contentsOf: crossOrigin.headers(for: request.fields[.origin]))
         }

@@ -45,6 +45,8 @@ package struct Response: Sendable {
         let date: String
         let requestID: String
         let trace: TraceContext
+        /// See ``WriteIDOffer``.
+        var time: HybridTime?
     }
 
     /// A response whose body is complete.

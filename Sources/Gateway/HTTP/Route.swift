@@ -50,6 +50,9 @@ package final class Route: Sendable {
     /// Whether it changes something that only operators or administrators may; programs that use keys and locks change data.
     let isAdministrative: Bool
     private let queryNames: [String]
+    /// Whether it has these parameters of a ``WriteAttempt``.
+    let takesFirstAttempt: Bool
+    let takesRetry: Bool
 
     /// Whether a ``StreamTicket`` can take the place of a token.
     var takesTicket: Bool { isStream && queryNames.contains(StreamTicket.parameter) }
@@ -92,6 +95,8 @@ package final class Route: Sendable {
         self.operation = described
         isAdministrative = role >= .operator && method != .get && method != .head && operation?.group != .keys
         queryNames = described?.queryNames ?? []
+        takesFirstAttempt = queryNames.contains(Operation.Parameter.firstAttempt.name)
+        takesRetry = queryNames.contains(Operation.Parameter.retry.name)
         self.body = operation?.fileBytesMax != nil ? .file : operation?.body == nil ? body : .json
         self.isStream = isStream || operation?.isStream == true
         guard let operation, operation.body != nil, !operation.isCheckedByHandler else {

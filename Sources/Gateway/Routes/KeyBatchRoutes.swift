@@ -12,14 +12,18 @@ struct KeyBatchRoutes {
     static let keysMax = 1_000
     /// The size of a response, in bytes, from which it takes no further values.
     static let responseBytesMax = 4 << 20
+    /// Writes of one request in flight. They share syncs, and their values are in memory already.
+    private static let writesInFlightMax = 256
 
     var routes: [Route] {
         let readKeys = Resources.bodyNames(.read, .key) { Self.names(in: $0["keys"]) { $0 } }
         let writtenKeys = Resources.bodyNames(.write, .key) { Self.names(in: $0["writes"]) { $0["key"] } }
+        let writeKeys = Operation.writeKeys.quick.checkedByHandler
         return Route.underKeyPrefixes(
-            .post, "/batch/read", .client, Operation.readKeys.checkedByHandler, readKeys, read)
-            + Route.underKeyPrefixes(
-                .post, "/batch/write", .operator, Operation.writeKeys.checkedByHandler, writtenKeys, write)
+            .post, "/batch/read", .client, Operation.readKeys.quick.checkedByHandler, readKeys, read)
+            + [("/kv", writeKeys), ("/key", writeKeys.alias)].map { prefix, operation in
+                Route(.post, "\(prefix)/batch/write", .operator, operation, touches: writtenKeys, replying: write)
+            }
             + Route.underKeyPrefixes(
                 .delete, "", .operator, .deleteKeys, .queryPrefix(.write, .key, "prefix"), deletePrefix)
     }
@@ -38,19 +42,28 @@ struct KeyBatchRoutes {
         var expiryMs: UInt64?
     }
 
+    private typealias Read = Result<Result<Found, Problem>, ClientError>
+
     private func read(_ call: Call) async throws -> Response {
         var fields = try FieldReader(call)
         let keys = fields.batch("keys").enumerated().compactMap { fields.batchKey($1, field: "keys[\($0)]") }
         try fields.check()
         let memory = try await services.context.memory.reservePage(for: call)
         defer { memory.release() }
-        let readBytes = ByteCount()
-        let results = await StormoClient.outcomes(of: Array(keys.enumerated())) {
-            index, key throws(ClientError) -> Result<Found, Problem> in
-            guard index == 0 || readBytes.value < Self.responseBytesMax else { return .failure(Self.responseTooLarge) }
-            let result = try await find(key)
-            if case .success(let found) = result { readBytes.add(found.value.count) }
-            return result
+        let (readBytes, trace) = (ByteCount(), call.record.trace.context)
+        let results: [Read] = await withCheckedContinuation { next in
+            KeyFanOut<Result<Found, Problem>>.run(count: keys.count, inFlightMax: StormoClient.manyKeysInFlightMax) {
+                index, done in
+                guard readBytes.value < Self.responseBytesMax else {
+                    return done(.success(.failure(Self.responseTooLarge)))
+                }
+                find(keys[index], trace: trace) { result in
+                    if case .success(.success(let found)) = result { readBytes.add(found.value.count) }
+                    done(result)
+                }
+            } completion: {
+                next.resume(returning: $0)
+            }
         }
         return Self.response(keys, results.map { $0.mapError(Problem.init).flatMap(\.self) }) { found, writer in
             guard writer.bytes.count < Self.responseBytesMax else {
@@ -63,16 +76,29 @@ struct KeyBatchRoutes {
         }
     }
 
-    private func find(_ key: Key) async throws(ClientError) -> Result<Found, Problem> {
-        do {
-            if let document = try await services.computedKeys.value(of: key) {
-                return .success(Found(value: document, version: [any ComputedKeys].version(of: document)))
-            }
-        } catch { return .failure(Pipeline.problem(of: error)) }
-        guard let stored = try await services.client.get(key) else {
-            return .failure(.notFound("key", "there is no key \(key)"))
+    private func find(_ key: Key, trace: TraceContext, _ done: @escaping @Sendable (Read) -> Void) {
+        guard services.computedKeys.mayCompute(key) else { return findStored(key, trace: trace, done) }
+        Task {
+            do {
+                guard let document = try await services.computedKeys.value(of: key) else {
+                    return findStored(key, trace: trace, done)
+                }
+                done(.success(.success(Found(value: document, version: [any ComputedKeys].version(of: document)))))
+            } catch { done(.success(.failure(Pipeline.problem(of: error)))) }
         }
-        return .success(Found(value: stored.value, version: stored.version.description, expiryMs: stored.expiryMs))
+    }
+
+    private func findStored(_ key: Key, trace: TraceContext, _ done: @escaping @Sendable (Read) -> Void) {
+        services.client.cell(of: key, consistency: .quorum, trace: trace) { result in
+            done(
+                result.map { cell in
+                    guard let stored = VersionedValue(cell) else {
+                        return .failure(.notFound("key", "there is no key \(key)"))
+                    }
+                    return .success(
+                        Found(value: stored.value, version: stored.version.description, expiryMs: stored.expiryMs))
+                })
+        }
     }
 
     private static let responseTooLarge = Problem(
@@ -81,9 +107,25 @@ struct KeyBatchRoutes {
 
     // MARK: Writing
 
-    private func write(_ call: Call) async throws -> Response {
+    private typealias Write = (key: Key, change: RegisterChange)
+
+    private func write(_ call: Call) throws -> Reply {
+        let (writes, trace) = (try writes(of: call), call.record.trace.context)
+        let window: WriteWindow? = if case .first(let id)? = call.attempt { id.window } else { nil }
+        guard window == nil || !writes.contains(where: \.change.isConditional) else { throw Problem.notPlainWrite }
+        return .callback { [client = services.client] respond in
+            KeyFanOut<WriteAnswer>.run(count: writes.count, inFlightMax: Self.writesInFlightMax) { index, done in
+                let (key, change) = writes[index]
+                client.write(key, change, consistency: .quorum, trace: trace, within: window, completion: done)
+            } completion: {
+                respond(.success(Self.response(to: writes, $0)))
+            }
+        }
+    }
+
+    private func writes(of call: Call) throws -> [Write] {
         var fields = try FieldReader(call)
-        var writes: [(key: Key, change: RegisterChange)] = []
+        var writes: [Write] = []
         var seen: Set<Key> = []
         for (index, entry) in fields.batch("writes").enumerated() {
             guard case .object(let object) = entry else {
@@ -103,7 +145,11 @@ struct KeyBatchRoutes {
             try services.computedKeys.refuseWrite(to: key)
             if case .put(let value, _, _) = change { try services.computedKeys.check(value, for: key) }
         }
-        let results = zip(writes, await services.client.writeEach(writes)).map { write, result in
+        return writes
+    }
+
+    private static func response(to writes: [Write], _ outcomes: [Result<WriteAnswer, ClientError>]) -> Response {
+        let results = zip(writes, outcomes).map { write, result in
             result.mapError(Problem.init).flatMap { answer -> Result<WriteAnswer?, Problem> in
                 guard answer.applied else {
                     return .failure(.preconditionFailed(version: VersionedValue(answer.current)?.version.description))
@@ -137,7 +183,7 @@ struct KeyBatchRoutes {
     private static func response<Value>(
         _ keys: [Key], _ results: [Result<Value, Problem>], success: (Value, inout JSONWriter) -> Void
     ) -> Response {
-        .object(capacity: 64 + keys.count * 128) {
+        Response(version: nil, capacity: 64 + keys.count * 128) {
             $0.name("results")
             $0.array {
                 for (key, result) in zip(keys, results) {

@@ -250,6 +250,10 @@ struct KeyRoutes {
 
     private func write(_ call: Call) throws -> Reply {
         let write = try Write(call, services.computedKeys, services.client)
+        if case .retry(let id)? = call.attempt {
+            guard write.condition == .none, write.consistency == .quorum else { throw Problem.notPlainWrite }
+            return .task { write.answer(try await retry(write.change, of: write.key, id, call)) }
+        }
         guard write.condition == .none, call.unfinishedSince == nil else {
             return .task { try await writeAfterChecks(write, call) }
         }
@@ -282,6 +286,11 @@ struct KeyRoutes {
         let key = try KeyName.key(call.parameter("key"), field: "key")
         try services.computedKeys.refuseWrite(to: key)
         let condition = try WriteCondition(call)
+        if case .retry(let id)? = call.attempt {
+            guard condition == .none else { throw Problem.notPlainWrite }
+            _ = try await retry(.delete(condition: .none), of: key, id, call)
+            return Response(status: .noContent)
+        }
         if try await earlierWrite(of: call, to: key, recognisedBy: condition == .none ? .tombstone : nil) != nil {
             return Response(status: .noContent)
         }
@@ -289,6 +298,11 @@ struct KeyRoutes {
             try await services.client.delete(key, if: wanted)
         }
         return Response(status: .noContent)
+    }
+
+    private func retry(_ change: RegisterChange, of key: Key, _ id: WriteID, _ call: Call) async throws -> WriteAnswer {
+        let begunBy = call.unfinishedSince?.time ?? services.client.hybridTime
+        return try await services.client.retry(change, of: key, after: id.window, begunBy: begunBy)
     }
 
     /// Settles an earlier attempt at this request whose outcome is unknown. Returns nil if there was none or the key has not changed

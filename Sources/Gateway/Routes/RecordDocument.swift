@@ -24,6 +24,7 @@ enum RecordDocument {
         if let elements, elements.isEmpty { fields.add("records", "expected at least 1") }
         var records: [Record] = []
         var delayed: [Int: DelayedRecord] = [:]
+        var bytes = 0
         for (index, element) in (elements ?? []).enumerated() {
             let path = "records[\(index)]"
             guard case .object(let object) = element else {
@@ -32,6 +33,12 @@ enum RecordDocument {
             }
             var own = FieldReader(object, path: "\(path).")
             let record = record(&own, of: call.body, nowMs, besides: delayMembers)
+            bytes += record.encodedCount
+            // The room above the usual body is for the encoding of values, not for more records.
+            guard call.body.count <= limits.bodyBytesMax || bytes <= WireLimits.recordBytesMax else {
+                throw .bodyTooLarge(
+                    "the records take \(bytes) bytes or more, at most \(WireLimits.recordBytesMax) are accepted")
+            }
             records.append(record)
             if let later = delay(of: record, &own, nowMs) { delayed[index] = later }
             fields.addErrors(of: own)
@@ -40,14 +47,6 @@ enum RecordDocument {
             fields.add("records", "expected at most \(delayedMax) delayed records, found \(delayed.count)")
         }
         try fields.check()
-        // The room above the usual body is for the encoding of values, not for more records.
-        if call.body.count > limits.bodyBytesMax {
-            let bytes = records.reduce(0) { $0 + $1.encodedCount }
-            guard bytes <= WireLimits.recordBytesMax else {
-                throw .bodyTooLarge(
-                    "the records take \(bytes) bytes, at most \(WireLimits.recordBytesMax) are accepted")
-            }
-        }
         for (index, record) in records.enumerated() where record.encodedCount > WireLimits.recordBytesMax {
             let detail = "takes \(record.encodedCount) bytes, at most \(WireLimits.recordBytesMax) are possible"
             throw Problem(

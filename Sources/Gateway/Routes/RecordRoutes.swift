@@ -34,20 +34,34 @@ struct RecordRoutes {
             try call.identity.require(.write, .topic, origin)
             try services.context.refuseWrite(toTopic: origin)
         }
+        guard delayed.isEmpty || call.attempt == nil else { throw Problem.notPlainWrite }
         guard delayed.isEmpty else { return try await publish(records, delaying: delayed, to: topic, call) }
-        let outcome = await append(records, to: topic, call)
+        let outcome = try await append(records, to: topic, call)
         if let error = outcome.error { throw Self.problem(error, outcome) }
         let positions = try outcome.positions()
-        return Response.object(capacity: 32 + positions.count * 40) {
+        return Response(version: nil, capacity: 32 + positions.count * 40) {
             $0.positions("offsets", positions)
         }
     }
 
-    private func append(_ records: [Record], to topic: String, _ call: Call) async -> PublishOutcome {
-        guard let number = call.idempotencyNumber else {
-            return await services.client.publishEach(toExisting: topic, records)
+    private func append(_ records: [Record], to topic: String, _ call: Call) async throws -> PublishOutcome {
+        let client = services.client
+        switch (call.attempt, call.idempotencyNumber) {
+        case (nil, nil): return await client.publishEach(toExisting: topic, records)
+        case (nil, let number?): return await client.publishOnce(topic, records, producerID: number)
+        case (.first(let id)?, _):
+            return await client.publish(topic, records, producerID: id.producerID(of: call.identity), within: id.window)
+        case (.retry(let id)?, _):
+            guard id.rank == nil || records.count == 1 else {
+                throw Problem.invalidBody([
+                    FieldError(field: "records", detail: "the write id is that of one record, found \(records.count)")
+                ])
+            }
+            let memory = try await services.context.memory.reservePage(for: call)
+            defer { memory.release() }
+            return try await client.retryPublish(
+                topic, records, producerID: id.producerID(of: call.identity), rank: id.rank, after: id.window)
         }
-        return await services.client.publishOnce(topic, records, producerID: number)
     }
 
     /// Stores the delayed records first, so that their refusal leaves nothing behind.
@@ -58,7 +72,8 @@ struct RecordRoutes {
             topic, delayed: records.indices.compactMap { delayed[$0] },
             idempotencyKey: call.idempotencyNumber.map(Hex.fixed))
         let rest = records.indices.filter { delayed[$0] == nil }.map { records[$0] }
-        let now = rest.isEmpty || later.error != nil ? PublishOutcome(places: []) : await append(rest, to: topic, call)
+        let now =
+            try rest.isEmpty || later.error != nil ? PublishOutcome(places: []) : await append(rest, to: topic, call)
         let offsets: @Sendable (inout JSONWriter) -> Void = { writer in
             var (stored, fates) = (later.stored[...], now.fates[...])
             var doubts = repeatElement(PublishOutcome.Fate.unknown, count: later.unknownCount).makeIterator()

@@ -18,6 +18,25 @@ import Testing
         }
     }
 
+    @Test func `a body with more values than can be stored is refused before its tree is built`() async throws {
+        try await RealGateway.with { gateway in
+            func zeros(_ count: Int) -> String { "[" + String(repeating: "0,", count: count - 1) + "0]" }
+            let counts = [
+                "PUT /kv/a": 600_000, "POST /topics/t/records": 600_000, "POST /txn": 600_000,
+                "POST /kv/cas": 1_100_000,
+            ]
+            for (request, count) in counts {
+                let refusal = try await gateway.call(request, zeros(count))
+                #expect(refusal.status == "413" && refusal.text.contains("\(count + 1) JSON values"), "\(refusal.text)")
+            }
+            // The densest value that fits, more often than the memory for trees would allow at once.
+            for _ in 0..<4 {
+                #expect(try await gateway.call("PUT /kv/a", #"{"value":\#(zeros(524_287))}"#).status == "200")
+            }
+            #expect(try await gateway.call("PUT /kv/a", zeros(50_000) + "x").code == "malformed_json")
+        }
+    }
+
     @Test func whatEditorsAndShellsAddIsNoFault() async throws {
         try await withGateway { port in
             let body = Array(#"{"value":1}"#.utf8)

@@ -67,6 +67,25 @@ import Wire
         }
     }
 
+    @Test func `a ticket holds only a few streams at a time`() async throws {
+        try await withReader { gateway, reader in
+            let (greedy, other) = (
+                try await url("/watch?key=a", for: reader), try await url("/watch?key=ab", for: reader)
+            )
+            var streams = try (0..<GatewayLimits().ticketStreamsMax).map { _ in try open(greedy, at: gateway) }
+            for stream in streams { #expect(await stream.receive(until: "\r\n\r\n").contains(" 200 ")) }
+            let refusal = try await HTTPExchange(gateway.port, "GET \(greedy)")
+            #expect(refusal.status == "503" && !refusal.text.contains(greedy.suffix(20)), "\(refusal.text)")
+            #expect(try await open(other, at: gateway).receive(until: "\r\n\r\n").contains(" 200 "))
+            _ = try await reader.follow("/watch?key=a")
+            streams.removeLast()
+            await eventually("the closed stream has freed its slot") {
+                (try? await open(greedy, at: gateway).receive(until: "\r\n\r\n").contains(" 200 ")) == true
+            }
+            withExtendedLifetime(streams) {}
+        }
+    }
+
     @Test func aTicketExpires() async throws {
         try await withReader { gateway, reader in
             let url = try await url("/watch", for: reader, seconds: 1)

@@ -93,7 +93,7 @@ extension StormoClient {
 
 extension ClientError {
     /// Whether a request for any other key would fail too.
-    fileprivate var isOutage: Bool {
+    var isOutage: Bool {
         switch self {
         case .unreachable, .closed: true
         default: false

@@ -69,6 +69,8 @@ final class Operation: @unchecked Sendable {
     var mayBeBounded: Bool
     /// Whether the last attempt bounded the write's version.
     var isBounded = false
+    /// The stamps with which it may be sent; nil for any.
+    let window: WriteWindow?
     /// When it is tried again while it waits for a node.
     var retryAt = NIODeadline.uptimeNanoseconds(0)
     /// Rounds over all nodes that failed.
@@ -85,9 +87,10 @@ final class Operation: @unchecked Sendable {
 
     init(
         message: Message, route: Route, safety: Safety, timeoutMs: UInt64, attemptMs: UInt64,
-        traced: TracedOperation? = nil, completion: Completion
+        traced: TracedOperation? = nil, window: WriteWindow? = nil, completion: Completion
     ) {
         self.traced = traced
+        self.window = window
         self.message = message
         self.route = route
         self.safety = safety
@@ -99,6 +102,7 @@ final class Operation: @unchecked Sendable {
             largeBytes = 0
         }
         mayBeBounded = safety == .once && LostWrite.overwrite(in: message) != nil
+        isBounded = window != nil && message.type == .writeRequest
         deadline = .now() + .milliseconds(Int64(timeoutMs))
         self.timeoutMs = Int64(timeoutMs)
         self.attemptMs = Int64(attemptMs)
@@ -118,6 +122,16 @@ final class Operation: @unchecked Sendable {
         return lastError
     }
 
+    /// Why it must not be sent on a link with this stamp. A write with a window is never sent without the bound on its version.
+    func refusal(on link: NodeLink, stamped time: HybridTime) -> ClientError? {
+        guard let window else { return link.refusal(of: message) }
+        var isPossible =
+            window.contains(time) && (!isBounded || link.connection?.features.contains(.boundedWrites) == true)
+        if case .refused(.boundPassed, _)? = lastError { isPossible = false }
+        guard !isPossible else { return link.refusal(of: message) }
+        return .refused(.boundPassed, "the write missed the window of its write id: send it with an Idempotency-Key")
+    }
+
     /// Gives the result to who waits, the first time.
     func complete(_ result: Result<Message, ClientError>) {
         guard let completion = completion.take() else { return }
@@ -128,7 +142,7 @@ final class Operation: @unchecked Sendable {
 
     /// Records what finding a lost write needs: when it is sent, and whether with a bound.
     func recordSent(to link: NodeLink, at time: HybridTime) {
-        (sentAt, isBounded) = (time, mayBeBounded && link.takesBoundedWrites)
+        (sentAt, isBounded) = (time, window == nil ? mayBeBounded && link.takesBoundedWrites : isBounded)
     }
 
     func hasTried(_ node: NodeID) -> Bool { firstTried == node || othersTried.contains(node) }

@@ -111,14 +111,15 @@ extension RouterEngine {
     /// The same for callers without a task: `completion` gets the result once, on the client's event loop, which it must not hold
     /// up.
     func send(
-        _ message: Message, to route: Route, safety: Safety, trace: TraceContext?,
+        _ message: Message, to route: Route, safety: Safety, trace: TraceContext?, within window: WriteWindow? = nil,
         completion: @escaping @Sendable (Result<Message, ClientError>) -> Void
     ) {
-        send(message, to: route, safety: safety, trace: trace, .engine(completion))
+        send(message, to: route, safety: safety, trace: trace, within: window, .engine(completion))
     }
 
     func send(
-        _ message: Message, to route: Route, safety: Safety, trace: TraceContext?, _ completion: Operation.Completion
+        _ message: Message, to route: Route, safety: Safety, trace: TraceContext?, within window: WriteWindow? = nil,
+        _ completion: Operation.Completion
     ) {
         do throws(ClientError) { try RequestCheck.check(message) } catch { return completion.deliver(.failure(error)) }
         let timeoutMs = configuration.operationTimeoutMs
@@ -126,14 +127,16 @@ extension RouterEngine {
             Operation(
                 message: message, route: route, safety: safety, timeoutMs: timeoutMs,
                 attemptMs: ClientLimits.attemptMs(timeoutMs),
-                traced: TracedOperation(spans, place: configuration.name, in: trace), completion: completion))
+                traced: TracedOperation(spans, place: configuration.name, in: trace), window: window,
+                completion: completion))
     }
 
     /// Sends a request and gives its answer, never an `error` message. `waitMs` is what the request asks the node to
     /// wait; `timeoutMs` is the operation's time without it, that of the configuration when nil. A repeatable request
     /// whose task is cancelled ends with `closed`; one that is not goes on, since its outcome would be unknown.
     func send(
-        _ message: Message, to route: Route, safety: Safety, timeoutMs: UInt64? = nil, waitMs: UInt64 = 0
+        _ message: Message, to route: Route, safety: Safety, timeoutMs: UInt64? = nil, waitMs: UInt64 = 0,
+        within window: WriteWindow? = nil
     ) async throws(ClientError) -> Message {
         try RequestCheck.check(message)
         let timeoutMs = timeoutMs ?? configuration.operationTimeoutMs
@@ -144,7 +147,7 @@ extension RouterEngine {
         let make = { (continuation: CheckedContinuation<Result<Message, ClientError>, Never>) in
             Operation(
                 message: message, route: route, safety: safety, timeoutMs: timeoutMs + waitMs, attemptMs: attemptMs,
-                traced: traced, completion: .caller(continuation))
+                traced: traced, window: window, completion: .caller(continuation))
         }
         // Only long polls are worth a handler for cancellation; everything else ends soon by itself.
         guard waitMs > 0 else {

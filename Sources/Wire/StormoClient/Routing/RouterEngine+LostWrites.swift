@@ -20,6 +20,21 @@ extension RouterEngine {
         read(search, stampedAfterMs: clock.now().milliseconds + FrameHeader.versionBoundMs)
     }
 
+    /// Looks for a write that another process lost, and that can get no further version.
+    func settle(
+        _ write: LostWrite, _ message: Message,
+        completion: @escaping @Sendable (Result<WriteAnswer, ClientError>) -> Void
+    ) {
+        counters.lostWrites.count()
+        let timeoutMs = configuration.operationTimeoutMs
+        let operation = Operation(
+            message: message, route: .key(write.key), safety: .once, timeoutMs: timeoutMs, attemptMs: timeoutMs,
+            completion: .write(completion))
+        let error = ClientError.outcomeUnknown(
+            "\(write.key) has changed since the first attempt, or its replicas do not respond")
+        read(Search(write: write, operation: operation, error: error, until: operation.deadline))
+    }
+
     /// A lost write whose outcome is being found out.
     private struct Search {
         let write: LostWrite
@@ -69,7 +84,8 @@ extension RouterEngine {
             return endUnknown(operation, error)
         }
         let request = WriteRequest(key: write.key, consistency: .serial, change: change)
-        send(.writeRequest(request), to: .key(write.key), safety: .once, trace: nil) { [weak self] result in
+        send(.writeRequest(request), to: .key(write.key), safety: .once, trace: nil, within: operation.window) {
+            [weak self] result in
             guard let self else { return operation.complete(.failure(error)) }
             guard case .success(.writeAnswer(let answer)) = result else { return endUnknown(operation, error) }
             follow(

@@ -169,7 +169,8 @@ final class RouterEngine: @unchecked Sendable {
         guard let link = target == nil ? direct : open.chooseForwarder(for: operation),
             let connection = link.connection, let node = link.nodeID
         else { return noNode(operation, now) }
-        if let refusal = link.refusal(of: operation.message) { return fail(operation, refusal) }
+        let time = time ?? clock.now()
+        if let refusal = operation.refusal(on: link, stamped: time) { return fail(operation, refusal) }
         guard operation.largeBytes == 0 || link.takesLargeWrite else { return hold(operation, for: link, now) }
         guard let id = link.requests.insert(operation) else {
             counters.overloaded.count()
@@ -181,7 +182,6 @@ final class RouterEngine: @unchecked Sendable {
         operation.traced?.addAsked(link.name)
         operation.noteTried(node)
         operation.attemptDeadline = now + .milliseconds(operation.attemptMs)
-        let time = time ?? clock.now()
         if operation.isOnce, configuration.findsLostWrites { operation.recordSent(to: link, at: time) }
         operation.forwardedTo = target
         let message = target.map { .forward(Forward(operation.message, to: $0.id)) } ?? operation.message

@@ -327,44 +327,43 @@ final class Publisher: Sendable {
     // MARK: Sending
 
     /// See `StormoClient.publishOnce`.
-    func publishOnce(_ topic: String, _ records: [Record], producerID: UInt64) async -> PublishOutcome {
+    func publishOnce(_ topic: String, _ records: [Record], producerID: UInt64, within window: WriteWindow? = nil) async
+        -> PublishOutcome
+    {
         guard !records.isEmpty else { return PublishOutcome(places: []) }
-        let info: TopicInfo
+        let routing: TopicDirectory.Routing
         do throws(ClientError) {
             for record in records { try Self.check(record) }
-            // Records without a key are routed by the producer's number, which makes it their key.
-            guard let found = try await directory.infoForRouting(topic, isKeyed: true, creating: nil),
-                !found.partitions.isEmpty
-            else {
-                throw .refused(.unknownTopic, "topic '\(topic)' does not exist")
+            if let recent = directory.recentRouting(topic, at: .now()), recent.partitions > 0 {
+                routing = recent
+            } else {
+                // Records without a key are routed by the producer's number, which makes it their key.
+                guard let found = try await directory.infoForRouting(topic, isKeyed: true, creating: nil),
+                    !found.partitions.isEmpty
+                else { throw .refused(.unknownTopic, "topic '\(topic)' does not exist") }
+                routing = (found.id, found.partitions.count)
             }
-            info = found
         } catch { return PublishOutcome(count: records.count, error: error) }
-        // The same records go to the same partitions each time, also without a key.
-        let count = UInt64(info.partitions.count)
-        let parts = Dictionary(grouping: records.indices) { place in
-            UInt32((records[place].key.map { XXH64.hash($0) } ?? producerID) % count)
+        let routes = LostPublish.routes(of: records, producerID: producerID, partitions: routing.partitions)
+        let parts = await pipelined(routes, inFlightMax: routes.count) { route in
+            let partition = PartitionID(topic: routing.id, index: route.partition)
+            return await self.part(of: records, route.records, topic, partition, producerID, window)
         }
-        return await withTaskGroup(of: Part.self) { group in
-            for (partition, places) in parts {
-                group.addTask {
-                    await self.part(
-                        of: records, places, topic, PartitionID(topic: info.id, index: partition), producerID)
+        var positions = Array(repeating: RecordPosition(partition: 0, offset: 0), count: records.count)
+        var failures: [PublishOutcome.Failure] = []
+        for part in parts {
+            switch part.result {
+            case .success(let base):
+                for (index, place) in part.places.enumerated() {
+                    positions[place] = RecordPosition(partition: part.partition, offset: base + Offset(index))
                 }
+            case .failure(.refused(.sequenceGap, _)) where window != nil:
+                failures.append(
+                    .init(records: part.places, error: .outcomeUnknown("a retry has overtaken this attempt")))
+            case .failure(let error): failures.append(.init(records: part.places, error: error))
             }
-            var positions = Array(repeating: RecordPosition(partition: 0, offset: 0), count: records.count)
-            var failures: [PublishOutcome.Failure] = []
-            for await part in group {
-                switch part.result {
-                case .success(let base):
-                    for (index, place) in part.places.enumerated() {
-                        positions[place] = RecordPosition(partition: part.partition, offset: base + Offset(index))
-                    }
-                case .failure(let error): failures.append(.init(records: part.places, error: error))
-                }
-            }
-            return PublishOutcome(places: positions, failures: failures)
         }
+        return PublishOutcome(places: positions, failures: failures)
     }
 
     /// What became of the records for one partition.
@@ -375,20 +374,24 @@ final class Publisher: Sendable {
     }
 
     private func part(
-        of records: [Record], _ places: [Int], _ topic: String, _ partition: PartitionID, _ producerID: UInt64
+        of records: [Record], _ places: [Int], _ topic: String, _ partition: PartitionID, _ producerID: UInt64,
+        _ window: WriteWindow?
     ) async -> Part {
         let result: Result<Offset, ClientError>
         do throws(ClientError) {
             let batch = try Self.batch(places.map { records[$0] }, producerID: producerID, sequence: 0)
-            result = .success(try await append(batch, topic, partition))
+            result = .success(try await append(batch, topic, partition, within: window))
         } catch { result = .failure(error) }
         return Part(partition: partition.index, places: places, result: result)
     }
 
     /// Appends a batch that has its producer's number, and returns the offset of its first record.
-    func append(_ batch: RecordBatch, _ topic: String, _ partition: PartitionID) async throws(ClientError) -> Offset {
-        let deadline = NIODeadline.now() + .milliseconds(Int64(engine.configuration.publishTimeoutMs))
-        return try await deliver(batch, topic, partition, deadline: deadline, refusalDeadline: deadline)
+    func append(_ batch: RecordBatch, _ topic: String, _ partition: PartitionID, within window: WriteWindow? = nil)
+        async throws(ClientError) -> Offset
+    {
+        let timeoutMs = window == nil ? engine.configuration.publishTimeoutMs : engine.configuration.operationTimeoutMs
+        let deadline = NIODeadline.now() + .milliseconds(Int64(timeoutMs))
+        return try await deliver(batch, topic, partition, deadline: deadline, refusalDeadline: deadline, window: window)
     }
 
     /// Publishes the groups as this client's next batch of the partition, and returns the offset of its first record.
@@ -432,13 +435,13 @@ final class Publisher: Sendable {
     /// `refusalDeadline`. Once the batch may be in the log, retries go on until `deadline`, and a failure is `outcomeUnknown`.
     private func deliver(
         _ batch: RecordBatch, _ topic: String, _ partition: PartitionID, deadline: NIODeadline,
-        refusalDeadline: NIODeadline
+        refusalDeadline: NIODeadline, window: WriteWindow? = nil
     ) async throws(ClientError) -> Offset {
         let request = Message.produce(Produce(partition: partition, batch: batch))
         var doubt: ClientError?
         var pause = RetryPause(deadline: deadline)
         while true {
-            do throws(ClientError) { return try await attempt(request, topic, partition, pause) } catch {
+            do throws(ClientError) { return try await attempt(request, topic, partition, pause, window) } catch {
                 switch error {
                 case .outcomeUnknown:
                     doubt = error
@@ -456,7 +459,7 @@ final class Publisher: Sendable {
 
     /// Sends a batch to the primary as it is known now.
     private func attempt(
-        _ request: Message, _ topic: String, _ partition: PartitionID, _ pause: RetryPause
+        _ request: Message, _ topic: String, _ partition: PartitionID, _ pause: RetryPause, _ window: WriteWindow?
     ) async throws(ClientError) -> Offset {
         guard let info = try await directory.info(topic) else {
             // Not all nodes hear of a new topic at the same moment.
@@ -474,7 +477,7 @@ final class Publisher: Sendable {
             guard
                 case .produced(let answer) = try await engine.send(
                     request, to: .primary(primary), safety: .once,
-                    timeoutMs: min(pause.leftMs, engine.configuration.operationTimeoutMs))
+                    timeoutMs: min(pause.leftMs, engine.configuration.operationTimeoutMs), within: window)
             else { throw Router.unexpectedAnswer }
             return answer.baseOffset
         } catch {

@@ -1,13 +1,11 @@
-import Wire
-
 /// A plain overwrite whose node went away before it had answered. What became of it can mostly be found out from what the key
 /// holds afterwards, so that who wrote it need not hear that nobody knows.
 ///
 /// It relies on two rules of the nodes: a write that asks nothing of what is there gets a version later than its request's stamp,
 /// and a serial read settles what is under way, so that nothing older can appear after it.
-struct LostWrite {
+package struct LostWrite: Sendable {
     /// What a key says of the write.
-    enum Verdict: Equatable {
+    package enum Verdict: Equatable {
         /// It was done, or the key is as if it had been.
         case done(WriteAnswer)
         /// It was not done, and never will be unless it is asked for again, of what the key holds now.
@@ -17,35 +15,40 @@ struct LostWrite {
     }
 
     /// The key.
-    let key: Key
+    package let key: Key
     private let change: RegisterChange
     private let sentAt: HybridTime
+    private let begunBy: HybridTime
     private let driftMaxMs: UInt64
     private let leadMs: UInt64
 
     /// Nil for anything but a plain overwrite by a majority, the usual way to write.
     /// - Parameters:
     ///   - sentAt: the client's time right before it was sent.
+    ///   - begunBy: a time at which its caller had asked for it, if `sentAt` is only a lower bound.
     ///   - driftMaxMs: how far any two clocks may be apart, in milliseconds.
     ///   - leadMs: how far versions are ahead of the time of day, which expiries are given in.
-    init?(_ message: Message, sentAt: HybridTime, driftMaxMs: UInt64, leadMs: UInt64 = 0) {
+    package init?(
+        _ message: Message, sentAt: HybridTime, begunBy: HybridTime? = nil, driftMaxMs: UInt64, leadMs: UInt64 = 0
+    ) {
         guard let request = Self.overwrite(in: message) else { return nil }
         key = request.key
         change = request.change
         self.sentAt = sentAt
+        self.begunBy = RetryMutation.earlierOverwriteCountsAsLater.isOn ? sentAt : begunBy ?? sentAt
         self.driftMaxMs = driftMaxMs
         self.leadMs = leadMs
     }
 
     /// The request in a message, if it is a plain overwrite by a majority.
-    static func overwrite(in message: Message) -> WriteRequest? {
+    package static func overwrite(in message: Message) -> WriteRequest? {
         guard case .writeRequest(let request) = message, request.consistency == .quorum, !request.change.isConditional
         else { return nil }
         return request
     }
 
     /// What a serial read says that began when the node could give the write no further version.
-    func verdict(_ cell: Cell?) -> Verdict {
+    package func verdict(_ cell: Cell?) -> Verdict {
         guard let cell else { return again(.absent) }
         guard cell.version.time > sentAt else { return again(over: cell) }
         if isOurs(cell) {
@@ -54,12 +57,12 @@ struct LostWrite {
         // A conditional change follows its base directly: no write fits between them. If the base is older, this one was not done.
         if let base = cell.base { return base.time > sentAt ? .unknown : again(over: cell) }
         // Who began later by any clock has overwritten it, whether it was there or not.
-        return cell.version.time.milliseconds > sentAt.milliseconds + driftMaxMs ? .done(Self.overwritten) : .unknown
+        return cell.version.time.milliseconds > begunBy.milliseconds + driftMaxMs ? .done(Self.overwritten) : .unknown
     }
 
     /// What the answer to the write under ``Verdict/missing(_:)`` says: one that was refused since somebody else has overwritten
     /// the key meanwhile stands before that. After a conditional change it is still missing.
-    func verdict(_ answer: WriteAnswer, after found: Cell?) -> Verdict {
+    package func verdict(_ answer: WriteAnswer, after found: Cell?) -> Verdict {
         if answer.applied { return .done(answer) }
         guard let current = answer.current, current.version > found?.version ?? .zero else { return .unknown }
         return current.base == nil ? .done(Self.overwritten) : again(over: current)

@@ -1,0 +1,61 @@
+import NIOCore
+package import Wire
+
+/// Writes that another process can retry although their first attempt stores nothing but its data (ADR 55).
+extension StormoClient {
+    /// A time after the versions of all writes that this client has seen.
+    package var hybridTime: HybridTime { router.engine.clock.now() }
+
+    /// Finds out what became of a plain overwrite that was confined to `window`, and makes it if it is missing. The window must
+    /// be younger than the tombstones that nodes have collected.
+    /// - Parameter begunBy: a time of the cluster at which the first attempt had been requested.
+    package func retry(
+        _ change: RegisterChange, of key: Key, after window: WriteWindow, begunBy: HybridTime
+    ) async throws(ClientError) -> WriteAnswer {
+        let engine = router.engine
+        let message = Message.writeRequest(WriteRequest(key: key, consistency: .quorum, change: change))
+        try RequestCheck.check(message)
+        let driftMaxMs = configuration.clockDriftMaxMs
+        guard
+            let write = LostWrite(
+                message, sentAt: window.start, begunBy: begunBy, driftMaxMs: driftMaxMs, leadMs: engine.clock.leadMs)
+        else {
+            throw .refused(.invalid, "a write with a condition cannot be retried by its write id")
+        }
+        guard await waitUntil(after: window.settledMs, waitMsMax: 2 * WriteWindow.lengthMs) else {
+            throw .outcomeUnknown("the time of the write id is ahead of the cluster's")
+        }
+        return try await withCheckedContinuation {
+            (next: CheckedContinuation<Result<WriteAnswer, ClientError>, Never>) in
+            engine.eventLoop.execute { engine.settle(write, message) { next.resume(returning: $0) } }
+        }.get()
+    }
+
+    /// Waits until this client's stamps are later than a millisecond. Returns false if that would take longer than `waitMsMax`.
+    package func waitUntil(after ms: UInt64, waitMsMax: UInt64) async -> Bool {
+        while case let nowMs = router.nowMs, nowMs <= ms {
+            guard ms - nowMs <= waitMsMax else { return false }
+            do { try await Task.sleep(for: .milliseconds(ms + 1 - nowMs)) } catch { return false }
+        }
+        return true
+    }
+
+    /// The first attempt at a publish. No other request may have its producer id, and the records must fit into one batch.
+    package func publish(
+        _ topic: String, _ records: [Record], producerID: UInt64, within window: WriteWindow
+    ) async -> PublishOutcome {
+        await router.publisher.publishOnce(topic, records, producerID: producerID, within: window)
+    }
+
+    /// Finds the records of such an attempt in the topic, and appends the missing ones. See ``LostPublish`` for `rank`.
+    package func retryPublish(
+        _ topic: String, _ records: [Record], producerID: UInt64, rank: Int?, after window: WriteWindow
+    ) async throws(ClientError) -> PublishOutcome {
+        guard let info = try await router.topicDirectory.askedNow(topic), !info.partitions.isEmpty else {
+            throw .refused(.unknownTopic, "topic '\(topic)' does not exist")
+        }
+        let publish = LostPublish(records, producerID: producerID, rank: rank, partitions: info.partitions.count)
+        var retry = PublishRetry(publish, to: info, after: window, router: router)
+        return await retry.run()
+    }
+}
