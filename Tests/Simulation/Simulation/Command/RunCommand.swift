@@ -17,6 +17,7 @@ struct RunCommand: AsyncParsableCommand {
     @Flag(help: "Clients mix transactions with operations on single keys.") var transactions = false
     @Flag(help: "Clients store, replace and cancel delayed records beside a schedule.") var timers = false
     @Flag(help: "The clocks of one, most or all hosts leap, under running nodes and at a start.") var clocks = false
+    @Flag(help: "Clients retry puts and publishes by their write ids.") var retries = false
     @OptionGroup var reduction: ReductionOptions
     @Option(help: "Scenarios at a time.") var jobs = Processors.count
 
@@ -43,6 +44,7 @@ struct RunCommand: AsyncParsableCommand {
     private var workload: Workload {
         if backups { return .backups }
         if clocks { return .clocks }
+        if retries { return .retries }
         if timers { return .timers }
         return logs ? .logs : groups ? .groups : queues ? .queues : transactions ? .transactions : .registers
     }

@@ -1,5 +1,6 @@
 package import NodeCore
 package import QueueCore
+package import Wire
 
 /// A rule that can be broken on purpose, in a node or in the clients' state of queues.
 package enum Mutant: CaseIterable, Sendable {
@@ -7,10 +8,11 @@ package enum Mutant: CaseIterable, Sendable {
     case queue(QueueMutation)
     case transaction(TransactionMutation)
     case timer(TimerMutation)
+    case retry(RetryMutation)
 
-    package static let allCases =
+    package static let allCases: [Mutant] =
         Mutation.allCases.map(node) + QueueMutation.allCases.map(queue) + TransactionMutation.allCases.map(transaction)
-        + TimerMutation.allCases.map(timer)
+        + TimerMutation.allCases.map(timer) + RetryMutation.allCases.map(retry)
 
     package var name: String {
         switch self {
@@ -18,6 +20,7 @@ package enum Mutant: CaseIterable, Sendable {
         case .queue(let mutation): mutation.rawValue
         case .transaction(let mutation): mutation.rawValue
         case .timer(let mutation): mutation.rawValue
+        case .retry(let mutation): mutation.rawValue
         }
     }
 
@@ -29,6 +32,7 @@ package enum Mutant: CaseIterable, Sendable {
             case .queue(let mutation): QueueMutation.$broken.withValue(isBroken ? mutation : nil, operation: body)
             case .transaction(let mutation):
                 TransactionMutation.$broken.withValue(isBroken ? mutation : nil, operation: body)
+            case .retry(let mutation): RetryMutation.$broken.withValue(isBroken ? mutation : nil, operation: body)
             case .timer(let mutation): TimerMutation.$broken.withValue(isBroken ? mutation : nil, operation: body)
             }
         }
@@ -39,6 +43,7 @@ package enum Mutant: CaseIterable, Sendable {
             case .node(let mutation): await Mutation.$broken.withValue(mutation, operation: body)
             case .queue(let mutation): await QueueMutation.$broken.withValue(mutation, operation: body)
             case .transaction(let mutation): await TransactionMutation.$broken.withValue(mutation, operation: body)
+            case .retry(let mutation): await RetryMutation.$broken.withValue(mutation, operation: body)
             case .timer(let mutation): await TimerMutation.$broken.withValue(mutation, operation: body)
             }
         }

@@ -18,6 +18,8 @@ package enum Workload: CaseIterable, Sendable {
     case timers
     /// The cluster's time under wrong clocks. `ClockRun` takes only the seed from the scenario.
     case clocks
+    /// Puts and publishes with write ids. `RetryRun` takes only the seed from the scenario.
+    case retries
 
     var hasLogs: Bool { self == .logs || self == .transactions || self == .backups }
 
@@ -26,6 +28,7 @@ package enum Workload: CaseIterable, Sendable {
         switch mutant {
         case .queue: self = .queues
         case .transaction: self = .transactions
+        case .retry: self = .retries
         case .timer: self = .timers
         case .node(let mutation) where Mutation.ofClocks.contains(mutation): self = .clocks
         case .node(let mutation) where Mutation.ofBackups.contains(mutation): self = .backups

@@ -1,0 +1,97 @@
+import NodeCore
+import Wire
+
+/// Clients put and publish with write ids through gateways that die, pause and lose responses, while nodes crash.
+final class RetryRun {
+    private let scene: TransactionCluster
+    private let crashesNodes: Bool
+    private var dice: Dice
+    private var timers: [(atMs: UInt64, action: () -> Void)] = []
+    private var requests: [Int: (Message?) -> Void] = [:]
+    private var lastRequest = 1_000
+    private var responsesSeen = 0
+
+    init(seed: UInt64, isTracing: Bool) {
+        dice = Dice(seed: seed, 0)
+        crashesNodes = seed % 2 == 1
+        var limits = CoreLimits()
+        limits.virtualNodes = 4
+        scene = TransactionCluster(seed: seed, limits: limits)
+        (scene.cluster.skipsIdleTicks, scene.cluster.isTracing) = (true, isTracing)
+    }
+
+    var cluster: VirtualCluster { scene.cluster }
+
+    func run() -> RunResult {
+        let (puts, publishes) = (RetriedPuts(run: self), RetriedPublishes(run: self, partition: scene.partition))
+        for _ in 0..<60 { after(ms: pick(0...10_000), puts.put) }
+        for _ in 0..<300 { after(ms: pick(0...16_000), puts.read) }
+        for _ in 0..<16 { after(ms: pick(0...10_000), publishes.publish) }
+        if crashesNodes { for round: UInt64 in 0..<3 { after(ms: round * 4_000 + pick(0...2_000), crashNode) } }
+        let endMs = cluster.nowMs + 60_000
+        while !timers.isEmpty, cluster.nowMs < endMs { advance() }
+        (timers, requests) = ([], [:])
+        let failures = puts.failures + publishes.failures(given: scene.log()?.records ?? [])
+        return RunResult(failures: failures, digest: XXH64.hash(Array("\(cluster.answers)".utf8)), trace: cluster.trace)
+    }
+
+    func pick(_ range: ClosedRange<UInt64>) -> UInt64 { dice.pick(range) }
+
+    func after(ms: UInt64, _ action: @escaping () -> Void) { timers.append((cluster.nowMs + ms, action)) }
+
+    /// A client's time may be stale, or a little ahead.
+    func newWindow() -> WriteWindow {
+        WriteWindow(after: HybridTime(milliseconds: cluster.wallMs + 50 - pick(0...1_300)))
+    }
+
+    /// Plays a gateway that dies, or that pauses before or after it stamps a first attempt. The client gets no response.
+    func loseFirstAttempt(_ message: Message, within window: WriteWindow, to nodes: [Int]) {
+        guard dice.chance(0.75) else { return }
+        after(ms: dice.chance(0.3) ? 0 : pick(0...3_000)) { [self] in
+            let stampMs = cluster.wallMs
+            guard window.contains(HybridTime(milliseconds: stampMs)) else { return }
+            after(ms: dice.chance(0.7) ? 0 : pick(0...3_000)) { [self] in
+                for node in nodes { send(message, to: node, stampMs: stampMs, flags: .bounded) { _ in } }
+            }
+        }
+    }
+
+    func anyNode() -> Int { dice.pick(0...2) }
+
+    /// `done` gets nil if no response comes in time.
+    func send(
+        _ message: Message, to node: Int? = nil, stampMs: UInt64? = nil, flags: FrameHeader.Flags = [],
+        _ done: @escaping (Message?) -> Void
+    ) {
+        let node = node ?? anyNode()
+        guard cluster.virtualNodes[node].isUp else { return after(ms: 20) { done(nil) } }
+        lastRequest += 1
+        requests[lastRequest] = done
+        cluster.request(lastRequest, to: node, message, stampMs: stampMs ?? cluster.wallMs, flags: flags)
+        after(ms: cluster.limits.operationTimeoutMs + 500) { [self, lastRequest] in
+            requests.removeValue(forKey: lastRequest)?(nil)
+        }
+    }
+
+    private func advance() {
+        cluster.run(forMs: 20)
+        for response in cluster.answers[responsesSeen...] {
+            requests.removeValue(forKey: response.client)?(response.message)
+        }
+        responsesSeen = cluster.answers.count
+        let nowMs = cluster.nowMs
+        let due = timers.filter { $0.atMs <= nowMs }
+        timers.removeAll { $0.atMs <= nowMs }
+        for timer in due { timer.action() }
+    }
+
+    private func crashNode() {
+        let node = anyNode()
+        cluster.crash(node, keeping: dice.pick(0...3))
+        cluster.announce(node, .dead)
+        after(ms: pick(100...1_500)) { [cluster] in
+            cluster.restart(node)
+            cluster.announce(node, .alive)
+        }
+    }
+}

@@ -1,0 +1,12 @@
+import Simulation
+import Testing
+
+/// Retries by write id under faults. `make sim` runs many more scenarios.
+@Suite struct RetryScenarioTests {
+    @Test func `a retried put or publish takes effect once`() {
+        for seed in 0..<UInt64(12) {
+            let failures = Simulator.run(Scenario(seed: seed, .retries)).failures
+            #expect(failures.isEmpty, "stormo-sim run --retries --seed \(seed) --trace: \(failures)")
+        }
+    }
+}
