@@ -25,6 +25,8 @@ struct MutantsCommand: AsyncParsableCommand {
 
     @Option(help: "With --record: try each rule's recorded seed first, under up to this many network jitters.")
     var jitters: UInt64 = 0
+    @Option(help: "With --recorded: seconds that the searches for all missed mutants may take together; 0 for none.")
+    var searchSeconds = 300
 
     func run() async throws {
         #if MUTANTS
@@ -90,16 +92,58 @@ struct MutantsCommand: AsyncParsableCommand {
                 }
                 return await group.reduce(into: [:]) { $0[$1.0] = $1.1 }
             }
-            guard missed.isEmpty else {
-                for (name, reason) in missed.sorted(by: { $0.key < $1.key }) { print("\(name): \(reason)") }
+            let outdated = mutations.filter { missed[$0.name] != nil }
+            for (name, reason) in missed.sorted(by: { $0.key < $1.key }) { Report.say("\(name): \(reason)") }
+            let uncaught = await searchReplacements(for: outdated, in: recorded)
+            guard uncaught.isEmpty else {
                 print(
-                    "\(missed.count) of \(mutations.count) mutants were not caught: find other seeds with --only \(missed.keys.sorted().joined(separator: ",")) --jitters 300 --record \(path)"
+                    "\(uncaught.count) of \(mutations.count) mutants were not caught: find other seeds with --only \(uncaught.joined(separator: ",")) --jitters 300 --record \(path)"
                 )
                 throw ExitCode.failure
             }
             print(
-                "\(mutations.count) mutants were caught by their recorded checks; every seed passes without its mutation"
+                "\(mutations.count) mutants were caught by their recorded checks, \(outdated.count) of them after a search; every seed passes without its mutation"
             )
+        }
+
+        /// Returns the names of the mutants that stay uncaught. Each search has `seconds`, within `searchSeconds` for all.
+        private func searchReplacements(for mutations: [Mutant], in recorded: RecordedMutants) async -> [String] {
+            let end = ContinuousClock.now + .seconds(searchSeconds)
+            return await withTaskGroup(of: [String].self, returning: [String].self) { group in
+                for mutation in mutations {
+                    group.addTask { [seconds] in
+                        let deadline = min(end, ContinuousClock.now + .seconds(seconds))
+                        return Self.searchReplacement(for: mutation, in: recorded, until: deadline)
+                            ? [] : [mutation.name]
+                    }
+                }
+                return await group.reduce(into: [String]()) { $0 += $1 }.sorted()
+            }
+        }
+
+        /// Reports the search's result, and returns whether it has caught the mutant.
+        private static func searchReplacement(
+            for mutation: Mutant, in recorded: RecordedMutants, until deadline: ContinuousClock.Instant
+        ) -> Bool {
+            let hasTime = { ContinuousClock.now < deadline }
+            // The deadline must also end the search for a mutant that no scenario suits.
+            let seeds = (UInt64(1)...).lazy.filter {
+                !hasTime() || Scenario(seed: $0, Workload(of: mutation)).suits(mutation)
+            }
+            let result = recorded.replacement(for: mutation.name, otherSeeds: seeds, hasTime: hasTime) {
+                failedChecks(seed: $0, jitter: $1, of: mutation, isMutated: $2)
+            }
+            switch result {
+            case .found(let seed, let jitter):
+                Report.say("\(mutation.name): caught by seed \(seed) with jitter \(jitter) instead")
+                return true
+            case .coreFails(let seed, let jitter):
+                Report.say("\(mutation.name): the intact core fails seed \(seed) with jitter \(jitter)")
+                return false
+            case .notFound:
+                Report.say("\(mutation.name): the search found no other seed")
+                return false
+            }
         }
 
         private static func failedChecks(seed: UInt64, jitter: UInt64, of mutation: Mutant, isMutated: Bool)
