@@ -63,7 +63,7 @@ import Testing
         try broker.publish("tele/a/SENSOR", #"{"ENERGY":{"Total":\#(kwh),"Power":1}}"#)
     }
 
-    @Test func aMessageIsAcknowledgedOnlyAfterItsReadingIsStored() async throws {
+    @Test(.needsBroker) func aMessageIsAcknowledgedOnlyAfterItsReadingIsStored() async throws {
         try await broker.start()
         topic.state.withLock { $0.isStalled = true }
         try await withAgent {
@@ -81,7 +81,7 @@ import Testing
         }
     }
 
-    @Test func theAgentWaitsForItsBrokerAndReconnects() async throws {
+    @Test(.needsBroker) func theAgentWaitsForItsBrokerAndReconnects() async throws {
         try await withAgent {
             try await problem(containing: "Connection refused")
             for kwh in 1...2 {
@@ -97,7 +97,7 @@ import Testing
         #expect(try await store.states()["shelly:new:0"]?.lastKnown?.kw == 0.007)
     }
 
-    @Test func aSecondAgentStandsBy() async throws {
+    @Test(.needsBroker) func aSecondAgentStandsBy() async throws {
         try await broker.start()
         try await withAgent {
             try await subscribed()
@@ -111,7 +111,7 @@ import Testing
         try await withAgent { try await waitUntil("the next agent goes on") { topic.registers.last == 2 } }
     }
 
-    @Test func tlsVerifiesTheBrokerAndTheBrokerTheUser() async throws {
+    @Test(.needsBroker) func tlsVerifiesTheBrokerAndTheBrokerTheUser() async throws {
         for name in ["broker", "other"] {
             try broker.run(
                 "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=\(name) -keyout \(name).key -out \(name).pem -addext subjectAltName=IP:127.0.0.1"

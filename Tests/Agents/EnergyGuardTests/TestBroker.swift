@@ -75,6 +75,16 @@ final class TestBroker {
     }
 }
 
+extension Trait where Self == ConditionTrait {
+    /// `make test` does not install Mosquitto, because Debian starts it as a service.
+    static var needsBroker: Self {
+        .enabled(
+            if: ["/usr/sbin/mosquitto", "/usr/bin/mosquitto_pub"].allSatisfy {
+                FileManager.default.isExecutableFile(atPath: $0)
+            }, "no Mosquitto: run `make test-tools`")
+    }
+}
+
 /// Waits for a condition, and fails the test after a minute.
 func waitUntil(_ what: Comment, sourceLocation: SourceLocation = #_sourceLocation, _ condition: () async throws -> Bool)
     async throws

@@ -30,14 +30,12 @@ import Testing
         #expect(try output("let value = try await half(index); return (index, value)") == "[1, 2, 3, 4]\n")
     }
 
-    @Test func `an optimised task loses the elements before an awaited call`() throws {
+    @Test func `an optimised task may lose the elements before an awaited call`() throws {
         let output = try output("return (index, try await half(index))")
-        withKnownIssue(
-            """
-            If this is no longer an issue, the compiler has been repaired. Once the Makefile asks for this compiler or a \
-            newer one, remove the rule `awaitedTuples` and these tests.
-            """
-        ) { #expect(output == "[1, 2, 3, 4]\n") }
+        // A repaired compiler passes too. Once .swift-version names one, remove the rule `awaitedTuples` and these tests.
+        withKnownIssue("Swift 6.3.1 miscompiles this pattern.", isIntermittent: true) {
+            #expect(output == "[1, 2, 3, 4]\n")
+        }
     }
 
     /// Compiles the program with `-O`, runs it, and gives what it prints.
