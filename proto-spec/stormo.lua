@@ -165,6 +165,7 @@ local messages = {
     [84] = {number = 84, name = "logState", fields = {{name = "partition", type = "partition"}, {name = "round", type = "u64", shown = "hex"}, {name = "log_id", type = "logID"}, {name = "last_epoch", type = "logEpoch"}, {name = "end", type = "offset"}, {name = "can_lead", type = "bool"}}},
     [85] = {number = 85, name = "batchQuery", answers = {"batchCopies"}, fields = {{name = "partition", type = "partition"}, {name = "offset", type = "offset"}, {name = "end", type = "offset"}, {name = "verify", type = "bool"}}},
     [86] = {number = 86, name = "batchCopies", fields = {{name = "partition", type = "partition"}, {name = "offset", type = "offset"}, {name = "verified", type = "bool"}, {name = "batches", type = "batch", list = 65536}}},
+    [87] = {number = 87, name = "spaceReport", fields = {{name = "read_only", type = "bool"}, {name = "outcome_percent", type = "u8"}}},
     [96] = {number = 96, name = "bootstrapRequest", answers = {"bootstrapVote"}, fields = {{name = "ring", type = "ring"}}},
     [97] = {number = 97, name = "bootstrapVote", fields = {{name = "agreed", type = "bool"}, {name = "ring", type = "ring", optional = true}}},
     [98] = {number = 98, name = "gossip", fields = {{name = "bytes", type = "rest", max = 1048576, content = "membershipMessage"}}},

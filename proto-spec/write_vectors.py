@@ -144,6 +144,7 @@ FRAMES = [
     ("featureReport", "featureReport", {"processes": [
         {"role": 2, "id": 0, "name": "g1", "host": "10.0.0.7", "features": 3}]}, {"flags": 1, "request_id": 3}),
     ("diskProbe", "diskProbe", {"round": 7, "withdrawn": True}, {}),
+    ("spaceReport", "spaceReport", {"read_only": True, "outcome_percent": 90}, {}),
     ("diskProbed", "diskProbed", {"round": 7, "sync_ms": 2}, {}),
     ("clockRequest", "clockRequest", {}, {}),
     ("clockReading", "clockReading",

@@ -4,7 +4,7 @@ import Wire
 /// The key that signs tokens: one for all gateways, kept in the cluster, made by the gateway that needs it first.
 enum SigningKey {
     /// Where it is.
-    static let key = Key.system("gateway/signing-key")
+    static let key = SystemKeys.gateway.key("signing-key")
     /// 256 bits, as HS256 wants.
     static let bytes = 32
 

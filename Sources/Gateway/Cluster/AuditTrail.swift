@@ -27,7 +27,7 @@ final class AuditTrail: Sendable {
     /// Calls that wait to be published. Above it the oldest are dropped, and the log says so.
     private static let waitingMax = 10_000
     /// Up to where the events of the nodes are in the topic, for all gateways.
-    private static let progressKey = Key.system("gateway/audit")
+    private static let progressKey = SystemKeys.gateway.key("audit")
     /// The lock of the gateway that publishes them, and how long it may take, in milliseconds.
     static let lock = "gateway/audit"
     private static let leaseMs: UInt64 = 10_000

@@ -21,7 +21,7 @@ struct LeaseTerms {
     let client: StormoClient
 
     /// The prefix is as long as that of a lock's key, so every name fits.
-    private func key(_ name: String) -> Key { .system("term/\(name)") }
+    private func key(_ name: String) -> Key { SystemKeys.term.key("\(name)") }
 
     /// Nil if no length is stored for this token.
     func term(of name: String, token: Ballot) async throws(ClientError) -> Term? {

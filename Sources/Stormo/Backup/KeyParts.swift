@@ -6,9 +6,7 @@ import Wire
 /// Writes keys into as many files of a backup as they need.
 struct KeyParts {
     /// The system's keys that are saved unchanged, like those of users.
-    static let systemPrefixes = [
-        Transact.outcomePrefix, QueueAttachment.prefix.bytes, TimerID.prefix, TimerKey.prefix,
-    ]
+    static let systemPrefixes = SystemKeys.allCases.filter { $0.inBackup == .copied }.map(\.prefix)
 
     private let writer: PartWriter
     private let progress: BackupProgress

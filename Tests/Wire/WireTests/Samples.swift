@@ -106,6 +106,7 @@ enum Samples {
         messages += [.clusterRequest, .statsRequest, .peersRequest, .deleted]
         messages += [
             .featuresRequest, .compactRequest, .diskProbe(DiskProbe(round: 7, isWithdrawn: true)),
+            .spaceReport(SpaceReport(isReadOnly: true, outcomePercent: 90)),
             .diskProbed(DiskProbed(round: 7, syncMs: 2)), .clockRequest, .confirmClocks,
             .clockReading(
                 ClockReading(hostMs: 1, timeMs: 6, decidedMs: 5, decidedLeadMs: 4, floorMs: 3, isFloorAgreed: true)),

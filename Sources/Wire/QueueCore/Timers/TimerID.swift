@@ -5,7 +5,7 @@ package import Wire
 /// A generated id contains the record's time, so the record needs one key. A client's own id also has a *pointer* with the time. Both keys
 /// change in one transaction, and a record that its pointer does not name has been replaced.
 package struct TimerID: Hashable, Sendable {
-    package static let prefix = Key.system("timer-id/").bytes
+    package static let prefix = SystemKeys.timerID.prefix
     private static let version: UInt8 = 1
 
     package let topic: String

@@ -27,7 +27,7 @@ struct GroupMembers: Sendable {
 
     /// What the keys of a group's members begin with; their values are the names.
     private static func keyPrefix(_ group: String, _ topic: TopicID) -> Key {
-        .system("group-member/\(group)/\(topic)/")
+        SystemKeys.groupMember.key("\(group)/\(topic)/")
     }
 
     /// Says that this member is alive, when that is due, and says who else is. Throws when the cluster is away: then

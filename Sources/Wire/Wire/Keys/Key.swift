@@ -18,7 +18,7 @@ public struct Key: Hashable, Comparable, Sendable, CustomStringConvertible {
     public static func system(_ text: String) -> Key { Key([0] + Array(text.utf8)) }
 
     /// Where the users and tokens of the gateways are.
-    package static let accounts = Key.system("gateway/accounts")
+    package static let accounts = SystemKeys.gateway.key("accounts")
 
     /// Whether one node keeps it for itself, in no replica set: such keys begin with two bytes of 0. They may be up to
     /// `WireLimits.localKeyBytesMax` bytes long.

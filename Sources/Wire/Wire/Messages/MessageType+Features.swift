@@ -13,6 +13,7 @@ extension MessageType {
     package var requiredFeature: ProtocolFeatures {
         switch self {
         case .batchQuery, .batchCopies: .batchRepair
+        case .spaceReport: .fourthRelease
         case .diskProbe, .diskProbed: .diskProbes
         case .featuresRequest, .featureReport: .featureReports
         case .clockRequest, .clockReading, .confirmClocks: .fourthRelease

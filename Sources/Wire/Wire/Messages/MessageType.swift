@@ -87,6 +87,7 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
     case logState = 84
     case batchQuery = 85
     case batchCopies = 86
+    case spaceReport = 87
 
     // Ring and membership.
     case bootstrapRequest = 96
@@ -144,9 +145,9 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
         // generated: bodies
         case .clusterRequest, .statsRequest, .peersRequest, .featuresRequest, .compactRequest, .pin, .keepPin,
             .unpin, .fetchPin, .offsetRequest, .offsetAnswer, .elected, .subscribed, .reconfigured, .logQuery,
-            .logState, .batchQuery, .ringRequest, .rangesTransferred, .done, .diskProbe, .diskProbed,
-            .clockRequest, .clockReading, .confirmClocks, .repairRequest, .repairStatus, .ping, .pong,
-            .reachRequest, .aboutRequest, .eventsRequest, .historyRequest, .countRequest, .traceRequest:
+            .logState, .batchQuery, .spaceReport, .ringRequest, .rangesTransferred, .done, .diskProbe,
+            .diskProbed, .clockRequest, .clockReading, .confirmClocks, .repairRequest, .repairStatus, .ping,
+            .pong, .reachRequest, .aboutRequest, .eventsRequest, .historyRequest, .countRequest, .traceRequest:
             64
         case .hello, .challenge, .proof, .welcome, .error, .scanPin, .watchRequest, .hold, .electPrimary,
             .subscribe, .changeRing, .forgetMember, .rangeRequest, .treeRequest, .marks, .tapRequest:
@@ -173,8 +174,8 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
         // generated: partners
         case .hold, .release, .publishTagged, .prepare, .accept, .replicaRead, .replicaScan, .subscribe,
             .changedKeys, .append, .appended, .reconfigured, .logQuery, .logState, .batchQuery, .batchCopies,
-            .bootstrapRequest, .bootstrapVote, .ringRequest, .ringState, .rangesTransferred, .diskProbe,
-            .diskProbed, .rangeRequest, .treeRequest, .collect, .marks:
+            .spaceReport, .bootstrapRequest, .bootstrapVote, .ringRequest, .ringState, .rangesTransferred,
+            .diskProbe, .diskProbed, .rangeRequest, .treeRequest, .collect, .marks:
             true
         default: false
         // end of generated

@@ -18,7 +18,7 @@ extension Transact {
     }
 
     /// What the keys of stored outcomes begin with.
-    package static let outcomePrefix = Key.system("txn-outcome/").bytes
+    package static let outcomePrefix = SystemKeys.outcome.prefix
 
     /// Whether it changes anything if it commits.
     package var hasEffects: Bool { !writes.isEmpty || !batches.isEmpty || !acks.isEmpty }

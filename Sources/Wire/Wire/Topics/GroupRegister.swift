@@ -69,15 +69,15 @@ public struct GroupRegister: Hashable, Sendable {
     // MARK: The key
 
     /// What the keys of all groups begin with.
-    public static let keyPrefix = Key.system("group/")
+    public static let keyPrefix = SystemKeys.group.key()
 
     /// The register of a group and partition: `group/{group}/{topic id}/{partition}`.
     public static func key(group: String, partition: PartitionID) -> Key {
-        .system("group/\(group)/\(partition.topic)/\(partition.index)")
+        SystemKeys.group.key("\(group)/\(partition.topic)/\(partition.index)")
     }
 
     /// What the keys of a group and topic begin with.
-    package static func key(group: String, topic: TopicID) -> Key { .system("group/\(group)/\(topic)/") }
+    package static func key(group: String, topic: TopicID) -> Key { SystemKeys.group.key("\(group)/\(topic)/") }
 
     /// The group and partition that a key stands for; nil when it is no group's. A group's name may contain slashes.
     public static func parse(_ key: Key) -> (group: String, partition: PartitionID)? {

@@ -283,3 +283,27 @@ public struct BatchCopies: Hashable, Sendable {
         }
     }
 }
+
+/// One-way, repeated while the sender is short of disk space: its peers then refuse the writes that would need
+/// it. Needs the feature `fourthRelease`.
+public struct SpaceReport: Hashable, Sendable {
+    /// Whether the sender's disk is full or has failed.
+    public var isReadOnly: Bool
+    /// How much of their budget the stored outcomes take; 0 while that restricts nothing.
+    public var outcomePercent: UInt8
+
+    public init(isReadOnly: Bool, outcomePercent: UInt8) {
+        self.isReadOnly = isReadOnly
+        self.outcomePercent = outcomePercent
+    }
+
+    func encode(into writer: inout ByteWriter) {
+        writer.bool(isReadOnly)
+        writer.integer(outcomePercent)
+    }
+
+    init(from reader: inout ByteReader) throws(WireError) {
+        isReadOnly = try reader.bool("read only")
+        outcomePercent = try reader.integer("outcome percent")
+    }
+}

@@ -144,6 +144,9 @@ public enum Message: Hashable, Sendable {
     indirect case batchQuery(BatchQuery)
     /// The first intact batches that the sender has in the range of a `batchQuery`; there may be none.
     indirect case batchCopies(BatchCopies)
+    /// One-way, repeated while the sender is short of disk space: its peers then refuse the writes that would need
+    /// it.
+    indirect case spaceReport(SpaceReport)
     /// Proposes the first ring.
     indirect case bootstrapRequest(BootstrapRequest)
     /// An initial member's durable vote.
@@ -299,6 +302,7 @@ public enum Message: Hashable, Sendable {
         case .logState: .logState
         case .batchQuery: .batchQuery
         case .batchCopies: .batchCopies
+        case .spaceReport: .spaceReport
         case .bootstrapRequest: .bootstrapRequest
         case .bootstrapVote: .bootstrapVote
         case .gossip: .gossip
@@ -413,6 +417,7 @@ public enum Message: Hashable, Sendable {
         case .logState(let body): body.encode(into: &writer)
         case .batchQuery(let body): body.encode(into: &writer)
         case .batchCopies(let body): body.encode(into: &writer)
+        case .spaceReport(let body): body.encode(into: &writer)
         case .bootstrapRequest(let body): body.encode(into: &writer)
         case .bootstrapVote(let body): body.encode(into: &writer)
         case .gossip(let bytes): writer.raw(bytes)
@@ -527,6 +532,7 @@ public enum Message: Hashable, Sendable {
         case .logState: self = .logState(try LogState(from: &reader))
         case .batchQuery: self = .batchQuery(try BatchQuery(from: &reader))
         case .batchCopies: self = .batchCopies(try BatchCopies(from: &reader))
+        case .spaceReport: self = .spaceReport(try SpaceReport(from: &reader))
         case .bootstrapRequest: self = .bootstrapRequest(try BootstrapRequest(from: &reader))
         case .bootstrapVote: self = .bootstrapVote(try BootstrapVote(from: &reader))
         case .gossip: self = .gossip(reader.rest())

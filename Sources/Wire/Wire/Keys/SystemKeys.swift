@@ -1,0 +1,96 @@
+/// The families of replicated system keys, by prefix. No switch here has a default, so a new family has to state every rule.
+package enum SystemKeys: String, CaseIterable, Sendable {
+    case slot = "txn/"
+    case outcome = "txn-outcome/"
+    case pendingOutcome = "txn-pending/"
+    case transactionsEnabled = "txn-enabled"
+    case response = "idempotent/"
+    case lock = "lock/"
+    case term = "term/"
+    case queue = "queue/"
+    case queueData = "queue-data/"
+    case queueLease = "queue-lease/"
+    case group = "group/"
+    case groupMember = "group-member/"
+    case timerID = "timer-id/"
+    case timer = "timer/"
+    case timerPause = "timer-pause/"
+    case restore = "restore"
+    case topic = "topic/"
+    case partition = "partition/"
+    case gateway = "gateway/"
+
+    /// What a replica with a full disk stores beside deletions, which it takes of every key.
+    package enum FullDiskRule: Sendable {
+        /// Freeing space depends on these registers.
+        case always
+        /// Small registers that keep work going. They may grow by a bounded amount.
+        case withinAllowance
+        /// The registers of transactions that only delete or acknowledge. They have an allowance of their own.
+        case forTransactions
+        case deletionsOnly
+    }
+
+    /// How a backup holds a family.
+    package enum BackupRule: Sendable {
+        /// Key by key and unchanged, like the keys of users.
+        case copied
+        /// The backup selects or converts the content, and a restore writes new registers from it.
+        case rebuilt
+        /// The registers mean nothing in another cluster.
+        case omitted
+    }
+
+    /// The heading under which operators see a family's disk space.
+    package enum Account: String, CaseIterable, Sendable {
+        case outcomes, timers, queues, coordination
+    }
+
+    private static let prefixes = allCases.map { (family: $0, bytes: $0.prefix) }
+
+    /// Nil for a user's key, a node's own, and a family of a later release.
+    package init?(_ key: Key) {
+        guard key.isSystem, let entry = Self.prefixes.first(where: { key.bytes.starts(with: $0.bytes) }) else {
+            return nil
+        }
+        self = entry.family
+    }
+
+    package var prefix: [UInt8] { [0] + rawValue.utf8 }
+
+    /// Returns the key that has `name` after the family's prefix.
+    package func key(_ name: String = "") -> Key { .system(rawValue + name) }
+
+    /// Coordinators refuse a client's write by the same rule, before any replica sees it.
+    package var onFullDisk: FullDiskRule {
+        switch self {
+        case .topic, .partition, .transactionsEnabled: .always
+        case .lock, .term, .queue, .queueData, .queueLease, .group, .groupMember, .timerPause, .restore:
+            .withinAllowance
+        case .slot, .outcome, .pendingOutcome: .forTransactions
+        case .response, .timer, .timerID, .gateway: .deletionsOnly
+        }
+    }
+
+    /// Copied families are saved in the order of the cases, so a restored timer finds its id.
+    package var inBackup: BackupRule {
+        switch self {
+        case .outcome, .queueData, .timerID, .timer: .copied
+        case .slot, .queue, .group, .topic, .gateway: .rebuilt
+        case .pendingOutcome, .transactionsEnabled, .response, .lock, .term, .queueLease, .groupMember, .timerPause,
+            .restore, .partition:
+            .omitted
+        }
+    }
+
+    package var account: Account {
+        switch self {
+        case .outcome, .pendingOutcome, .response: .outcomes
+        case .timer, .timerID: .timers
+        case .queue, .queueData, .queueLease: .queues
+        case .slot, .transactionsEnabled, .lock, .term, .group, .groupMember, .timerPause, .restore, .topic, .partition,
+            .gateway:
+            .coordination
+        }
+    }
+}
