@@ -1,7 +1,7 @@
 import Wire
 
 /// What a node with a full disk still writes: deletions and the little that they depend on, without which a cluster whose disks
-/// are all full could never free them, and the registers of `CoordinationAllowance`.
+/// are all full could never free them, and the registers of `CoordinationAllowance` and `TransactionAllowance`.
 extension NodeStore {
     /// Whether the disk is full and the store takes only deletions.
     var acceptsOnlyDeletions: Bool { readOnlyReason != nil && acceptsDeletions }
@@ -12,12 +12,7 @@ extension NodeStore {
     /// Whether a register may go from one state to another while the store is read-only.
     func acceptsWhenFull(_ key: Key, from old: RegisterState, to new: RegisterState) -> Bool {
         guard acceptsDeletions, !Mutation.fullDiskRefusesDeletions.isOn else { return false }
-        // Deleting and altering a topic, and electing the primary that applies its retention.
-        if key.bytes.starts(with: TopicRegister.keyPrefix)
-            || key.bytes.starts(with: PartitionConfiguration.keyPrefix(nil))
-        {
-            return true
-        }
+        if SystemKeys(key)?.onFullDisk == .always { return true }
         // Aborting a transaction, or freeing its slot.
         if TransactionSlot.isOne(key), TransactionSlot.planner(in: new) == nil { return true }
         // A promise or a write-back for a value that is here already adds nothing to it.
@@ -45,12 +40,40 @@ extension RegisterCoordinator {
     func fullDiskRefusal(of goal: Operation.Goal, key: Key, for requester: Requester, _ context: NodeContext)
         -> OperationResult?
     {
-        guard case .write(let change, _) = goal, case .client = requester, let reason = context.store.readOnlyReason,
-            context.store.acceptsDeletions, !CoordinationAllowance.covers(key, in: context.store)
+        guard case .write(let change, let consistency) = goal, case .client = requester,
+            !context.space.isAmple || context.store.readOnlyReason != nil
         else { return nil }
         switch change {
         case .delete, .release: return nil
-        case .put, .acquire, .renew: return .failed(.readOnly, "\(context.identity.name) takes no writes: \(reason)")
+        case .put, .acquire, .renew: if CoordinationAllowance.covers(key, in: context.store) { return nil }
         }
+        if let reason = context.store.readOnlyReason, context.store.acceptsDeletions {
+            return .failed(.readOnly, "\(context.identity.name) takes no writes: \(reason)")
+        }
+        guard change.isConditional || consistency != .one && consistency != .any else { return nil }
+        return context.readOnlyRefusal(of: key, needsAll: consistency == .all).map { .failed($0.code, $0.detail) }
+    }
+}
+
+extension NodeContext {
+    /// Why a new value of the key would find too few replicas with room; nil if it would find enough.
+    func readOnlyRefusal(of key: Key, needsAll: Bool = false) -> ErrorMessage? {
+        let full = indispensableReplicas(of: key, needsAll: needsAll, where: \.isReadOnly)
+        guard !full.isEmpty else { return nil }
+        let names = full.map(name(of:)).joined(separator: ", ")
+        return ErrorMessage(code: .readOnly, detail: "too few replicas take writes; disk full or failed: \(names)")
+    }
+
+    /// Why a transaction is refused before it holds any key; nil when it may run.
+    func fullDiskRefusal(of request: Transact) -> ErrorMessage? {
+        guard request.hasEffects, !space.isAmple || store.readOnlyReason != nil else { return nil }
+        if request.storesNoData, request.acks.isEmpty ? store.acceptsDeletions : store.acceptsCoordination {
+            return nil
+        }
+        if let reason = store.readOnlyReason {
+            return ErrorMessage(code: .readOnly, detail: "\(identity.name) takes no writes: \(reason)")
+        }
+        let keys = request.writes.map(\.key) + [request.idempotency?.key].compactMap(\.self)
+        return keys.lazy.compactMap { readOnlyRefusal(of: $0) }.first
     }
 }

@@ -125,7 +125,7 @@ package struct Node {
             let isIdle =
                 context.ring != nil && context.ring?.next == nil && coordinator.operations.count == 0
                 && context.time.standing.isKnown && !isReadOnly && disk.isIdle && replica.isIdle && repair.isIdle
-                && rollback.isIdle(context)
+                && rollback.isIdle(context) && context.space.isIdle
                 && !scrubber.isRunning && transactions.isIdle && !pins.isPausing
             let dueMs = min(context.nowMs + context.limits.idleTickMs, partitions.nextTickMs, watches.nextTickMs)
             nextTickMs = isIdle ? min(dueMs, timers.nextTickMs) : 0
@@ -143,6 +143,7 @@ package struct Node {
             if context.time.standing == .unavailable { rollback.tick(&context) }
             return rings.tickBootstrap(&context)
         }
+        context.tickSpace()
         pins.tick(&context)
         if disk.tick(&context) { partitions.wake(.all) }
         rollback.tick(&context)
@@ -351,6 +352,7 @@ package struct Node {
         case .tagged(let tagged, let channel, let request):
             partitions.wake(.one(tagged.partition))
             partitions.publish(tagged, for: channel, request, &context)
+        case .job(.census): context.tickSpace()
         case .job(.slotSearch): transactions.resumeSearch(&context)
         case .job(.timerSearch), .job(.timers): timers.advance(&context)
         case .job(.hints): repair.tickHints(&context)
@@ -471,7 +473,8 @@ package struct Node {
         case .electPrimary(let order): topics.electPrimary(order, for: channel, request, &context)
         case .produce(let produce): partitions.produce(produce, for: channel, request, &context)
         case .fetch(let fetch): partitions.fetch(fetch, for: channel, request, &context)
-        case .offsetRequest(let ask): partitions.findOffset(ask, for: channel, request, &context)
+        case .offsetRequest(let ask):
+            partitions.findOffset(ask, toCommit: peer != .none, for: channel, request, &context)
         default:
             guard receiveFromNode(message, peer) else {
                 return context.refuse(
@@ -494,6 +497,7 @@ package struct Node {
         case .appended(let appended): partitions.receive(appended, from: node, &context)
         case .diskProbe(let probe): disk.receive(probe, from: node, &context)
         case .diskProbed(let answer): disk.receive(answer, from: node, nowMs: context.nowMs)
+        case .spaceReport(let report): context.space.record(report, of: node, nowMs: context.nowMs)
         case .logQuery(let query): partitions.receive(query, from: node, &context)
         case .logState(let state): partitions.receive(state, from: node, &context)
         case .batchQuery(let query): partitions.receive(query, from: node, &context)
@@ -581,18 +585,8 @@ extension Node {
 
     /// What stands where at the moment, by name.
     package var gauges: [NodeStatistics.Item] {
-        coordinator.gauges + partitions.gauges + ringGauges + replica.gauges(context) + watches.gauges
-            + disk.gauges(context) + transactions.gauges(context) + pins.gauges
+        coordinator.gauges + partitions.gauges + context.gauges + replica.gauges(context) + watches.gauges
+            + disk.gauges(context) + transactions.gauges(context) + pins.gauges + context.spaceGauges
             + repair.gauges(context) + scrubber.statistics + timers.statistics(context)
-    }
-
-    private var ringGauges: [NodeStatistics.Item] {
-        [
-            .init(name: "replies_waiting_for_disk", value: UInt64(context.gate.count)),
-            .init(name: "steps_waiting_for_reads", value: UInt64(context.parked.count)),
-            .init(name: "ring_epoch", value: UInt64(context.epoch.rawValue)),
-            .init(name: "ring_joint", value: context.ring?.next != nil ? 1 : 0),
-            .init(name: "databases_lost", value: context.era),
-        ]
     }
 }

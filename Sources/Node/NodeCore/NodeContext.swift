@@ -29,6 +29,7 @@ struct NodeContext {
     /// Whether another ring has come in force that the parts have not heard of yet.
     private var isRingNew = false
     var peers: Peers
+    var space = ClusterSpace()
     /// Keeps ballots from being used twice.
     var ceiling: BallotCeiling
     /// Holds back what must not leave before the disk has it.
@@ -258,5 +259,17 @@ struct NodeContext {
         } else {
             post(.answer(request, reply))
         }
+    }
+}
+
+extension NodeContext {
+    var gauges: [NodeStatistics.Item] {
+        [
+            .init(name: "replies_waiting_for_disk", value: UInt64(gate.count)),
+            .init(name: "steps_waiting_for_reads", value: UInt64(parked.count)),
+            .init(name: "ring_epoch", value: UInt64(epoch.rawValue)),
+            .init(name: "ring_joint", value: ring?.next != nil ? 1 : 0),
+            .init(name: "databases_lost", value: era),
+        ]
     }
 }

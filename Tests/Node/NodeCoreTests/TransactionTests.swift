@@ -116,9 +116,11 @@ import Wire
             request.batches[0].partition = PartitionID(topic: made.topics[0].id, index: 0)
         }
         #expect(scene.ask(.transact(request))?.transacted?.isPending == false)
+        scene.cluster.weather.lostTypes = [.append]
+        #expect(scene.ask(.transact(request))?.transacted?.isPending == true)
         scene.cluster.crash(2)
         scene.cluster.announce(2, .dead)
-        #expect(scene.ask(.transact(request))?.transacted?.isPending == true)
+        scene.cluster.weather = Weather()
         for node in 0..<2 { scene.cluster.crash(node) }
         for node in 0..<2 { scene.cluster.restart(node) }
         scene.cluster.run(forMs: 5_000)

@@ -11,8 +11,12 @@ package struct CommittedPlans: Sendable {
     package mutating func add(slot cell: Cell) throws(WireError) {
         let slot = try TransactionSlot(cell)
         guard let plan = slot.plan, !Mutation.backupSkipsSlots.isOn else { return }
-        releases[slot.attempt] = plan.releases
-        for publish in plan.publishes { publishes[publish.partition, default: []].append(publish) }
+        releases[slot.attempt, default: []] += plan.releases
+        // A batch that is being deferred is in its slot and in a register of its own.
+        for publish in plan.publishes
+        where publishes[publish.partition]?.contains(where: { $0.matches(publish.batch) }) != true {
+            publishes[publish.partition, default: []].append(publish)
+        }
     }
 
     /// A key's cell once its intent is released.
@@ -41,7 +45,7 @@ package struct PlannedBatches: Sendable {
         missing.removeAll { batch.baseOffset >= $0.from && $0.matches(batch) }
     }
 
-    /// The missing batches, placed after the log's end. Their order is free: a transaction publishes before another gets its keys.
+    /// The missing batches, placed after the log's end. Their order is free: held keys or a barrier stop every dependent transaction.
     ///
     /// They have epoch 0, like no stored batch, so the next backup never takes them for a part of the cluster's log.
     package func missingBatches(after end: Offset) -> [RecordBatch] {

@@ -28,6 +28,7 @@ enum ParkedStep {
         case expirySweep
         case hints
         case slotSearch
+        case census
         case timerSearch
         case timers
         case requestedTrees

@@ -6,14 +6,15 @@ import Wire
 extension PartitionReplicas {
     /// Keeps a request until the configuration is known, and reads it.
     mutating func waitForConfiguration(
-        _ id: PartitionID, _ channel: ChannelID, _ request: RequestID, _ message: Message, _ context: inout NodeContext
+        _ id: PartitionID, _ channel: ChannelID, _ request: RequestID, _ message: Message, toCommit: Bool = false,
+        _ context: inout NodeContext
     ) {
         let partition = touch(id)
         guard partition.waiting.count < limits.loadingWaitingMax else {
             return context.refuseAsOverloaded(
                 channel, request, "\(limits.loadingWaitingMax) requests wait for partition \(label(id)) already")
         }
-        partition.waiting.append((channel, request, message))
+        partition.waiting.append((channel, request, message, toCommit))
         load(id, &context)
     }
 
@@ -55,6 +56,8 @@ extension PartitionReplicas {
         case .changeSet(let configuration): setChanged(partition, configuration, result, &context)
         case .learn: topicLearned(partition, result, context)
         case .refresh: refreshed(partition, result, &context)
+        case .confirm(let epoch, let startedMs):
+            finishLeadershipCheck(partition, epoch: epoch, startedMs: startedMs, result, &context)
         case .nominate(let node): nominated(partition, node, result, &context)
         case .discard: load(id, &context)
         }
@@ -255,17 +258,17 @@ extension PartitionReplicas {
         advanceHighWatermark(partition, &context)
         let waiting = partition.waiting
         partition.waiting = []
-        for entry in waiting { retry(entry.message, entry.channel, entry.request, &context) }
+        for entry in waiting { retry(entry.message, toCommit: entry.toCommit, entry.channel, entry.request, &context) }
     }
 
     private mutating func retry(
-        _ message: Message, _ channel: ChannelID, _ request: RequestID, _ context: inout NodeContext
+        _ message: Message, toCommit: Bool, _ channel: ChannelID, _ request: RequestID, _ context: inout NodeContext
     ) {
         switch message {
         case .produce(let produce): self.produce(produce, for: channel, request, &context)
         case .publishTagged(let tagged): publish(tagged, for: channel, request, &context)
         case .fetch(let fetch): self.fetch(fetch, for: channel, request, &context)
-        case .offsetRequest(let ask): findOffset(ask, for: channel, request, &context)
+        case .offsetRequest(let ask): findOffset(ask, toCommit: toCommit, for: channel, request, &context)
         default: break
         }
     }
@@ -282,6 +285,7 @@ extension PartitionReplicas {
                 produce.channel, produce.request, .outcomeUnknown,
                 "the primary of partition \(label(id)) changed: the batch may or may not be kept")
         }
+        refuseUnconfirmedReads(partition, primary, dueByMs: .max, &context)
         for fetch in primary.fetches {
             context.refuse(fetch.channel, fetch.request, .notPrimary, "the primary of partition \(label(id)) changed")
         }

@@ -23,12 +23,24 @@ extension PartitionReplicas {
         serve(waiting, partition, primary, &context)
     }
 
-    /// Says where something is.
+    /// Says where something is. Nodes ask only `toCommit` a transaction, which must not happen if its records would be refused.
     mutating func findOffset(
-        _ ask: OffsetRequest, for channel: ChannelID, _ request: RequestID, _ context: inout NodeContext
+        _ ask: OffsetRequest, toCommit: Bool = false, for channel: ChannelID, _ request: RequestID,
+        _ context: inout NodeContext
     ) {
-        guard let (partition, primary) = servable(ask.partition, channel, request, .offsetRequest(ask), &context),
+        guard
+            let (partition, primary) = servable(
+                ask.partition, channel, request, .offsetRequest(ask), toCommit: toCommit, &context),
             let first = partition.log?.facts.firstOffset
+        else { return }
+        if toCommit, !TransactionMutation.commitIgnoresHealth.isOn,
+            let refusal = writeRefusal(partition, primary, context)
+        {
+            return context.reply(channel, request, .error(refusal))
+        }
+        guard
+            toCommit || ask.query == .earliest
+                || mayReportEnd(to: .offset(ask, channel, request), partition, primary, &context)
         else { return }
         var end = max(first, primary.highWatermark)
         if TransactionMutation.searchStartsAtLogEnd.isOn { end = partition.log?.end ?? end }
@@ -62,10 +74,11 @@ extension PartitionReplicas {
 
     /// The partition, when this node is its primary and may serve it; else the request waits or is refused.
     mutating func servable(
-        _ id: PartitionID, _ channel: ChannelID, _ request: RequestID, _ message: Message, _ context: inout NodeContext
+        _ id: PartitionID, _ channel: ChannelID, _ request: RequestID, _ message: Message, toCommit: Bool = false,
+        _ context: inout NodeContext
     ) -> (Partition, Primary)? {
         guard let partition = partitions[id], let primary = partition.primary else {
-            waitForConfiguration(id, channel, request, message, &context)
+            waitForConfiguration(id, channel, request, message, toCommit: toCommit, &context)
             return nil
         }
         guard primary.isReady || Mutation.electedServesOldWatermark.isOn else {
@@ -83,6 +96,10 @@ extension PartitionReplicas {
         guard let first = partition.log?.facts.firstOffset else { return }
         let offset = waiting.fetch.offset
         let isBeforeFirst = offset < first
+        guard
+            isBeforeFirst || offset < primary.highWatermark
+                || mayReportEnd(to: .fetch(waiting), partition, primary, &context)
+        else { return }
         if offset == .max || isBeforeFirst || offset < primary.highWatermark || context.nowMs >= waiting.untilMs {
             var batches: [RecordBatch] = []
             if !isBeforeFirst, offset < primary.highWatermark {

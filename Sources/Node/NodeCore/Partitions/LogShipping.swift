@@ -180,6 +180,7 @@ extension PartitionReplicas {
             return stepDown(partition.id, because: "its disk is slow", &context)
         }
         expireFetches(partition, primary, &context)
+        tickLeadershipCheck(partition, primary, &context)
         expireProduces(primary, &context)
         for index in primary.followers.indices { tickFollower(partition, primary, index, &context) }
         reviewInSyncSet(partition, primary, &context)

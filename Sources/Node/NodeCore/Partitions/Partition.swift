@@ -11,6 +11,8 @@ enum PartitionStep: Hashable {
     case learn
     /// To read the configuration, as primary: another node has changed it.
     case refresh
+    /// To learn whether this node is still primary.
+    case confirm(LogEpoch, startedMs: UInt64)
     /// To change the sets, as primary.
     case changeSet(PartitionConfiguration)
     /// To name another replica as the one that should be primary.
@@ -63,7 +65,7 @@ final class Partition {
     /// When this node may hand over the leadership again.
     var nextResignMs: UInt64 = 0
     /// Requests that wait for the configuration.
-    var waiting: Deque<(channel: ChannelID, request: RequestID, message: Message)> = []
+    var waiting: Deque<(channel: ChannelID, request: RequestID, message: Message, toCommit: Bool)> = []
 
     init(id: PartitionID) { self.id = id }
 
@@ -189,12 +191,14 @@ final class Primary {
     /// For the tag of a transaction's batch, an offset before which the log does not have it.
     var searchedTo: [UInt64: Offset] = [:]
     var fetches: [WaitingFetch] = []
+    var check: LeadershipCheck
 
     init(
         configuration: PartitionConfiguration, version: Ballot, followers: [FollowerProgress], electionEnd: Offset,
         durableEnd: Offset, highWatermark: Offset, beganMs: UInt64
     ) {
         self.beganMs = beganMs
+        check = LeadershipCheck(electedMs: beganMs)
         self.configuration = configuration
         self.version = version
         self.followers = followers

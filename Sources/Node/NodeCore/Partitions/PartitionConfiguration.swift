@@ -63,7 +63,7 @@ package struct PartitionConfiguration: Hashable, Sendable {
 
     /// What the registers of a topic's partitions begin with; of all topics without one.
     package static func keyPrefix(_ topic: TopicID?) -> [UInt8] {
-        Key.system("partition/" + (topic.map { "\($0)/" } ?? "")).bytes
+        SystemKeys.partition.key(topic.map { "\($0)/" } ?? "").bytes
     }
 
     /// The partition whose register a key names.

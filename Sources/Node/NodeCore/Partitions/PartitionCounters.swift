@@ -51,6 +51,7 @@ extension CoreCounters {
         package internal(set) var markersPurged: UInt64 = 0
         /// Copies started again since they may have missed deletions that were compacted away.
         package internal(set) var replicasRecopied: UInt64 = 0
+        var unconfirmedReads: UInt64 = 0
 
         /// All of them, by name.
         var items: [NodeStatistics.Item] {
@@ -79,6 +80,7 @@ extension CoreCounters {
                 .init(name: "bytes_compacted_total", value: bytesCompacted),
                 .init(name: "deletion_markers_purged_total", value: markersPurged),
                 .init(name: "replicas_recopied_total", value: replicasRecopied),
+                Statistic.unconfirmedReads.item(unconfirmedReads),
             ]
         }
     }

@@ -68,16 +68,9 @@ extension PartitionReplicas {
             )
         default: break
         }
-        if let reason = context.store.readOnlyReason {
-            return context.refuse(channel, id, .readOnly, "\(context.identity.name) takes no writes: \(reason)")
-        }
-        let living = primary.configuration.inSync.filter { context.peers.isConnected($0.node) }
-        guard living.count >= primary.configuration.minInSync else {
-            context.counters.noQuorum += 1
-            let names = living.map { context.name(of: $0.node) }.joined(separator: ", ")
-            return context.refuse(
-                channel, id, .noQuorum,
-                "\(primary.configuration.minInSync) in-sync replicas are needed, reachable: \(names)")
+        if let refusal = writeRefusal(partition, primary, context) {
+            if refusal.code == .noQuorum { context.counters.noQuorum += 1 }
+            return context.reply(channel, id, .error(refusal))
         }
         guard primary.produces.count < limits.producesWaitingMax else {
             return context.refuseAsOverloaded(

@@ -84,7 +84,7 @@ extension Message {
     fileprivate var disturbed: Disturbed {
         switch self {
         case .readRequest, .writeRequest, .scanRequest, .watchRequest, .changedKeys, .ringRequest, .clusterRequest,
-            .describeTopics, .diskProbed, .batchQuery, .batchCopies, .transact, .hold, .release:
+            .describeTopics, .diskProbed, .batchQuery, .batchCopies, .transact, .hold, .release, .spaceReport:
             .none
         case .produce(let produce): .one(produce.partition)
         case .publishTagged(let tagged): .one(tagged.partition)
@@ -102,6 +102,6 @@ extension Message {
 extension Primary {
     var isResting: Bool {
         followers.allSatisfy(\.isResting) && produces.isEmpty && !isChanging && proposed.isEmpty && !isHandingOver
-            && configuration.target.isEmpty
+            && configuration.target.isEmpty && check.isIdle
     }
 }

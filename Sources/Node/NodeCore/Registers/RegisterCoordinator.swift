@@ -407,7 +407,11 @@ struct RegisterCoordinator {
         switch change.evaluate(current: compared, ballot: operation.ballot, stampMs: operation.stampMs) {
         case .write where exceedsBound(operation.ballot.time, of: operation):
             refusePastBound(operation, over: newest, &context)
-        case .write(let cell): propose(operation, cell, ballot: operation.ballot, .ownWrite, &context)
+        case .write(let cell):
+            if let refusal = context.claimRefusal(of: operation, writing: cell, over: newest) {
+                return finish(operation, .failed(refusal.code, refusal.detail), &context)
+            }
+            propose(operation, cell, ballot: operation.ballot, .ownWrite, &context)
         case .refuse:
             counters.conditionsRefused += 1
             let current = newest?.judged(atMs: operation.stampMs).visible

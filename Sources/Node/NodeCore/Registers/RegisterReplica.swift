@@ -20,11 +20,13 @@ struct RegisterReplica {
     /// The ranges that it was a replica of then, with their other replicas.
     var rebuild = RangeTransfer()
     private var coordination: CoordinationAllowance
+    private var transactions: TransactionAllowance
 
     /// The replica over what the store has found on disk.
     init(_ context: inout NodeContext) {
         limits = context.limits.replica
         coordination = CoordinationAllowance(growthBytesMax: limits.fullDiskGrowthBytesMax)
+        transactions = TransactionAllowance(growthBytesMax: limits.fullDiskGrowthBytesMax)
         promiseFloor = PromiseFloor(recovered: context.store.fact(.promiseFloor))
         detectStateLoss(&context)
         if context.ring != nil { beginTransfer(&context) }
@@ -181,6 +183,7 @@ struct RegisterReplica {
         // The allowance is asked first, so that it also counts what a released lock frees.
         if let reason = context.store.readOnlyReason,
             !coordination.spend(on: key, from: previous, to: state, in: context.store),
+            !transactions.spend(on: key, from: previous, to: state, context),
             !context.store.acceptsWhenFull(key, from: previous, to: state)
         {
             return (
@@ -197,6 +200,7 @@ struct RegisterReplica {
         let sequence = context.store.apply(.register(key, state))
         context.gate.wrote(key, sequence)
         context.reportStored(key, state)
+        context.space.recordStored(key, from: previous, to: state)
         if !subscriptions.isEmpty, !key.isLocal, case .accepted = decision.reply {
             subscriptions.changed(key, keysMax: context.limits.watchStatesMax)
         }
@@ -242,7 +246,10 @@ extension RegisterReplica {
 
     /// Time has passed.
     mutating func tick(_ context: inout NodeContext) {
-        if context.store.readOnlyReason == nil { coordination.reset() }
+        if context.store.readOnlyReason == nil {
+            coordination.reset()
+            transactions.reset()
+        }
         tickTransfer(&context)
         tickSubscriptions(&context)
         tickDamaged(&context)

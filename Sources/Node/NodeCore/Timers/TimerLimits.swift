@@ -10,7 +10,9 @@ extension CoreLimits {
         /// Timers that one round of a lane fires.
         package var roundTimersMax = 384
         /// No round begins while this many rounds, or this many timers, are in flight.
-        package var inFlightMax = (rounds: 64, timers: 1_024)
+        package var inFlightMax = (rounds: 128, timers: 1_024)
+        /// The rounds that one topic may have in flight, and those of all lanes whose last round failed.
+        package var shareRoundsMax = (topic: 64, failing: 32)
         /// The pause of a lane that has no backlog of its own, in milliseconds. It lets a transaction carry many records.
         package var pauseMs: UInt64 = 50
         /// The pause after a failed round, in milliseconds; it doubles.

@@ -14,6 +14,7 @@ struct TimerMover {
     private var rounds: [Key: TimerRound] = [:]
     /// Lanes that wait for their read. Each gets one page before any gets another.
     private var ready: Deque<Key> = []
+    private var shares: RoundShares
     private var warned: Set<Key> = []
     /// The search goes on after this key; nil once it has ended.
     private var searchedTo: [UInt8]?
@@ -22,9 +23,12 @@ struct TimerMover {
     private var searchRetryMs: UInt64 = 0
     private var counters = TimerCounters()
 
-    init(limits: CoreLimits.Timers) { restartSearch(limits) }
+    init(limits: CoreLimits.Timers) {
+        shares = RoundShares(limits: limits)
+        restartSearch(limits)
+    }
 
-    var nextTickMs: UInt64 { ready.isEmpty && searchedTo == nil ? reviewMs : 0 }
+    var nextTickMs: UInt64 { ready.isEmpty && searchedTo == nil && !shares.hasLaneToResume ? reviewMs : 0 }
 
     mutating func restartSearch(_ limits: CoreLimits.Timers) {
         if limits.searchesStore, !TimerMutation.noTimerSearch.isOn { searchedTo = [] }
@@ -46,6 +50,7 @@ struct TimerMover {
         }
         for _ in 0..<limits.pagesPerStep {
             if ready.isEmpty, context.nowMs >= reviewMs { review(context) }
+            if ready.isEmpty, let name = shares.resume() { ready.append(name) }
             guard rounds.count < limits.inFlightMax.rounds,
                 rounds.values.reduce(0, { $0 + $1.timers.count }) < limits.inFlightMax.timers,
                 let name = ready.first, read(name, &context)
@@ -59,6 +64,8 @@ struct TimerMover {
     {
         rounds[name]?.handle(step, result, &counters, &context)
         guard rounds[name]?.isOver == true, let round = rounds.removeValue(forKey: name) else { return }
+        shares.end(name)
+        if let next = shares.resume() { ready.insert(next, at: min(1, ready.count)) }
         lanes[name]?.endRound(failure: round.failure, hadConflict: round.hadConflict, context)
         if round.hadConflict { counters.conflicts += 1 }
         if let failure = round.failure {
@@ -85,14 +92,14 @@ struct TimerMover {
     }
 
     private mutating func planReview(of name: Key, _ context: NodeContext) {
-        guard rounds[name] == nil, let waitMs = lanes[name]?.waitMs(context) else { return }
+        guard !shares.contains(name), let waitMs = lanes[name]?.waitMs(context) else { return }
         reviewMs = min(reviewMs, context.nowMs + waitMs)
     }
 
     private mutating func review(_ context: NodeContext) {
         reviewMs = .max
         let isBlocked = TimerMutation.failedLaneBlocksOthers.isOn && lanes.values.contains { $0.failure != nil }
-        for (name, lane) in lanes where rounds[name] == nil {
+        for (name, lane) in lanes where !shares.contains(name) {
             if isBlocked, lane.failure == nil { continue }
             let waitMs = lane.waitMs(context)
             if waitMs == 0 { ready.append(name) } else { reviewMs = min(reviewMs, context.nowMs + waitMs) }
@@ -132,7 +139,11 @@ struct TimerMover {
             context.note(.error, "timer \(key.description.debugDescription) has an unknown format and does not fire")
         }
         if lane.failure == nil { warned.remove(name) }
-        if !context.isWithdrawn { rounds[name] = TimerRound(due, of: name, &context) }
+        if let topic = due.first?.topic, !context.isWithdrawn,
+            shares.begin(name, in: lane.failure == nil ? .topic(topic) : .failing)
+        {
+            rounds[name] = TimerRound(due, of: name, &context)
+        }
         return true
     }
 

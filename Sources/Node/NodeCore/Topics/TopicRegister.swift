@@ -10,10 +10,10 @@ package struct TopicRegister: Hashable, Sendable {
     package var configuration: TopicConfiguration
 
     /// The register of a topic.
-    package static func key(_ name: String) -> Key { .system("topic/\(name)") }
+    package static func key(_ name: String) -> Key { SystemKeys.topic.key("\(name)") }
 
     /// What the registers of all topics begin with.
-    package static let keyPrefix = Key.system("topic/").bytes
+    package static let keyPrefix = SystemKeys.topic.prefix
 
     package init(name: String, id: TopicID, configuration: TopicConfiguration) {
         self.name = name

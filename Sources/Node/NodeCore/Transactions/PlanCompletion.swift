@@ -2,9 +2,10 @@ import Wire
 
 /// Carries out a committed plan: it publishes, releases the keys, and frees the slot. Every step may be repeated, by any node.
 ///
-/// The keys stay held until all records are committed, so the next transaction on them publishes later.
+/// The keys stay held until all records are committed, so the next transaction on them publishes later. If that takes too long, the
+/// remaining batches are deferred, and their partitions' barriers keep that order in place of the keys.
 struct PlanCompletion {
-    private enum Stage { case publishing, releasing, freeing }
+    enum Stage { case publishing, deferring, raisingBarriers, releasing, freeing, republishing }
 
     enum End {
         /// `version` is the slot's, if this completion has freed it and nothing has changed it since.
@@ -17,8 +18,11 @@ struct PlanCompletion {
     private let id: UInt64
     private let version: Ballot
     private let attempt: Ballot
-    private let plan: TransactionPlan
-    private let deadlineMs: UInt64
+    private var plan: TransactionPlan
+    private var deadlineMs: UInt64
+    /// When the batches that are still open are deferred.
+    private let deferralMs: UInt64
+    private var deferred: [PublishTagged] = []
     private var stages: ArraySlice<Stage> = [.publishing, .releasing, .freeing]
     /// The items of the first stage that have not succeeded, and those among them that wait for their retry.
     private var open: [Int] = []
@@ -26,18 +30,29 @@ struct PlanCompletion {
     private var retryMs: UInt64 = 0
     private var freeVersion: Ballot?
 
-    init(id: UInt64, slot: Key, version: Ballot, _ decision: TransactionSlot, deadlineMs: UInt64) {
+    init(id: UInt64, slot: Key, version: Ballot, _ decision: TransactionSlot, _ context: NodeContext) {
         self.id = id
         self.slot = slot
         self.version = version
-        self.deadlineMs = deadlineMs
+        deadlineMs = context.nowMs + context.limits.operationTimeoutMs
+        deferralMs =
+            TransactionMutation.batchesNeverDeferred.isOn ? .max : context.nowMs + context.limits.transactions.overdueMs
         attempt = decision.attempt
         plan = decision.plan ?? TransactionPlan()
         if TransactionMutation.releaseBeforePublish.isOn { stages.swapAt(0, 1) }
         if TransactionMutation.slotFreedBeforeRelease.isOn { stages.swapAt(1, 2) }
     }
 
-    var isPublished: Bool { !stages.contains(.publishing) }
+    var isPublished: Bool { !stages.contains(.publishing) && !stages.contains(.republishing) && deferred.isEmpty }
+
+    /// Goes on publishing the deferred batches for a client that still waits. Nil if there are none.
+    func remainder(untilMs: UInt64) -> PlanCompletion? {
+        guard !deferred.isEmpty else { return nil }
+        var rest = self
+        (rest.plan.publishes, rest.deferred, rest.stages) = (deferred, [], [.republishing])
+        (rest.deadlineMs, rest.freeVersion, rest.failed) = (untilMs, nil, [])
+        return rest
+    }
 
     var partitions: [PartitionID] { plan.publishes.map(\.partition) }
 
@@ -46,8 +61,7 @@ struct PlanCompletion {
     /// Begins the first stage that has work.
     mutating func start(_ primaries: PrimaryCalls, _ context: inout NodeContext) -> End? {
         while let stage = stages.first {
-            open = Array(
-                stage == .publishing ? plan.publishes.indices : stage == .releasing ? plan.releases.indices : 0..<1)
+            open = Array(0..<itemCount(of: stage))
             for item in open { send(item, primaries, &context) }
             guard open.isEmpty else { return nil }
             stages.removeFirst()
@@ -56,16 +70,17 @@ struct PlanCompletion {
     }
 
     mutating func handle(
-        _ item: Int, _ result: OperationResult, _ primaries: PrimaryCalls, _ context: inout NodeContext
+        _ item: Int, of stage: Stage, _ result: OperationResult, _ primaries: PrimaryCalls, _ context: inout NodeContext
     )
         -> End?
     {
+        guard stage == stages.first else { return nil }
         if let error = result.error, error.code != .unknownTopic {
             if failed.isEmpty { retryMs = context.nowMs + context.limits.transactions.retryPauseMs }
             failed.append(item)
             return nil
         }
-        if case .written(let answer) = result { freeVersion = answer.version }
+        if stage == .freeing, case .written(let answer) = result { freeVersion = answer.version }
         open.removeAll { $0 == item }
         guard open.isEmpty else { return nil }
         stages.removeFirst()
@@ -74,22 +89,55 @@ struct PlanCompletion {
 
     /// Time ends only retries, so a slow cluster still gets through all stages.
     mutating func tick(_ primaries: PrimaryCalls, _ context: inout NodeContext) -> End? {
+        if stages.first == .publishing, context.nowMs >= deferralMs, context.mayDeferBatches {
+            (deferred, failed) = (open.map { plan.publishes[$0] }, [])
+            stages = [.deferring, .raisingBarriers] + stages.dropFirst()
+            deadlineMs = context.nowMs + context.limits.operationTimeoutMs
+            return start(primaries, &context)
+        }
         guard !failed.isEmpty, context.nowMs >= retryMs else { return nil }
-        guard context.nowMs < deadlineMs else { return .timedOut }
+        let awaitsDeferral = stages.first == .publishing && deferralMs != .max && context.mayDeferBatches
+        guard context.nowMs < deadlineMs || awaitsDeferral else { return .timedOut }
         for item in exchange(&failed, with: []) { send(item, primaries, &context) }
         return nil
     }
 
+    private var outcomeKeys: [Key] { plan.releases.map(\.key).filter { SystemKeys($0) == .outcome } }
+
+    private func itemCount(of stage: Stage) -> Int {
+        switch stage {
+        case .publishing, .republishing: plan.publishes.count
+        case .deferring: TransactionMutation.deferredBatchNotStored.isOn ? 0 : deferred.count + outcomeKeys.count
+        case .raisingBarriers: deferred.count
+        case .releasing: plan.releases.count
+        case .freeing: 1
+        }
+    }
+
     private func send(_ item: Int, _ primaries: PrimaryCalls, _ context: inout NodeContext) {
-        let requester = Requester.transaction(.completion(id, item: item))
-        switch stages.first {
-        case .publishing:
+        guard let stage = stages.first else { return }
+        let requester = Requester.transaction(.completion(id, stage, item: item))
+        func put(_ value: [UInt8], to key: Key, ttlMs: UInt64? = nil) {
+            context.start(.write(.put(value: value, ttlMs: ttlMs, condition: .none), .quorum), key: key, for: requester)
+        }
+        switch stage {
+        case .deferring where item < deferred.count:
+            var part = TransactionPlan()
+            part.publishes = [deferred[item]]
+            let key = DeferredKeys.batch(of: attempt, in: deferred[item].partition)
+            put(TransactionSlot(attempt: attempt, plan: part).encoded, to: key)
+        case .deferring:
+            let note = DeferredKeys.noteValue(partitions.map { DeferredKeys.batch(of: attempt, in: $0) })
+            let key = DeferredKeys.note(on: outcomeKeys[item - deferred.count])
+            put(note, to: key, ttlMs: context.limits.transactions.outcomeTtlMs)
+        case .raisingBarriers: put(DeferredKeys.barrierValue, to: DeferredKeys.barrier(of: deferred[item].partition))
+        case .publishing, .republishing:
             let publish = plan.publishes[item]
             primaries.send(
                 .init(partition: publish.partition, message: .publishTagged(publish), requester: requester), &context)
         case .releasing:
             context.callFirstReplica(of: plan.releases[item].key, .release(plan.releases[item]), for: requester)
-        case .freeing, nil:
+        case .freeing:
             context.setSlot(slot, to: TransactionSlot(attempt: attempt, plan: nil).encoded, if: version, for: requester)
         }
     }

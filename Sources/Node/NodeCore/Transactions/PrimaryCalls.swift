@@ -20,6 +20,12 @@ struct PrimaryCalls {
         context.call(primary.node, call.message, about: primary.key, for: .transaction(.primary(call)))
     }
 
+    /// The primary refuses a node this question while it would refuse a publish.
+    func askWatermark(of partition: PartitionID, for requester: Requester, _ context: inout NodeContext) {
+        let message = Message.offsetRequest(OffsetRequest(partition: partition, query: .latest))
+        send(Call(partition: partition, message: message, requester: requester), &context)
+    }
+
     mutating func send(_ call: Call, byConfiguration result: OperationResult, _ context: inout NodeContext) {
         guard case .read(let accepted) = result else { return finish(call, result, &context) }
         guard let configuration = PartitionConfiguration(in: accepted?.cell) else {

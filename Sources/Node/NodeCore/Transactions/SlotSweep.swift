@@ -61,7 +61,7 @@ struct SlotSweep {
             guard context.isLoaded(.registers(query), orPark: .job(.slotSearch)) else { return }
             do throws(StoreError) {
                 let page = try context.store.registers(query)
-                for item in page.items { record(item.key, plannedBy: TransactionSlot.planner(in: item.state), context) }
+                for item in page.items { context.reportStored(item.key, item.state) }
                 searchedTo = page.hasMore ? page.items.last?.key.bytes : nil
             } catch {
                 context.counters.storeErrors += 1

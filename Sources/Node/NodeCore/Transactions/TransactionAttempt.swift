@@ -5,13 +5,15 @@ import Wire
 /// If the second round confirms the first, all keys were as seen at one moment between the rounds. The transaction takes effect at that
 /// moment, so an overwrite after it is simply later.
 struct TransactionAttempt {
-    /// How an attempt ends. Its keys are released in the first three cases.
+    /// How an attempt ends. Its keys are released in the first four cases.
     enum End {
         /// The response needs no commit.
         case answered(Message)
         /// Nothing was done, and another attempt may succeed.
         case failed(ErrorMessage)
         case refused(ErrorMessage)
+        /// The partition has deferred batches, which must be published first.
+        case barred(PartitionID)
         /// `version` is the slot's; nil if another node has finished the plan already.
         case committed(TransactionSlot, version: Ballot?, Transacted)
         /// Other nodes may find the plan and finish it, so nothing may be released or repeated.
@@ -57,7 +59,9 @@ struct TransactionAttempt {
                 context.start(.read(.quorum), key: key, for: .transaction(.read(id, key)))
             }
         }
-        return keys.all.isEmpty ? commit(&context) : nil
+        guard keys.all.isEmpty else { return nil }
+        readBarriers(&context)
+        return commitIfConfirmed(&context)
     }
 
     mutating func handle(
@@ -75,7 +79,13 @@ struct TransactionAttempt {
             guard let first = found[key], second.confirms(first, intent: intent(on: key), isLock: keys[key] == .lock)
             else { return .failed(ErrorMessage(code: .contended, detail: "other writers keep changing \(key.label)")) }
             confirmed += 1
-            return confirmed == keys.all.count ? commit(&context) : nil
+            return commitIfConfirmed(&context)
+        case (.barrier(_, let partition), .read(let accepted), _):
+            guard accepted?.cell.value(atMs: 0) == nil || TransactionMutation.barrierIgnored.isOn else {
+                return .barred(partition)
+            }
+            confirmed += 1
+            return commitIfConfirmed(&context)
         case (.commit, .written(let answer), _):
             guard answer.applied, let decision else {
                 return .failed(
@@ -110,7 +120,34 @@ struct TransactionAttempt {
         } catch { return .refused(error.message) }
         let due = TransactionMutation.validationStartsEarly.isOn ? [key] : found.count == keys.all.count ? keys.all : []
         for key in due { context.start(.read(.quorum), key: key, for: .transaction(.validation(id, key))) }
+        if found.count == keys.all.count { readBarriers(&context) }
         return nil
+    }
+
+    /// A transaction raises its barriers before it releases its keys, so they are read only after all keys.
+    private func readBarriers(_ context: inout NodeContext) {
+        for partition in request.batches.lazy.map(\.partition) {
+            let barrier = DeferredKeys.barrier(of: partition)
+            context.start(.read(.quorum), key: barrier, for: .transaction(.barrier(id, partition)))
+        }
+    }
+
+    private mutating func commitIfConfirmed(_ context: inout NodeContext) -> End? {
+        confirmed == keys.all.count + request.batches.count ? commit(&context) : nil
+    }
+
+    /// Replays never get here, so a stored outcome is returned whatever the budget says.
+    private func spaceRefusal(of cells: [Key: Cell], in slot: Key, _ context: inout NodeContext) -> End? {
+        guard !context.space.isAmple else { return nil }
+        // Deletions and acknowledgements are the way out of a shortage. On full disks `TransactionAllowance` bounds them.
+        let isCancellation = request.acks.isEmpty && request.writes.allSatisfy(\.key.isSystem)
+        for key in held where SystemKeys(key) == .outcome {
+            if request.storesNoData, isCancellation || context.readOnlyRefusal(of: key) != nil { continue }
+            if let error = context.outcomeRefusal(of: key, bytes: cells[key]?.contentBytes ?? 0) {
+                return .refused(error)
+            }
+        }
+        return request.storesNoData ? nil : context.readOnlyRefusal(of: slot).map(End.failed)
     }
 
     private mutating func commit(_ context: inout NodeContext) -> End? {
@@ -122,6 +159,7 @@ struct TransactionAttempt {
             guard evaluation.hasEffects, let slot = claim?.slot else {
                 return .answered(.transacted(evaluation.response))
             }
+            if let refusal = spaceRefusal(of: evaluation.cells, in: slot.key, &context) { return refusal }
             var plan = TransactionPlan()
             plan.releases = held.map { ReleaseKey(key: $0, attempt: attempt, planned: evaluation.cells[$0]) }
             plan.publishes = evaluation.publishes

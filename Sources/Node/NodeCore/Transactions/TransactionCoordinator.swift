@@ -14,6 +14,8 @@ struct TransactionCoordinator {
             case pausing(untilMs: UInt64)
             /// It has committed, and the response waits for its records.
             case publishing(Transacted)
+            /// The response is a stored outcome, and these reads tell whether its records are still deferred.
+            case replaying(Transacted, readsLeft: Int)
         }
 
         let id: UInt64
@@ -58,8 +60,9 @@ struct TransactionCoordinator {
     private var slots: SlotPool
     private var primaries = PrimaryCalls()
     private var sweep: SlotSweep
+    private var deferred = DeferredBatches()
     private var upgrade = TransactionUpgrade()
-    /// Partitions that have not taken a committed batch, and until when they get no further ones: each would pin a slot.
+    /// Partitions with a batch that could be neither published nor deferred, and until when they get no further ones: each would pin a slot.
     private var stalledUntilMs: [PartitionID: UInt64] = [:]
 
     init(limits: CoreLimits.Transactions) {
@@ -70,10 +73,11 @@ struct TransactionCoordinator {
 
     var isBusy: Bool { !requests.isEmpty }
 
-    var isIdle: Bool { requests.isEmpty && completions.isEmpty && sweep.isIdle }
+    var isIdle: Bool { requests.isEmpty && completions.isEmpty && sweep.isIdle && deferred.isIdle }
 
     func gauges(_ context: NodeContext) -> [NodeStatistics.Item] {
         [.init(name: "transactions_in_flight", value: UInt64(requests.count))] + sweep.gauges(context)
+            + deferred.gauges(context)
     }
 
     /// The client's request that waits for a step, for its trace.
@@ -86,9 +90,7 @@ struct TransactionCoordinator {
 
     mutating func transact(_ body: Transact, for channel: ChannelID, _ id: RequestID, _ context: inout NodeContext) {
         let name = context.identity.name
-        if body.hasEffects, let reason = context.store.readOnlyReason {
-            return context.refuse(channel, id, .readOnly, "\(name) takes no writes: \(reason)")
-        }
+        if let refusal = context.fullDiskRefusal(of: body) { return context.reply(channel, id, .error(refusal)) }
         guard memory.admits(channel), context.hasRoomForBackgroundWork, context.overloadReason == nil else {
             return context.refuseAsOverloaded(channel, id, "\(name) has no room for more transactions of this client")
         }
@@ -115,16 +117,20 @@ struct TransactionCoordinator {
             else { break }
             let isPending = found.cell.intent != nil && !body.batches.isEmpty
             requests[id]?.replay = StoredOutcome.replay(stored, digest: digest, isPending: isPending)
+        case .note(let id), .notedBatch(let id):
+            if let request = requests[id] { continueReplay(of: request, after: step, result, &context) }
+        case .drain(let partition, let step): deferred.handle(step, of: partition, result, primaries, &context)
         case .ownSlot(let number): slots.finishRead(of: number, result, context)
         case .hold(let id, let key, let intent) where self[id] == nil:
             // The attempt has failed, and its release may have overtaken this hold.
             guard result.response != nil else { break }
             context.callFirstReplica(of: key, .release(ReleaseKey(key, of: intent)), for: .nobody)
-        case .hold(let id, _, _), .read(let id, _), .validation(let id, _), .commit(let id):
+        case .hold(let id, _, _), .read(let id, _), .validation(let id, _), .barrier(let id, _), .commit(let id):
             guard let request = self[id] else { break }
             conclude(request.attempt?.handle(step, result, stampMs: stampMs, &context), of: request, &context)
-        case .completion(let id, let item):
-            conclude(completions[id]?.work.handle(item, result, primaries, &context), ofCompletion: id, &context)
+        case .completion(let id, let stage, let item):
+            conclude(
+                completions[id]?.work.handle(item, of: stage, result, primaries, &context), ofCompletion: id, &context)
         case .overdueSlot(let key): recover(key, result, &context)
         case .configuration(let call): primaries.send(call, byConfiguration: result, &context)
         case .primary(let call): primaries.finish(call, result, &context)
@@ -136,6 +142,7 @@ struct TransactionCoordinator {
         upgrade.tick(&context)
         guard !isIdle else { return }
         sweep.tick(&context)
+        deferred.tick(primaries, &context)
         for id in completions.keys.sorted() {
             conclude(completions[id]?.work.tick(primaries, &context), ofCompletion: id, &context)
         }
@@ -147,7 +154,10 @@ struct TransactionCoordinator {
     }
 
     mutating func record(slot: Key, plannedBy attempt: Ballot?, _ context: NodeContext) {
-        sweep.record(slot, plannedBy: attempt, context)
+        guard let partition = DeferredKeys.partition(of: slot) else {
+            return sweep.record(slot, plannedBy: attempt, context)
+        }
+        deferred.record(slot, of: partition, isStored: attempt != nil, context)
     }
 
     mutating func resumeSearch(_ context: inout NodeContext) { sweep.search(&context) }
@@ -173,20 +183,16 @@ struct TransactionCoordinator {
             return upgrade.ask(&context)
         }
         let partitions = request.body.batches.map(\.partition)
-        if let stalled = partitions.first(where: { stalledUntilMs[$0] ?? 0 > context.nowMs }) {
-            return retry(
-                request,
-                after: ErrorMessage(
-                    code: .noQuorum, detail: "partition \(stalled) takes no records: run 'stormo doctor'"), &context
-            )
+        if let stalled = partitions.first(where: { stalledUntilMs[$0] ?? 0 > context.nowMs || deferred.isDraining($0) })
+        {
+            return retry(request, behind: stalled, &context)
         }
         guard !partitions.isEmpty else { return enqueue(request, &context) }
         request.phase = .awaitingWatermarks(left: partitions.count)
         request.watermarks = partitions.map { _ in 0 }
         for (index, partition) in partitions.enumerated() {
-            let message = Message.offsetRequest(OffsetRequest(partition: partition, query: .latest))
-            let requester = Requester.transaction(.watermark(request.attemptID, batch: index))
-            primaries.send(.init(partition: partition, message: message, requester: requester), &context)
+            primaries.askWatermark(
+                of: partition, for: .transaction(.watermark(request.attemptID, batch: index)), &context)
         }
     }
 
@@ -260,12 +266,26 @@ struct TransactionCoordinator {
         case .refused(let error):
             attempt.release(&context)
             finish(request, .error(error), &context)
+        case .barred(let partition):
+            attempt.release(&context)
+            deferred.drain(partition, primaries, &context)
+            retry(request, behind: partition, &context)
         case .failed(let error):
             attempt.release(&context)
             retry(request, after: error, &context)
         }
         guard let slot else { return }
-        if attempt.isCommitting { slots.putBackUnknown(slot.number) } else { slots.putBack(slot) }
+        // The next slot may have other replicas, whose disks have room.
+        if attempt.isCommitting || request.lastFailure?.code == .readOnly {
+            slots.putBackUnknown(slot.number)
+        } else {
+            slots.putBack(slot)
+        }
+    }
+
+    private mutating func retry(_ request: Request, behind partition: PartitionID, _ context: inout NodeContext) {
+        let detail = "partition \(partition) has not taken the records of earlier transactions: run 'stormo doctor'"
+        retry(request, after: ErrorMessage(code: .noQuorum, detail: detail), &context)
     }
 
     private mutating func retry(_ request: Request, after error: ErrorMessage, _ context: inout NodeContext) {
@@ -276,6 +296,11 @@ struct TransactionCoordinator {
         let isOwn = [.contended, .overloaded, .readOnly].contains(error.code)
         request.lastFailure = ErrorMessage(code: isOwn ? error.code : .noQuorum, detail: error.detail)
         request.failures += 1
+        if request.channel == .own, error.code != .contended, request.failures > 1,
+            requests.count > context.limits.transactions.patientRequestsMax
+        {
+            return finish(request, .error(request.lastFailure ?? error), &context)
+        }
         context.counters.transactions.retries += 1
         let boundMs = min(context.limits.coordinator.retryPauseMaxMs, 2 << UInt64(min(request.failures, 10)))
         request.phase = .pausing(untilMs: context.nowMs + context.random.next() % max(boundMs, 1))
@@ -316,7 +341,7 @@ struct TransactionCoordinator {
             // Any other code would make the client repeat the request.
             let code: ErrorCode = TransactionMutation.unknownCommitRetried.isOn ? .noQuorum : .outcomeUnknown
             reply(to: request, .error(ErrorMessage(code: code, detail: detail)), &context)
-        case .publishing(var response):
+        case .publishing(var response), .replaying(var response, _):
             response.isPending = true
             finish(request, .transacted(response), &context)
         }
@@ -336,8 +361,7 @@ struct TransactionCoordinator {
         _ decision: TransactionSlot, in slot: Key, version: Ballot, id: UInt64, own: SlotPool.Slot?,
         _ context: inout NodeContext
     ) {
-        let deadlineMs = context.nowMs + context.limits.operationTimeoutMs
-        completions[id] = (PlanCompletion(id: id, slot: slot, version: version, decision, deadlineMs: deadlineMs), own)
+        completions[id] = (PlanCompletion(id: id, slot: slot, version: version, decision, context), own)
         conclude(completions[id]?.work.start(primaries, &context), ofCompletion: id, &context)
     }
 
@@ -361,6 +385,29 @@ struct TransactionCoordinator {
             if case .finished(.some) = end { context.counters.transactions.recovered += 1 }
             sweep.endRecovery(of: work.slot, context)
         }
+        guard let request = requests[id],
+            let rest = work.remainder(untilMs: request.startedMs + context.limits.operationTimeoutMs)
+        else { return }
+        completions[id] = (rest, nil)
+        conclude(completions[id]?.work.start(primaries, &context), ofCompletion: id, &context)
+    }
+
+    /// Records count as pending unless the reads prove that none is deferred.
+    private mutating func continueReplay(
+        of request: Request, after step: TransactionStep, _ result: OperationResult, _ context: inout NodeContext
+    ) {
+        guard case .replaying(var response, var left) = request.phase else { return }
+        let value = if case .read(let found) = result { found?.cell.value(atMs: 0) } else { [UInt8]?.none }
+        if case .note = step, let value, let batches = try? DeferredKeys.batches(inNote: value) {
+            for key in batches {
+                context.start(.read(.quorum), key: key, for: .transaction(.notedBatch(request: request.id)))
+            }
+            left += batches.count
+        } else {
+            response.isPending = value != nil || result.error != nil
+        }
+        request.phase = .replaying(response, readsLeft: left - 1)
+        if left == 1 || response.isPending { close(request, .transacted(response), &context) }
     }
 
     // MARK: Memory and responses
@@ -387,10 +434,22 @@ struct TransactionCoordinator {
     }
 
     private mutating func finish(_ request: Request, _ response: Message, _ context: inout NodeContext) {
-        requests[request.id] = nil
-        memory.add(-request.heldBytes, for: request.channel)
         var response = response
         if case .error(let error) = response, error.code != .outcomeUnknown { response = request.replay ?? response }
+        guard case .transacted(let outcome) = response, outcome.isReplayed, !outcome.isPending,
+            outcome.failures.isEmpty,
+            !request.body.batches.isEmpty, let key = request.body.idempotency?.key,
+            !TransactionMutation.replayIgnoresDeferred.isOn
+        else { return close(request, response, &context) }
+        // Late results of its attempt must not find the request any more.
+        request.failures += 1
+        request.phase = .replaying(outcome, readsLeft: 1)
+        context.start(.read(.quorum), key: DeferredKeys.note(on: key), for: .transaction(.note(request: request.id)))
+    }
+
+    private mutating func close(_ request: Request, _ response: Message, _ context: inout NodeContext) {
+        requests[request.id] = nil
+        memory.add(-request.heldBytes, for: request.channel)
         reply(to: request, response, &context)
     }
 

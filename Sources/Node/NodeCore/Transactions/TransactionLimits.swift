@@ -5,7 +5,8 @@ extension CoreLimits {
         package var slots = 256
         /// Bytes of the requests in flight, with the values that they have read.
         package var bytesMax = 64 << 20
-        /// After this many milliseconds other nodes abort an undecided attempt, and finish a committed one.
+        /// After this many milliseconds other nodes abort an undecided attempt, and finish a committed one. A batch that is not
+        /// published by then is deferred.
         package var overdueMs: UInt64 = 1_000
         /// How long a hold waits for one older attempt before it suspects a deadlock and yields, in milliseconds.
         package var patienceMs: UInt64 = 50
@@ -15,6 +16,10 @@ extension CoreLimits {
         package var retryPauseMs: UInt64 = 50
         /// Overdue plans that a node finishes at a time.
         package var recoveriesMax = 256
+        /// Partitions whose deferred batches a node publishes at a time.
+        package var drainsMax = 32
+        /// With this many requests in flight, a timer's transaction does not wait for a sick partition. Its lane retries instead.
+        package var patientRequestsMax = 16
         /// How long the outcome of an idempotency key is kept, in milliseconds.
         package var outcomeTtlMs: UInt64 = 86_400_000
         /// Whether a node looks for transactions of earlier runs and other nodes. Only a cluster that has none can do without.

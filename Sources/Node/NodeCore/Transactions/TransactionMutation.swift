@@ -21,6 +21,10 @@ package enum TransactionMutation: String, CaseIterable, Sendable {
     // Recovery, repair and upgrades.
     case abortSkipsSlot, noSweep, repairDropsIntent, collectorDropsIntent, transferDropsIntent
     case enabledBeforeAllUpgraded
+    // Sick partitions and full disks.
+    case commitIgnoresHealth, batchesNeverDeferred, deferredBatchNotStored, barrierIgnored, barrierLiftedUnchecked
+    case replayIgnoresDeferred, readBeyondEndUnconfirmed, isolatedPrimaryReportsEnd
+    case fullDiskUnreported, fullDiskRefusesCancellations, outcomesUnbudgeted
 
     #if MUTANTS
         /// The rule that is broken in this task and those that it starts; nil for none.

@@ -21,7 +21,7 @@ package struct TransactionSlot: Hashable, Sendable {
     }
 
     /// What the keys of all slots begin with.
-    package static let keyPrefix = Key.system("txn/").bytes
+    package static let keyPrefix = SystemKeys.slot.prefix
     private static let version: UInt8 = 1
 
     /// The last attempt that was decided here.
@@ -35,7 +35,7 @@ package struct TransactionSlot: Hashable, Sendable {
     }
 
     /// A slot's replicas need not include its owner.
-    package static func key(of node: NodeID, _ number: UInt8) -> Key { .system("txn/\(node)/\(number)") }
+    package static func key(of node: NodeID, _ number: UInt8) -> Key { SystemKeys.slot.key("\(node)/\(number)") }
 
     /// The slot that decides an intent's attempt.
     package static func key(of intent: Intent) -> Key { key(of: intent.attempt.node, intent.slot) }

@@ -11,25 +11,30 @@ enum TransactionStep {
     case marker
     /// A plain read of the idempotency key.
     case outcome(request: UInt64)
+    /// Reads that tell a replay whether its records are still deferred.
+    case note(request: UInt64)
+    case notedBatch(request: UInt64)
     case watermark(Attempt, batch: Int)
     case ownSlot(UInt8)
     case hold(Attempt, Key, Intent)
     case read(Attempt, Key)
     case validation(Attempt, Key)
+    case barrier(Attempt, PartitionID)
     case commit(Attempt)
-    /// A publish, a release, or the freeing of the slot.
-    case completion(UInt64, item: Int)
+    case completion(UInt64, PlanCompletion.Stage, item: Int)
+    indirect case drain(PartitionID, DeferredDrain.Step)
     case overdueSlot(Key)
     indirect case configuration(PrimaryCalls.Call)
     indirect case primary(PrimaryCalls.Call)
 
     var request: UInt64? {
         switch self {
-        case .watermark(let id, _), .hold(let id, _, _), .read(let id, _), .validation(let id, _), .commit(let id):
+        case .watermark(let id, _), .hold(let id, _, _), .read(let id, _), .validation(let id, _), .barrier(let id, _),
+            .commit(let id):
             id.request
-        case .completion(let id, _), .outcome(let id): id
+        case .completion(let id, _, _), .outcome(let id), .note(let id), .notedBatch(let id): id
         case .primary(let call): if case .transaction(let step) = call.requester { step.request } else { nil }
-        case .marker, .ownSlot, .overdueSlot, .configuration: nil
+        case .marker, .ownSlot, .overdueSlot, .drain, .configuration: nil
         }
     }
 }

@@ -4,7 +4,7 @@ package import Wire
 ///
 /// A node that has met every member with the feature writes a marker. From then on transactions also run while members are down.
 struct TransactionUpgrade {
-    private static let marker = Key.system("txn-enabled")
+    private static let marker = SystemKeys.transactionsEnabled.key()
 
     private var isAsking = false
     private var nextMs: UInt64 = 0
@@ -14,7 +14,7 @@ struct TransactionUpgrade {
         guard !exchange(&isAsking, with: true) else { return }
         let mayEnable = Self.unprovenMembers(context).isEmpty || TransactionMutation.enabledBeforeAllUpgraded.isOn
         let write = Operation.Goal.write(.put(value: [1], ttlMs: nil, condition: .absent), .quorum)
-        let isWriting = mayEnable && context.store.readOnlyReason == nil
+        let isWriting = mayEnable && context.store.acceptsDeletions
         context.start(isWriting ? write : .read(.quorum), key: Self.marker, for: .transaction(.marker))
     }
 

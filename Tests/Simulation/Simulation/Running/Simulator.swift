@@ -74,6 +74,8 @@ package final class Simulator: ClusterObserver {
         cluster.isTracing = isTracing
         var features: ProtocolFeatures = scenario.logs?.hasBitRot == true ? .batchRepair : []
         if scenario.transactions != nil || scenario.workload == .backups { features.insert(.transactions) }
+        // The other seeds stand for a rolling upgrade, during which no batch is deferred.
+        if features.contains(.transactions), scenario.seed % 3 != 0 { features.insert(.fourthRelease) }
         if !features.isEmpty { cluster.features = features.union(.rollback) }
         cluster.tracesDetails = true
         cluster.batchesFrames = scenario.batchesFrames

@@ -39,12 +39,22 @@ extension Scenario {
             .foundBatchAnsweredEarly,
             .slotReusedWhileCommitted, .commitUnconditional, .unknownCommitReleases, .unknownCommitRetried:
             TransactionDrill(seed: seed) != nil
+        case .commitIgnoresHealth: drills(.sickPartitions)
+        case .batchesNeverDeferred, .deferredBatchNotStored, .barrierIgnored, .replayIgnoresDeferred:
+            drills(.deferredBatches)
+        case .barrierLiftedUnchecked: drills(.lateDeferrals)
+        case .readBeyondEndUnconfirmed, .isolatedPrimaryReportsEnd: drills(.replacedPrimaries)
+        case .fullDiskUnreported: drills(.twoFullDisks)
+        case .fullDiskRefusesCancellations: drills(.cancellations)
+        case .outcomesUnbudgeted: drills(.outcomeBudgets)
         case .validationSkipsHeld, .releaseIgnoresBase: script.uses(.overwrite) && script.uses(.get)
         case .outcomeStoredAfterwards, .refusalNotStored: script.repeats > 0
         case .transferDropsIntent: faults.contains { $0.kind.changesRing || $0.kind.loses }
         default: true
         }
     }
+
+    private func drills(_ kind: TransactionDrill.Kind) -> Bool { TransactionDrill(seed: seed)?.kind == kind }
 
     private var hasStalledReads: Bool {
         let disks = DiskPlan(seed: seed)

@@ -80,7 +80,7 @@ extension Message {
         return .writeRequest(WriteRequest(key: key, consistency: consistency, change: change))
     }
 
-    fileprivate var roundKey: Key? {
+    var roundKey: Key? {
         switch self {
         case .prepare(let prepare): prepare.key
         case .accept(let accept): accept.key

@@ -7,6 +7,8 @@ struct TransactionDrill {
         case deadlocks, starvation, longHolds, lateHints, olderNodes
         case slowReads, slowCommits, abortedCommits, lostCommits, plannedExpiry, slowOverwrites, lostOverwrites,
             repeatedHolds, lostTails
+        case sickPartitions, deferredBatches, lateDeferrals, replacedPrimaries, twoFullDisks, cancellations,
+            outcomeBudgets
     }
 
     let kind: Kind
@@ -37,6 +39,13 @@ struct TransactionDrill {
         case .lostOverwrites: releaseOverMinority()
         case .repeatedHolds: repeatHoldAfterOverwrite()
         case .lostTails: failOverWhilePublishing()
+        case .sickPartitions: commitToSickPartition()
+        case .deferredBatches: deferBatch()
+        case .lateDeferrals: deferDuringDrain()
+        case .replacedPrimaries: readAtReplacedPrimary()
+        case .twoFullDisks: fillTwoDisks()
+        case .cancellations: cancelOnFullDisks()
+        case .outcomeBudgets: exhaustOutcomeBudget()
         }
     }
 

@@ -1,0 +1,47 @@
+import Wire
+
+/// Lets a replica with a full disk take part in transactions that only delete or acknowledge, and finish committed ones.
+///
+/// It does so only if the key has no quorum without it. A single full node would otherwise spend its reserve on ordinary traffic.
+struct TransactionAllowance {
+    private let growthBytesMax: Int
+    private var growthBytes = 0
+
+    init(growthBytesMax: Int) { self.growthBytesMax = growthBytesMax }
+
+    /// Counts a change against the allowance. Returns false, and counts nothing, if the allowance does not cover it.
+    mutating func spend(on key: Key, from old: RegisterState, to new: RegisterState, _ context: NodeContext) -> Bool {
+        let (family, isHeld) = (SystemKeys(key), old.accepted?.cell.intent != nil)
+        guard family?.onFullDisk == .forTransactions || isHeld || new.accepted == nil, context.store.acceptsDeletions,
+            context.readOnlyRefusal(of: key) != nil
+        else { return false }
+        var growth = (new.accepted?.cell.contentBytes ?? 0) - (old.accepted?.cell.contentBytes ?? 0)
+        if old.accepted == nil, new.accepted == nil || family != .outcome {
+            growth += SpaceTally.rowBytes + key.bytes.count
+        }
+        // The promise on its outcome's key has admitted the transaction. To refuse a later step would leave it in doubt.
+        let isAdmitted = family == .outcome && isHeld || family == .slot && Self.storesNoData(new)
+        guard growth <= 0 || growthBytes + growth <= growthBytesMax || isAdmitted else { return false }
+        growthBytes = max(0, growthBytes + growth)
+        return true
+    }
+
+    /// Restores the whole allowance, once the disk has room.
+    mutating func reset() { growthBytes = 0 }
+
+    private static func storesNoData(_ slot: RegisterState) -> Bool {
+        guard let plan = (try? TransactionSlot(slot.accepted?.cell))?.plan else { return false }
+        return plan.publishes.isEmpty
+            && plan.releases.allSatisfy { release in
+                release.planned?.contentBytes ?? 0 == 0 || [.outcome, .queue].contains(SystemKeys(release.key))
+            }
+    }
+}
+
+extension Transact {
+    /// Whether it may run on full disks. A stored outcome would keep the values of its reads.
+    var storesNoData: Bool {
+        batches.isEmpty && writes.allSatisfy { $0.kind == .delete } && (reads.isEmpty || idempotency == nil)
+            && !TransactionMutation.fullDiskRefusesCancellations.isOn
+    }
+}
