@@ -30,11 +30,13 @@ struct EarlySigns {
 
     private var stuckWork: [Problem] {
         let statistics = answers.statistics.compactMap { try? $0.statistics.get() }
-        return Problem.stuckTransactions(in: statistics) + Problem.overdueTimers(in: statistics)
+        return Problem.stuckTransactions(in: statistics) + Problem.deferredBatches(in: statistics)
+            + Problem.overdueTimers(in: statistics)
     }
 
     private func host(of node: String, _ statistics: NodeStatistics) -> [Problem] {
-        var problems: [Problem] = []
+        let contents = DiskContents(statistics)
+        var problems = [contents.outcomeProblem(of: node)].compactMap(\.self)
         if let size = statistics["storage_disk_size_bytes"], size > 0, let free = statistics["storage_disk_free_bytes"],
             statistics["storage_read_only"] == 0, free < Self.freeBytesMin
         {
@@ -43,9 +45,9 @@ struct EarlySigns {
                 problems.append(
                     Problem(
                         .diskFull,
-                        "the disk of \(node) has \(Text.size(bytes: free)) left (\(Text.fixed(percent, digits: 1)) %)",
+                        "the disk of \(node) has \(Text.size(bytes: free)) left (\(Text.fixed(percent, digits: 1)) %)\(contents.clause)",
                         fix:
-                            "free space there, shorten the retention of topics (stormo topic alter), or add nodes (stormo ring add)"
+                            "free space there, shorten the retention of topics (stormo topic alter), or add nodes (stormo ring add)\(contents.remedy)"
                     ))
             }
         }

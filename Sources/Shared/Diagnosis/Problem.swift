@@ -21,6 +21,7 @@ package struct Problem: Encodable, Sendable, Hashable {
         case underReplicated = "under_replicated"
         case topicsUnknown = "topics_unknown"
         case diskFull = "disk_full"
+        case outcomeBudget = "outcome_budget"
         case slowDisk = "slow_disk"
         case certificateExpires = "certificate_expires"
         case certificateExpired = "certificate_expired"

@@ -5,6 +5,16 @@ extension Problem {
     /// Longer than a node's death and the election after it, in milliseconds.
     static let stuckMsMin: UInt64 = 10_000
 
+    static func deferredBatches(in statistics: [NodeStatistics]) -> [Problem] {
+        guard let ageMs = statistics.compactMap({ $0[.deferredAge] }).max(), ageMs >= stuckMsMin else { return [] }
+        return [
+            Problem(
+                .transactionStuck,
+                "records of committed transactions have waited for their partitions for up to \(Text.duration(ms: ageMs))",
+                fix: "make those partitions writable, and the nodes publish the records by themselves")
+        ]
+    }
+
     /// Each replica of a transaction reports it, so the largest count is a lower bound.
     static func stuckTransactions(in statistics: [NodeStatistics]) -> [Problem] {
         guard let ageMs = statistics.compactMap({ $0["transaction_overdue_ms"] }).max(), ageMs >= stuckMsMin else {

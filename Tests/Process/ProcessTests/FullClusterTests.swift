@@ -35,18 +35,11 @@ extension ProcessTests {
         }
 
         /// Repeats `write` until the cluster has refused it for its whole timeout.
-        private func fill(_ cluster: TestCluster, _ client: StormoClient, _ write: () async throws -> Void) async throws
-        {
+        private func fill(_ cluster: TestCluster, _ write: () async throws -> Void) async throws {
             try await eventually("the cluster refuses writes", within: 90, cluster.running) {
                 do {
                     while true { try await write() }
-                } catch ClientError.refused(.readOnly, _) { return true } catch ClientError.outcomeUnknown {
-                    // One disk still has room, and writes that wait for the others would fill it by one value per timeout.
-                    while true {
-                        try await client.put(
-                            Key("rest/\(UInt64.random(in: 0 ... .max))"), Self.value, consistency: .one)
-                    }
-                }
+                } catch ClientError.refused(.readOnly, _) { return true }
             }
         }
 
@@ -78,6 +71,52 @@ extension ProcessTests {
             }
         }
 
+        @Test func `doctor names the delayed records that fill the disks, and cancelling frees them`() async throws {
+            try await withSmallDisks { cluster, client in
+                _ = try await client.topic("later", creating: TopicConfiguration(partitions: 1))
+                let record = Record(key: nil, value: Self.value, timestampMs: 1)
+                var count = 0
+                try await fill(cluster) {
+                    count += 1
+                    _ = try await client.publish(
+                        "later", delayed: [DelayedRecord(record, due: .after(ms: 86_400_000), id: "r\(count)")])
+                }
+                let report = try await cluster.command("doctor").output
+                #expect(report.contains("MiB of delayed records"), "\(report)")
+                #expect(try await client.cancelScheduled("later", id: "r1"))
+                let cancelled = try await cluster.command("topic cancel later --all", within: 180)
+                #expect(cancelled.code == 0, "\(cancelled.output.suffix(500))")
+                #expect(try await client.scheduledRecords("later").records.isEmpty)
+                try await eventually("all nodes take writes", within: 90, cluster.running) {
+                    try await fullCount(cluster, client) == 0
+                }
+            }
+        }
+
+        @Test func `stored outcomes stop at their budget, and can be forgotten`() async throws {
+            try await withSmallDisks { cluster, client in
+                try await client.put(Key("large"), Self.value)
+                let transaction = Transaction(reads: [Key("large")], writes: [.delete(Key("other"))])
+                var count = 0
+                try await eventually("the budget refuses", within: 90, cluster.running) {
+                    count += 1
+                    do { _ = try await client.transact(transaction, idempotencyKey: "\(count)") } catch {
+                        return "\(error)".contains("budget for idempotency keys")
+                    }
+                    return false
+                }
+                try await client.put(Key("more"), Self.value)
+                #expect(try await client.transact(transaction, idempotencyKey: "1").isReplayed)
+                let report = try await cluster.command("doctor").output
+                #expect(report.contains("of outcomes of idempotency keys"), "\(report)")
+                #expect(try await cluster.command("kv forget-outcomes --older-than 1h").output.hasPrefix("0"))
+                #expect(try await cluster.command("kv forget-outcomes --older-than 0s").code == 0)
+                try await eventually("a forgotten key is new", cluster.running) {
+                    try await !client.transact(transaction, idempotencyKey: "1").isReplayed
+                }
+            }
+        }
+
         @Test func `queues, groups and locks go on while publishers and new keys are refused`() async throws {
             try await withSmallDisks { cluster, client in
                 let place = try NodePlace.loopback(1)[0]
@@ -87,9 +126,9 @@ extension ProcessTests {
                 try await client.createQueue("jobs", QueueConfiguration(topic: "jobs"))
                 let record = Record(key: nil, value: Self.value, timestampMs: 1)
                 var published: Set<RecordPosition> = []
-                try await fill(cluster, client) { published.formUnion(try await client.publish("jobs", [record])) }
+                try await fill(cluster) { published.formUnion(try await client.publish("jobs", [record])) }
                 var keys = 0
-                try await fill(cluster, client) {
+                try await fill(cluster) {
                     keys += 1
                     try await client.put(Key("new/\(keys)"), record.value)
                 }

@@ -71,12 +71,17 @@ struct DoctorReport: Encodable, Sendable {
         let topics = (try? answers.topics.get()) ?? []
         let trips = reached.values.flatMap(\.peers).compactMap(\.roundTripUs)
         let slowest = trips.max().map { ", the slowest answer took \(Text.time(ms: Double($0) / 1_000))" } ?? ""
-        let disks = answers.statistics.compactMap { try? $0.statistics.get() }.compactMap { statistics -> Double? in
+        let disks = answers.statistics.compactMap { try? $0.statistics.get() }.compactMap {
+            statistics -> (percent: Double, contents: String)? in
             guard let size = statistics["storage_disk_size_bytes"], size > 0 else { return nil }
-            return 100 * Double(statistics["storage_disk_free_bytes"] ?? 0) / Double(size)
+            return (
+                100 * Double(statistics["storage_disk_free_bytes"] ?? 0) / Double(size), DiskContents(statistics).clause
+            )
         }
         let free =
-            disks.min().map { Finding.well("\(Text.fixed($0, digits: 0)) % free on the fullest\(extent)") }
+            disks.min(by: <).map {
+                Finding.well("\(Text.fixed($0.percent, digits: 0)) % free on the fullest\(extent)\($0.contents)")
+            }
             ?? .unknown(" how much is free")
         let validMs = answers.statistics.compactMap { (try? $0.statistics.get())?["certificate_valid_ms"] }.min()
         let isHeard = answers.statistics.contains { (try? $0.statistics.get()) != nil }
@@ -99,7 +104,7 @@ struct DoctorReport: Encodable, Sendable {
                             ? "every node reaches every other one" : "those that live reach each other") + slowest)
                     : .unknown(": others had no answer from \(silent.joined(separator: ", ")) within 1 s")),
             check("clocks", [.wrongClock], clockNotes.isEmpty ? together("they agree") : .noted(clockNotes)),
-            check("disks", [.readOnly, .diskFull, .slowDisk, .dataDirectoryLost, .damagedData], free),
+            check("disks", [.readOnly, .diskFull, .outcomeBudget, .slowDisk, .dataDirectoryLost, .damagedData], free),
             check("storage", [.mergesBehind, .deadSpace, .conversionNeedsSpace], Self.storage(answers)),
             check(
                 "topics", [.noData, .noPrimary, .notWritable, .underReplicated, .topicsUnknown],

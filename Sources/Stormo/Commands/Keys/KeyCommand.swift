@@ -10,7 +10,7 @@ struct KeyCommand: AsyncParsableCommand {
         commandName: "kv", abstract: "Read, change and follow keys.",
         subcommands: [
             Get.self, GetMany.self, Put.self, Increment.self, Touch.self, Delete.self, DeletePrefix.self, Scan.self,
-            Watch.self, Import.self,
+            Watch.self, Import.self, ForgetOutcomes.self,
         ])
 
     /// A condition that failed.

@@ -82,7 +82,7 @@ extension TopicCommand {
                 defer { list.end() }
                 func cancel(_ ids: [String]) async throws -> [String] {
                     let done = try await pipelined(ids, inFlightMax: 32) {
-                        try await client.cancelScheduled(name, id: $0) ? $0 : nil
+                        try await client.cancelScheduled(name, id: $0, storesOutcome: !all) ? $0 : nil
                     }.compactMap(\.self)
                     _ = list.add(done.map { ["id": $0] }, lines: done.map { PrintedBytes.line(Array($0.utf8)) })
                     return done

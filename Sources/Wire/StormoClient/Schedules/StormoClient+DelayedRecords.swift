@@ -63,9 +63,14 @@ extension StormoClient {
     /// Cancels a waiting record. True means that it is never appended; false that no record with this id waits.
     @discardableResult
     public func cancelScheduled(_ topic: String, id: String) async throws(ClientError) -> Bool {
+        try await cancelScheduled(topic, id: id, storesOutcome: true)
+    }
+
+    /// Without a stored outcome a cancellation takes no disk space, but may return false after a lost response.
+    package func cancelScheduled(_ topic: String, id: String, storesOutcome: Bool) async throws(ClientError) -> Bool {
         if let fault = DelayedRecord.fault(ofID: id) { throw .refused(.invalid, fault) }
         let id = TimerID(topic: try Self.checked(name: topic, of: "topic"), id)
-        return try await changeTimers { () async throws(ClientError) in
+        return try await changeTimers(storesOutcome: storesOutcome) { () async throws(ClientError) in
             // A generated id can gain a pointer but never lose it, so this order of reads misses no record.
             for case let key? in [id.generatedKey, id.pointer] {
                 guard let found = try await get(key),
@@ -98,14 +103,23 @@ extension StormoClient {
     // MARK: Parts
 
     /// Commits the transaction that `plan` makes of its reads, and plans again while a check fails. False if there was nothing to do.
-    func changeTimers(_ plan: () async throws(ClientError) -> Transact?) async throws(ClientError) -> Bool {
+    func changeTimers(storesOutcome: Bool = true, _ plan: () async throws(ClientError) -> Transact?)
+        async throws(ClientError) -> Bool
+    {
+        var failure = ClientError.refused(.contended, "other clients keep changing the same record or schedule")
         for _ in 0..<16 {
             guard var request = try await plan() else { return false }
             let key = Key(Transact.outcomePrefix + "/\(Self.randomIdempotencyKey())".utf8)
-            request.idempotency = .init(key: key, digest: 0)
-            if try await send(request, inTurnOf: nil).failures.isEmpty { return true }
+            if storesOutcome { request.idempotency = .init(key: key, digest: 0) }
+            do throws(ClientError) {
+                if try await send(request, inTurnOf: nil).failures.isEmpty { return true }
+            } catch {
+                // The next plan's reads and checks settle the doubt.
+                guard case .outcomeUnknown = error, !storesOutcome else { throw error }
+                failure = error
+            }
         }
-        throw .refused(.contended, "other clients keep changing the same record or schedule")
+        throw failure
     }
 
     func values(ofSystemKeys keys: [Key]) async throws(ClientError) -> [Key: [UInt8]] {

@@ -1,0 +1,32 @@
+import Testing
+import Wire
+
+@testable import Diagnosis
+
+@Suite struct DiskContentsTests {
+    @Test func `the largest share comes first, with its command`() {
+        let contents = DiskContents(
+            NodeStatistics(items: [
+                .init(name: "storage_log_bytes", value: 2 << 20), Statistic.bytes(of: .timers).item(40 << 20),
+                Statistic.bytes(of: .outcomes).item(100), Statistic.outcomeBudgetUsed.item(49),
+            ]))
+        #expect(
+            contents.clause.wholeMatch(of: /; it holds 40\S* MiB of delayed records and schedules, 2\S* MiB of topics/)
+                != nil)
+        #expect(contents.remedy.contains("topic cancel TOPIC --all"))
+        #expect(contents.outcomeProblem(of: "n1") == nil)
+    }
+
+    @Test func `uncounted system keys are not shown as empty`() {
+        let contents = DiskContents(NodeStatistics(items: [.init(name: "storage_log_bytes", value: 1)]))
+        #expect(contents.clause.hasSuffix("system keys of unknown size"))
+    }
+
+    @Test func `a budget that refuses and records that wait are problems`() {
+        let statistics = NodeStatistics(items: [
+            Statistic.outcomeBudgetUsed.item(50), Statistic.deferredAge.item(10_000),
+        ])
+        #expect(DiskContents(statistics).outcomeProblem(of: "n1")?.fix.contains("forget-outcomes") == true)
+        #expect(Problem.deferredBatches(in: [statistics]).map(\.kind) == [.transactionStuck])
+    }
+}
