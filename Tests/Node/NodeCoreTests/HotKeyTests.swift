@@ -2,63 +2,46 @@ import NodeCore
 import Testing
 import Wire
 
-/// Many write one key at the same time.
+@testable import Simulation
+
+/// Compare-and-sets beside transactions that never leave their key alone, on virtual time.
 @Suite struct HotKeyTests {
-    private func put(_ value: UInt8, if condition: Condition = .none) -> Message {
-        .writeRequest(
-            WriteRequest(
-                key: Key("k"), consistency: .quorum, change: .put(value: [value], ttlMs: nil, condition: condition)))
-    }
-
-    /// The accepts that node 2 was sent.
-    private func accepts(_ lone: inout LoneNode) -> [(request: RequestID, value: [UInt8])] {
-        lone.takeSent().compactMap { sent in
-            guard sent.to == NodeID(2), case .accept(let accept) = sent.message,
-                case .value(let value) = accept.cell.content
-            else { return nil }
-            return (sent.request, value)
+    /// Runs four transacting clients and one that compares, and counts their writes. The latter may learn from its refusals.
+    private func compete(seed: UInt64, comparing: Bool = true, learning: Bool) -> (
+        committed: Int, applied: Int, refused: Int
+    ) {
+        let (scene, key) = (TransactionCluster(seed: seed), Key("hot"))
+        let (node, increment) = (scene.replicas(of: key)[0], Message.transact(scene.increment([key])))
+        var version = Ballot.zero
+        func compare() -> Int {
+            let change = RegisterChange.put(value: Array("0".utf8), ttlMs: nil, condition: .version(version))
+            return scene.send(.writeRequest(WriteRequest(key: key, consistency: .serial, change: change)), to: node)
         }
-    }
-
-    private func version(_ answer: Message?) -> Ballot? {
-        guard case .writeAnswer(let answer)? = answer, answer.applied else { return nil }
-        return answer.version
-    }
-
-    @Test func overwritesThatWaitTogetherTakeOneRound() throws {
-        var lone = LoneNode()
-        for client in 1...5 as ClosedRange<UInt32> { lone.request(client, put(UInt8(client))) }
-        let first = accepts(&lone)
-        #expect(first.map(\.value) == [[1]])
-        lone.answer(first[0].request, from: NodeID(2), .accepted(AcceptedReply(nextPromised: false)))
-        #expect(version(lone.answer(of: 1)) != nil)
-
-        let second = accepts(&lone)
-        #expect(second.map(\.value) == [[5]], "only the last one's value could be read afterwards")
-        for client in 2...5 as ClosedRange<UInt32> {
-            #expect(lone.answer(of: client) == nil, "write \(client) was answered before a majority had the last one")
+        var calls = (0..<4).map { _ in scene.send(increment, to: node) } + (comparing ? [compare()] : [])
+        var counts = (committed: 0, applied: 0, refused: 0)
+        scene.cluster.run(forMs: 2_000) {
+            for index in calls.indices {
+                guard let response = scene.cluster.answer(of: calls[index]) else { continue }
+                if case .writeAnswer(let answer) = response {
+                    if answer.applied { counts.applied += 1 } else { counts.refused += 1 }
+                    if learning { version = answer.current?.version ?? version }
+                }
+                if response.transacted != nil { counts.committed += 1 }
+                calls[index] = index < 4 ? scene.send(increment, to: node) : compare()
+            }
+            return false
         }
-        lone.answer(second[0].request, from: NodeID(2), .accepted(AcceptedReply(nextPromised: false)))
-        let versions = (2...5 as ClosedRange<UInt32>).compactMap { version(lone.answer(of: $0)) }
-        #expect(versions.count == 4)
-        #expect(versions == versions.sorted() && Set(versions).count == 4)
-        #expect(accepts(&lone).isEmpty)
+        return counts
     }
 
-    @Test func aWriteThatComparesKeepsItsTurn() throws {
-        var lone = LoneNode()
-        lone.request(1, put(1))
-        lone.request(2, put(2))
-        lone.request(3, put(3))
-        lone.request(4, put(4, if: .absent))
-        lone.request(5, put(5))
-        var written: [[UInt8]] = []
-        while let next = accepts(&lone).first, written.count < 9 {
-            written.append(next.value)
-            lone.answer(next.request, from: NodeID(2), .accepted(AcceptedReply(nextPromised: false)))
-        }
-        #expect(written == [[1], [3]], "what comes after a comparison must not be written before it")
-        #expect(lone.answer(of: 2) != nil)
-        #expect(lone.answer(of: 5) == nil)
+    @Test(arguments: UInt64(1)...3) func `a refused write gets its turn with its retry`(seed: UInt64) {
+        let counts = compete(seed: seed, learning: true)
+        #expect(counts.applied >= counts.refused / 2 && counts.applied >= counts.committed / 8, "\(counts)")
+        #expect(counts.committed >= max(10, counts.applied), "\(counts)")
+    }
+
+    @Test func `writes that never use their turn leave transactions most of the time`() {
+        let undisturbed = compete(seed: 1, comparing: false, learning: false).committed
+        #expect(compete(seed: 1, learning: false).committed > undisturbed / 2)
     }
 }

@@ -66,17 +66,28 @@ extension RegisterCoordinator {
 
     // MARK: Writers
 
-    /// Suspends a writer that has found an intent, or without one that would overtake others.
+    /// Suspends a writer that has found an intent, or without one that would overtake others and has no reservation.
     mutating func wait(_ operation: Operation, for intent: Intent?, _ context: inout NodeContext) {
+        if intent == nil, let version = operation.expectedVersion,
+            waiters.claimReservation(of: operation.key, at: version, by: operation.id)
+        {
+            operation.hasMetIntent = true
+            return run(operation, &context)
+        }
         suspend(operation, &context)
         let startMs = context.wallMs - min(context.wallMs, context.nowMs - operation.startedMs)
         waiters.add(writer: operation.id, sinceMs: operation.intent?.sinceMs ?? startMs, on: operation.key)
-        if let intent { waiters.setHolder(intent, of: operation.key, nowMs: context.nowMs) }
+        if let intent { return waiters.setHolder(intent, of: operation.key, nowMs: context.nowMs) }
+        // A hold that follows a release at once would keep the waiting readers out for ever.
+        guard let next = waiters.activateWriter(on: operation.key) else { return }
+        for id in waiters.readers(of: operation.key) { context.post(.wake(id)) }
+        context.post(.wake(next))
     }
 
     /// Every cycle of waiting attempts has one that waits for an older one, so no deadlock lasts.
     mutating func tickWaiter(_ operation: Operation, untilMs: UInt64, _ context: inout NodeContext) {
         if context.nowMs >= untilMs { return wake(operation.id, &context) }
+        if let next = waiters.expireReservation(of: operation.key, nowMs: context.nowMs) { context.post(.wake(next)) }
         guard !operation.isRead, let holder = waiters.holder(of: operation.key) else { return }
         let (limits, other) = (context.limits.transactions, holder.intent)
         let isYounger = operation.intent.map { (other.sinceMs, other.attempt) <= ($0.sinceMs, $0.attempt) } ?? false
@@ -123,6 +134,11 @@ extension RegisterCoordinator {
         if result.response != nil, let cell = operation.proposal {
             waiters.setHolder(cell.intent, of: key, nowMs: context.nowMs)
             if cell.intent == nil { for id in waiters.readers(of: key) { context.post(.wake(id)) } }
+        }
+        if operation.expectedVersion != nil, case .written(let answer) = result, !answer.applied,
+            let found = answer.current
+        {
+            waiters.reserve(key, at: found.version, forMs: context.limits.transactions.patienceMs, nowMs: context.nowMs)
         }
         if let next = waiters.activateWriter(on: key) { context.post(.wake(next)) }
     }
@@ -192,6 +208,14 @@ extension NodeContext {
 }
 
 extension Operation {
+    /// The version that a compare-and-set expects.
+    fileprivate var expectedVersion: Ballot? {
+        switch goal {
+        case .write(.put(_, _, .version(let version)), _), .write(.delete(.version(let version)), _): version
+        default: nil
+        }
+    }
+
     /// Whether its result reaches a client. Repair, transfers and attempts take cells as they are.
     fileprivate var isShown: Bool {
         switch requester {
