@@ -178,12 +178,27 @@ import Wire
         #expect(settle(cluster, [watcher], [:]))
     }
 
+    @Test(arguments: [nil, Array("w/z".utf8)]) func `a position of another cluster is reset`(after: [UInt8]?) {
+        let cluster = cluster()
+        write(cluster, client: 10, to: 0, "w/old", "1")
+        let watcher = Watcher(cluster, at: 0, client: 1_000)
+        #expect(settle(cluster, [watcher], ["w/old": "1"]))
+        watcher.go(to: 1)
+        write(cluster, client: 11, to: 0, "w/old", "2")
+        #expect(settle(cluster, [watcher], ["w/old": "2"]) && watcher.resets == 0)
+        watcher.known["w/new"] = ("1", .zero)
+        watcher.position?.node = NodeID(9)
+        watcher.position?.after = after
+        watcher.go(to: 1)
+        #expect(settle(cluster, [watcher], ["w/old": "2"]) && watcher.resets == 1)
+    }
+
     @Test func aPositionOlderThanTombstonesAreKeptIsReset() {
         let cluster = cluster()
         write(cluster, client: 10, to: 0, "w/a", "1")
         let watcher = Watcher(cluster, at: 0, client: 1_000)
         #expect(settle(cluster, [watcher], ["w/a": "1"]))
-        watcher.position = WatchPosition(time: HybridTime(milliseconds: 1), after: nil, node: NodeID(9))
+        watcher.position?.time = HybridTime(milliseconds: 1)
         watcher.go(to: 1)
         #expect(
             cluster.run(forMs: 5_000) {

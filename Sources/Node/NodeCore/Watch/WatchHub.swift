@@ -5,7 +5,8 @@ import Wire
 /// reported is what a majority holds, and a key never goes back: the versions of values that were chosen only grow.
 ///
 /// A position is a moment of this node. Coming from another node, from before a restart, or from longer ago than what is
-/// kept, it begins with a scan of everything, deletions included; when even these may be gone, with a reset.
+/// kept, it begins with a scan of everything, deletions included; when even these may be gone, with a reset. So does a position
+/// of a node outside the ring: it may be of another cluster, whose later keys a restored one has never had.
 struct WatchHub {
     let limits: CoreLimits.Watches
     var counters = CoreCounters.Watches()
@@ -62,7 +63,9 @@ struct WatchHub {
         // A scan begins, or goes on.
         var isReset = false
         var from = WatchPosition(time: context.stamp(), after: [], node: context.identity.id)
-        if let position, position.after != nil {
+        if let position, position.node != context.identity.id, context.ring?.member(position.node) == nil {
+            isReset = true
+        } else if let position, position.after != nil {
             from = position
         } else if let position, position.time.milliseconds + context.limits.graceMs / 2 < context.wallMs {
             isReset = true
