@@ -55,6 +55,16 @@ package struct StoredSchedule: Sendable {
         doneMs = old.cron.text == cron.text && old.zoneName == zoneName ? old.doneMs : max(doneMs, old.doneMs)
     }
 
+    /// Whether both publish the same records at the same times. A record's own timestamp is never published.
+    package func hasDefinition(of other: StoredSchedule) -> Bool {
+        (topic, cron.text, zoneName, zoneFile, missed) == (
+            other.topic, other.cron.text, other.zoneName, other.zoneFile, other.missed
+        )
+            && (record.key, record.value, record.headers) == (
+                other.record.key, other.record.value, other.record.headers
+            )
+    }
+
     /// Advances over due times. Returns their records, and whether any time was left out.
     package mutating func fire(atMs nowMs: UInt64) -> (records: [Record], hasSkipped: Bool) {
         guard let first = nextMs, first <= nowMs else { return ([], false) }

@@ -17,13 +17,23 @@ extension StormoClient {
             throw .refused(.unknownTopic, "topic '\(schedule.topic)' does not exist")
         }
         var (stored, isNew) = (fresh, false)
-        _ = try await changeTimers { () async throws(ClientError) in
+        func plan() async throws(ClientError) -> Transact? {
             let found = try await get(key)
             (stored, isNew) = (fresh, found == nil)
-            if let found { stored.succeed(try Self.decode(found.value)) } else { try await requireRoomForSchedule() }
+            if let found {
+                let present = try Self.decode(found.value)
+                stored.succeed(present)
+                if stored.hasDefinition(of: present) { return nil }
+            } else {
+                try await requireRoomForSchedule()
+            }
             return Transact(
                 checks: [.init(key: key, kind: isNew ? .absent : .version, version: found?.version ?? .zero)],
                 writes: [.init(key: key, kind: .put, value: try Self.coding(stored.encoded))])
+        }
+        do throws(ClientError) { _ = try await changeTimers(plan) } catch {
+            // Copies of a program that start together contend to store the same definition.
+            guard case .refused(.contended, _) = error, try await plan() == nil else { throw error }
         }
         return (CronScheduleInfo(name: name, stored), isNew)
     }
