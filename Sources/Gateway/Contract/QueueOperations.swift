@@ -65,7 +65,8 @@ extension Schema {
             .optional("age_sec", .number.orNull, "In flight: how long its worker has had it; null if that is unknown."),
             .optional("deadline", .moment, "In flight: when it is delivered again."),
             .optional("deliver_at", .moment, "Delayed: the end of its delay."),
-            .optional("reason", .text, "Dead: why."),
+            .optional("reason", .text, "Dead: why. Delayed by 5 s or more: the reason of its nack."),
+            .optional("dead_at", .moment, "Dead: when its letter was stored."),
         ] + recordMembers.map { .optional($0.name, $0.schema) }
     ).named("PeekedMessage")
 
@@ -84,7 +85,7 @@ extension Schema {
         .required("topic_deleted", .flag, "The topic was deleted, so the queue delivers nothing."),
         .required("max_run_sec", .number.orNull), .required("paused", .flag),
         .required("settled", .count, "Messages that the queue has finished since its start."),
-        .required("dead_open", .count, "Dead letters that were neither redriven nor discarded."),
+        .required("dead_open", .count, "Dead letters that were not redriven, discarded or removed by retention."),
     ]).named("Queue")
 
     fileprivate static let message = object(
@@ -92,7 +93,9 @@ extension Schema {
             .required("receipt", .text, "Identifies this delivery at any gateway."),
             .optional("max_run_sec", .number, "The queue's time limit, which counts from this delivery."),
             .required("attempt", .count, "1 for the first delivery."), messageID, .required("queue", .text),
-            .optional("alone", .flag, "A worker has died with this message. Do not run it beside others."),
+            .optional(
+                "alone", .flag,
+                "This message has missed two deadlines, or one before its last attempt. Do not run it beside others."),
         ] + recordMembers
     ).named("Message")
 }
@@ -137,7 +140,7 @@ extension Operation {
         parameters: [queueName], body: Schema.queueSettings.example(#"{"topic":"orders","max_attempts":5}"#),
         idempotencyKey: .isRepeatable,
         answers: [
-            .json(.queue, "the queue exists with these settings"),
+            .json(.queue, "the queue exists with the settings that the request names"),
             .json(.queue, "the queue was created", status: .created, headers: ["Location"]),
             .problem(.notFound, "topic_not_found", "the topic does not exist"),
             .problem(.conflict, "queue_exists", "the queue exists with other settings; `PATCH` changes them"),
@@ -159,7 +162,13 @@ extension Operation {
             parameters: [
                 queueName, .query("state", .words(QueuePage.State.self), isRequired: true), .limit(limits), .cursor,
             ],
-            answers: [.json(.page(of: .peekedMessage)), unknownQueue, topicDeleted, invalidQueue])
+            answers: [
+                .json(
+                    .page(
+                        of: .peekedMessage,
+                        [.optional("until", .text, "Dead: limits a redrive or discard to the letters that exist now.")])
+                ), unknownQueue, topicDeleted, invalidQueue,
+            ])
     }
 
     static let redriveMessages = closing(
@@ -171,13 +180,22 @@ extension Operation {
 
     private static func closing(_ id: String, _ summary: String) -> Operation {
         let ids = Schema.list(.text(matching: "^[0-9]{1,4}@[0-9]{1,16}$"), 0...QueueLimits.batchMax)
+        let until = Schema.text(1...DeadLetterBound.bytesMax, pattern: "^[0-9a-f]{16}([.](0|[1-9a-f][0-9a-f]{0,15}))*$")
+            .validated {
+                DeadLetterBound($0.text) == nil ? "expected the until of an earlier response" : nil
+            }
         let result = Schema.object([
             .required("count", .count, "The dead letters that were found."),
-            .required("more", .flag, "The request has used up its time. Repeat it for the rest."),
+            .required("more", .flag, "The request has used up its time. Repeat it with `until` for the rest."),
+            .required("until", .text, "The end of the letters that the request covers."),
         ])
         return Operation(
             id, .queues, summary, parameters: [queueName],
-            body: Schema.closed([.optional("ids", ids, "Message ids. Default: all dead letters.")]).example(
+            body: Schema.closed([
+                .optional("ids", ids, "Message ids. Default: all dead letters."),
+                .optional(
+                    "until", until, "From an earlier response or the list of dead letters: later letters stay open."),
+            ]).example(
                 #"{"ids":["0@17"]}"#),
             answers: [.json(result), unknownQueue, topicDeleted, invalidQueue])
     }

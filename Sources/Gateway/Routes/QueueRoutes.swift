@@ -62,7 +62,9 @@ struct QueueRoutes {
         guard try await services.client.topic(configuration.topic) != nil else {
             throw TopicRoutes.unknown(configuration.topic)
         }
-        let isNew = try await services.client.createQueue(name, configuration, from: start)
+        let isNew = try await services.client.createQueue(name, topic: configuration.topic, from: start) {
+            Self.apply(body, to: &$0)
+        }
         var response = try await describe(call)
         if isNew { (response.status, response.headers[.location]) = (.created, "/queues/\(name)") }
         return response
@@ -105,17 +107,22 @@ struct QueueRoutes {
                 for item in page.items { writer.object { $0.members(of: item, state) } }
             }
             $0.member("next_cursor", page.next.map { PageCursor.text(list, Array($0.messageID.utf8)) })
+            if let until = page.until { $0.member("until", until.description) }
         }
     }
 
     private func close(_ call: Call, by action: DeadLetterAction) async throws -> Response {
-        let (name, ids) = (try Self.name(call), try call.fields().given("ids")?.elements.map(\.text))
+        let (name, body) = (try Self.name(call), try call.fields())
+        let (ids, until) = (
+            body.given("ids")?.elements.map(\.text), body.given("until").flatMap { DeadLetterBound($0.text) }
+        )
         let closed = try await StormoClient.$queueUser.withValue(call.identity.name) {
-            try await services.client.closeDeadLetters(of: name, ids: ids, by: action)
+            try await services.client.closeDeadLetters(of: name, ids: ids, until: until, by: action)
         }
         return Response.object {
             $0.member("count", closed.count)
             $0.member("more", closed.hasMore)
+            $0.member("until", closed.until.description)
         }
     }
 
@@ -189,6 +196,7 @@ extension JSONWriter {
         }
         if state == .inFlight { member("age_sec", item.ageMs.map { Double($0) / 1_000 }) }
         if let reason = item.reason { member("reason", reason) }
+        if let deadMs = item.deadMs { member("dead_at", Timestamp.rfc3339(milliseconds: deadMs)) }
         var times = RecordDocument.Timestamps()
         if let record = item.record { RecordDocument.writeMembers(of: record, at: item.position, &times, to: &self) }
     }

@@ -22,6 +22,18 @@ package struct ClosedLetters: Hashable, Sendable {
         if topicID != topic { (topicID, ranges) = (topic, []) }
     }
 
+    /// Carries the offsets over to a restored topic. Those from its `ends` on are forgotten, since new letters will take them.
+    package mutating func move(to topic: TopicID, ends: [Offset]) {
+        topicID = topic
+        ranges = zip(ranges, ends).map { closed, end in closed.map { $0.clamped(to: 0..<end) }.filter { !$0.isEmpty } }
+    }
+
+    /// Counts the offsets of a log that are not closed.
+    package func countOpen(among offsets: Range<Offset>, in partition: UInt32) -> UInt64 {
+        let closed = ranges.dropFirst(Int(partition)).first ?? []
+        return UInt64(closed.reduce(offsets.count) { $0 - $1.clamped(to: offsets).count })
+    }
+
     /// Returns the first offset from the given one on that is not closed.
     package func firstOpen(from offset: Offset, in partition: UInt32) -> Offset {
         guard let closed = ranges.dropFirst(Int(partition)).first,

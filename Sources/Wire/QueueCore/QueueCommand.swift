@@ -33,10 +33,27 @@ package enum QueueVerdict: Hashable, Sendable {
 /// A change of one partition's state.
 package enum QueueCommand: Hashable, Sendable {
     case settle(QueueVerdict, [QueueDelivery])
+    /// A nack that was put off, now that its copies are durable.
+    case settleCopied(QueueVerdict, [QueueDelivery], [QueueCopy])
     /// These copies are durable.
     case markCopied([QueueCopy])
     /// This shelf is durable. If the state no longer fits it, the result has the stale index 0.
     case shelve(QueueShelving)
+
+    var closure: LetterClosure? { if case .shelve(let shelving) = self { shelving.closure } else { nil } }
+
+    var verdict: QueueVerdict? {
+        switch self {
+        case .settle(let verdict, _), .settleCopied(let verdict, _, _): verdict
+        case .markCopied, .shelve: nil
+        }
+    }
+
+    /// Makes one command of finished copies and the nack that has waited for them.
+    func joined(with nack: QueueCommand?) -> QueueCommand {
+        guard case .markCopied(let copies) = self, case .settle(let verdict, let deliveries) = nack else { return self }
+        return .settleCopied(verdict, deliveries, copies)
+    }
 }
 
 /// The effect of a command.
@@ -45,8 +62,10 @@ package struct QueueCommandResult: Hashable, Sendable {
     package var stale: [Int] = []
     /// Dead letters that the sender of the command must publish.
     package var letters: [QueueLetter] = []
-    /// Records that it must copy before it reports a nack as done.
+    /// Records that it must copy first. If there are any, the nack has changed nothing.
     package var copies: [QueueCopy] = []
+    /// The reasons of a nack's long delays, for operators.
+    var reasons: [QueueAttachment] = []
 }
 
 /// A dead letter that is due. Its message stays unsettled until `QueueVerdict.letterPublished`.

@@ -117,7 +117,7 @@ package struct QueueDeal: Sendable {
     }
 
     private func goesAlone(_ entry: QueueState.Entry) -> Bool {
-        entry.isSuspect && !QueueMutation.queueSuspectSharesBatch.isOn
+        entry.isSuspect(policy) && !QueueMutation.queueSuspectSharesBatch.isOn
     }
 
     private mutating func endClaim() { (current, bytes) = (current + 1, 0) }
@@ -160,7 +160,8 @@ package struct QueueDeal: Sendable {
         let (claim, isAlone) = (claims[current], goesAlone(entry))
         var leased = entry
         (leased.phase, leased.count, leased.attempt) = (.leased, 1, entry.attempt + 1)
-        leased.token = isAlone ? QueueToken.alone(claim.token) : claim.token
+        leased.token =
+            isAlone ? QueueToken.alone(claim.token) : entry.crashes > 0 ? QueueToken.crashed(claim.token) : claim.token
         leased.dueMs = nowMs + min(claim.ackWaitMs, policy.runMsMax ?? .max)
         keep(leased)
         while handouts.count <= current { handouts.append([]) }

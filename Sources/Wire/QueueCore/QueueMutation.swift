@@ -26,8 +26,18 @@ package enum QueueMutation: String, CaseIterable, Sendable {
     case queueShelfFreesKey
     /// An ack of a shelved message is reported as done.
     case queueShelfLooksSettled
-    /// A message whose worker died is delivered in a batch again.
+    /// A message whose workers died twice is delivered in a batch again.
     case queueSuspectSharesBatch
+    /// A message whose worker died spends its last attempt in a batch.
+    case queueLastAttemptSharesBatch
+    /// A message is delivered alone after one crash, though it has attempts to spare.
+    case queueIsolatesAtOnce
+    /// A redrive returns a message in a write that leaves its letter open.
+    case queueRedriveLeavesLetterOpen
+    /// A message whose letter could not be published relies on the topic to keep its record.
+    case queueDyingWithoutCopy
+    /// A nack takes effect before its copy is stored.
+    case queueNackPrecedesCopy
     /// An extension moves a deadline beyond the longest run.
     case queueExtendsForEver
     /// A redriven message is dropped because its dead letter is not settled yet.

@@ -6,6 +6,8 @@ package struct QueuePolicy: Hashable, Sendable {
     package static let windowMax = 4_096
     /// Shelves of a partition at which it admits no further record: at least a million delayed messages.
     static let shelvesMax = 2_048
+    /// A nack's reason costs a write, so it is kept only for a delay in which an operator can look at it.
+    static let reasonAfterMs: UInt64 = 5_000
     private static let dayMs: UInt64 = 86_400_000
 
     /// Deliveries of a message before it becomes a dead letter.
@@ -76,5 +78,13 @@ package struct QueuePolicy: Hashable, Sendable {
         return QueueCopy(
             offsets: entry.offset..<entry.end, previousExpiryMs: entry.copyExpiryMs,
             expiryMs: copyExpiryMs(dueMs: cause.dueMs))
+    }
+
+    /// Returns the copy that keeps a message's record while its letter cannot be published; nil if it has a recent one.
+    func copy(for letter: QueueLetter, nowMs: UInt64) -> QueueCopy? {
+        guard letter.copyExpiryMs < nowMs + copyKeptMs, !QueueMutation.queueDyingWithoutCopy.isOn else { return nil }
+        return QueueCopy(
+            offsets: letter.delivery.offset..<letter.delivery.offset + 1, previousExpiryMs: letter.copyExpiryMs,
+            expiryMs: copyExpiryMs(dueMs: nowMs))
     }
 }

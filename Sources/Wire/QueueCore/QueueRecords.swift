@@ -56,6 +56,7 @@ package struct QueueRecords: Sendable {
         for (attachment, bytes) in attachments {
             switch attachment {
             case .shelf(let id): try shelves.insert(bytes, id: id)
+            case .reason: break
             case .copy(let offset, _):
                 copies[attachment] = .some(try bytes.map(QueueCopy.decode).map { Item(offset: offset, record: $0) })
             }

@@ -6,6 +6,8 @@ package struct QueueRound: Sendable {
     package enum Request: Hashable, Sendable {
         /// A compare-and-set of the new state.
         case write([UInt8], if: Condition)
+        /// The same as a transaction that also closes dead letters.
+        case redrive(RedriveCommit)
         /// A quorum read that finds the cached version, because the round changes nothing but has commands to answer.
         case read
     }
@@ -64,11 +66,21 @@ package struct QueueRegister: Sendable {
     ) -> QueueRound {
         var next = state
         next.release(tokens: doubtedTokens)
-        let results = commands.map { next.apply($0, policy, records: records, nowMs: nowMs) }
+        var closure: LetterClosure?
+        let results = commands.map { command in
+            // Two redrives would replace the same closed letters.
+            guard closure == nil || command.closure == nil else { return QueueCommandResult(stale: [0]) }
+            let shelfID = next.lastShelfID
+            let result = next.apply(command, policy, records: records, nowMs: nowMs)
+            if next.lastShelfID != shelfID { closure = closure ?? command.closure }
+            return result
+        }
         let deal = QueueDeal(&next, claims: claims, records: records, policy: policy, nowMs: nowMs)
         var request: QueueRound.Request?
-        // A write in doubt could still be applied. Only another write on the same version rules that out.
-        if isInDoubt || next != state {
+        if let closure, !QueueMutation.queueRedriveLeavesLetterOpen.isOn {
+            request = .redrive(RedriveCommit(state: next.encoded, base: version, closure: closure))
+        } else if isInDoubt || next != state {
+            // A write in doubt could still be applied. Only another write on the same version rules that out.
             request = .write(next.encoded, if: version.map { .version($0) } ?? .absent)
         } else if !commands.isEmpty {
             request = .read

@@ -6,11 +6,38 @@ extension QueueState {
     ) -> QueueCommandResult {
         switch command {
         case .settle(let verdict, let deliveries):
-            return settle(deliveries, as: verdict, policy, records: records, nowMs: nowMs)
+            let copies = copiesNeeded(to: verdict, deliveries, policy, nowMs: nowMs)
+            guard copies.isEmpty || QueueMutation.queueNackPrecedesCopy.isOn else {
+                return QueueCommandResult(copies: copies)
+            }
+            var result = settle(deliveries, as: verdict, policy, records: records, nowMs: nowMs)
+            result.copies = copies
+            return result
+        case .settleCopied(let verdict, let deliveries, let copies):
+            for copy in copies { markCopied(copy) }
+            var result = settle(deliveries, as: verdict, policy, records: records, nowMs: nowMs)
+            result.stale = Set(result.stale + copies.filter(\.isIncomplete).compactMap(\.place)).sorted()
+            return result
         case .markCopied(let copies):
             for copy in copies { markCopied(copy) }
-            return QueueCommandResult(stale: copies.filter(\.isIncomplete).compactMap(\.place))
+            return QueueCommandResult()
         case .shelve(let shelving): return QueueCommandResult(stale: apply(shelving) ? [] : [0])
+        }
+    }
+
+    /// The copies without which the delays of a nack could outlast their records.
+    private func copiesNeeded(
+        to verdict: QueueVerdict, _ deliveries: [QueueDelivery], _ policy: QueuePolicy, nowMs: UInt64
+    ) -> [QueueCopy] {
+        guard case .nack(let delayMs, _) = verdict else { return [] }
+        return deliveries.enumerated().compactMap { place, delivery in
+            guard tokenToAcknowledge(delivery.offset) == delivery.token else { return nil }
+            var entry = window[firstEntry(endingAfter: delivery.offset)]
+            guard entry.attempt < policy.attemptsMax else { return nil }
+            entry.dueMs = nowMs + (delayMs ?? policy.delayMs(afterAttempt: entry.attempt))
+            var copy = policy.copy(of: entry, delayedBy: entry, nowMs: nowMs)
+            copy?.place = place
+            return copy
         }
     }
 
@@ -42,11 +69,9 @@ extension QueueState {
                 result.letters.append(letter)
             }
             if case .extend = verdict, entry.dueMs <= nowMs { result.stale.append(place) }
-            if entry.phase == .delayed, entry.count > 0,
-                var copy = policy.copy(of: entry, delayedBy: entry, nowMs: nowMs)
+            if case .nack(_, .some) = verdict, entry.phase == .delayed, entry.dueMs >= nowMs + QueuePolicy.reasonAfterMs
             {
-                copy.place = place
-                result.copies.append(copy)
+                result.reasons.append(.reason(offset: entry.offset, dueMs: entry.dueMs))
             }
             window[index] = entry
             if QueueMutation.queueAckIsCumulative.isOn, verdict == .ack {
@@ -69,11 +94,12 @@ extension QueueState {
     /// Settles a message that has a `tokenToAcknowledge`.
     package mutating func acknowledge(_ offset: Offset) { window.remove(at: firstEntry(endingAfter: offset)) }
 
-    /// Releases every message that was leased under one of the tokens.
+    /// Releases every message that was leased under one of the tokens, with or without the mark of a crash.
     mutating func release(tokens: [UInt64]) {
         guard !tokens.isEmpty else { return }
-        let tokens = Set(tokens)
-        for index in window.indices where window[index].phase == .leased && tokens.contains(window[index].token) {
+        let tokens = Set(tokens.map(QueueToken.crashed))
+        for index in window.indices
+        where window[index].phase == .leased && tokens.contains(QueueToken.crashed(window[index].token)) {
             Self.release(&window[index])
         }
     }

@@ -36,8 +36,17 @@ package struct QueueState: Hashable, Sendable {
         /// Whether a worker or the publisher of its dead letter may still settle it.
         func isHeld(atMs nowMs: UInt64) -> Bool { (phase == .leased || phase == .dying) && nowMs < dueMs }
 
-        /// Whether a worker has died with it, given that it is not held.
-        var isSuspect: Bool { phase == .leased || QueueToken.isAlone(token) }
+        /// The deadlines that it is known to have missed, up to two, given that it is not held.
+        var crashes: Int { (phase == .leased ? 1 : 0) + (QueueToken.hasCrashed(token) ? 1 : 0) }
+
+        /// Whether its next delivery is alone. One crash is mostly the worker's own, but a last attempt beside the job that
+        /// caused it would make an innocent message a dead letter.
+        func isSuspect(_ policy: QueuePolicy) -> Bool {
+            let isLastAttempt =
+                Int(attempt) + 1 >= policy.attemptsMax && !QueueMutation.queueLastAttemptSharesBatch.isOn
+            return QueueToken.isAlone(token)
+                || crashes >= (isLastAttempt || QueueMutation.queueIsolatesAtOnce.isOn ? 1 : 2)
+        }
 
         /// Whether it must become a dead letter, given that it is not held.
         func isSpent(_ policy: QueuePolicy) -> Bool {

@@ -181,6 +181,7 @@ import Wire
             #expect(limited.body?["max_run_sec"]?.integer == 600, "\(limited.text)")
             let unlimited = try await gateway.call("PATCH /queues/q", #"{"max_run_sec":null}"#)
             #expect(unlimited.body?["max_run_sec"] == .null && unlimited.body?["max_attempts"]?.integer == 9)
+            #expect(try await gateway.call("PUT /queues/q", #"{"topic":"jobs"}"#).body?["max_attempts"]?.integer == 9)
             #expect(try await gateway.call("PATCH /queues/q", #"{"ordered":true}"#).status == "422")
 
             let first = try await gateway.call("POST /receive", #"{"queues":["q"]}"#).strings("messages", "receipt")
@@ -199,9 +200,13 @@ import Wire
                 ])
             #expect(try await gateway.call("POST /queues/q/redrive", #"{"ids":["one"]}"#).status == "422")
             #expect(try await gateway.call("POST /queues/q/discard", #"{"ids":[]}"#).body?["count"]?.integer == 0)
+            #expect(try await gateway.call("POST /queues/q/discard", #"{"until":"now"}"#).status == "422")
+            let dead = try await gateway.call("GET /queues/q/messages?state=dead")
+            #expect(dead.strings("items", "dead_at").count == 2)
+            let until = try #require(dead.body?["until"]?.string)
             #expect(
-                try await gateway.call("POST /queues/q/redrive", #"{"ids":["0@2"]}"#).text
-                    == #"{"count":1,"more":false}"#)
+                try await gateway.call("POST /queues/q/redrive", #"{"ids":["0@2"],"until":"\#(until)"}"#).text
+                    == #"{"count":1,"more":false,"until":"\#(until)"}"#)
             #expect(try await gateway.call("POST /queues/q/receive", "{}").strings("messages", "id") == ["0@2"])
             #expect(try await gateway.call("GET /queues/q").body?["dead_open"]?.integer == 1)
         }

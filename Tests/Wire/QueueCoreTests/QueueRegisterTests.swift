@@ -72,9 +72,34 @@ import Wire
         partition.nowMs += 1
         #expect(try partition.receive() == ["0#2"])
         #expect(try !partition.settle(.ack, 0, token: 1))
-        #expect(try partition.settle(.ack, 0, token: QueueToken.alone(3)))
-        #expect(try partition.settle(.ack, 0, token: QueueToken.alone(3)))
-        #expect(try !partition.settle(nack, 0, token: QueueToken.alone(3)))
+        #expect(try partition.settle(.ack, 0, token: QueueToken.crashed(3)))
+        #expect(try partition.settle(.ack, 0, token: QueueToken.crashed(3)))
+        #expect(try !partition.settle(nack, 0, token: QueueToken.crashed(3)))
+    }
+
+    @Test(arguments: 2...5) func `a batch is split after its second crash, or before its last attempt`(attemptsMax: Int)
+        throws
+    {
+        var partition = Partition("---", attemptsMax: UInt16(attemptsMax))
+        for attempt in 1...min(3, attemptsMax) {
+            #expect(try partition.receive().count == (attempt == min(3, attemptsMax) ? 1 : 3))
+            partition.nowMs += 100
+        }
+    }
+
+    @Test func `a nack is no crash, and a release keeps the count of crashes`() throws {
+        var partition = Partition("--", attemptsMax: 9)
+        _ = try partition.receive()
+        try partition.settle(nack, 0, token: 1)
+        try partition.settle(nack, 1, token: 1)
+        for attempt in 2...3 {
+            partition.nowMs += 100
+            #expect(try partition.receive() == ["0#\(attempt)", "1#\(attempt)"])
+        }
+        for offset: Offset in [0, 1] { try partition.settle(.release, offset, token: QueueToken.crashed(3)) }
+        #expect(try partition.receive() == ["0#3", "1#3"])
+        partition.nowMs += 100
+        #expect(try partition.receive() == ["0#4"])
     }
 
     @Test func `a made-up token settles nothing`() throws {
@@ -134,8 +159,7 @@ import Wire
         #expect(try partition.receive() == ["1#1", "5#1"])
         partition.records = Partition("   a b ").records
         partition.nowMs += 100
-        #expect(try partition.receive() == ["3#1"])
-        #expect(try partition.receive() == ["5#2"])
+        #expect(try partition.receive() == ["3#1", "5#2"])
         #expect((partition.register.state.next, partition.register.state.lost) == (7, 0))
     }
 

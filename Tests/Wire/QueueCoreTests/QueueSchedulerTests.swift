@@ -7,7 +7,7 @@ import Wire
 @Suite struct QueueSchedulerTests {
     private var definition = QueueDefinition(
         id: 1, topic: "t", topicID: nil, deadLetterTopic: "d", ackWaitMs: 100,
-        policy: QueuePolicy(attemptsMax: 5, backoffMs: [], isOrdered: false), starts: [])
+        policy: QueuePolicy(attemptsMax: 2, backoffMs: [], isOrdered: false), starts: [])
     private var scheduler: QueueScheduler
     private var time = QueueTime(localMs: 0, clusterMs: 0)
     private var (writes, number): (UInt64, UInt64) = (0, 0)

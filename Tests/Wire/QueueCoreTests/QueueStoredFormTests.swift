@@ -86,16 +86,32 @@ import Wire
         let letters = try bytes("01 01 1100000000000000 04 0100 00 05 0100 09 01")
         #expect(try ClosedLetters(letters) == closed && closed.encoded == letters)
         #expect([1, 5, 9].map { closed.firstOpen(from: $0, in: 1) } == [5, 5, 10])
+        #expect(closed.countOpen(among: 4..<12, in: 1) == 6)
+        closed.move(to: TopicID(0x12), ends: [0, 3])
+        #expect([1, 9].map { closed.firstOpen(from: $0, in: 1) } == [3, 9])
+    }
+
+    @Test func `both versions of a pause of timers are read and written`() throws {
+        for (text, topic) in [("01", nil), ("02 1100000000000000", TopicID(0x11))] {
+            let pause = TimerPause(try bytes(text))
+            #expect(try pause == TimerPause(topic: topic) && pause.encoded == bytes(text))
+            #expect(pause.applies(to: TopicID(0x11)) && pause.applies(to: TopicID(0x12)) == (topic == nil))
+        }
     }
 
     @Test func `keys keep their names`() {
         let keys: [QueueKey] = [.definition(queue: "q"), .state(queue: "q", id: 0xAB, partition: 12)]
         #expect(keys.map(\.key.description) == ["\0queue/q/definition", "\0queue/q/00000000000000ab/12"])
         #expect(keys.map { QueueKey($0.key) } == keys)
-        let addresses = [QueueAttachment.shelf(id: 0xC), .copy(offset: 16, expiryMs: 255)].map {
+        let addresses = [
+            QueueAttachment.shelf(id: 0xC), .copy(offset: 16, expiryMs: 255), .reason(offset: 16, dueMs: 255),
+        ].map {
             QueueAttachment.Address(queue: "q", id: 0xAB, partition: 1, attachment: $0)
         }
-        #expect(addresses.map(\.key.description) == ["\0queue-data/q/ab/1/c", "\0queue-data/q/ab/1/10/ff"])
+        #expect(
+            addresses.map(\.key.description) == [
+                "\0queue-data/q/ab/1/c", "\0queue-data/q/ab/1/10/ff", "\0queue-data/q/ab/1/10/ff/reason",
+            ])
         #expect(addresses.map { QueueAttachment.Address($0.key) } == addresses)
         #expect(QueueKey(Key("queue/q/definition")) == nil)
     }

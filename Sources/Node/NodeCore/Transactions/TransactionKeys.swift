@@ -38,7 +38,7 @@ struct TransactionKeys {
             add(check.key, isLock ? .lock : .read)
         }
         for (index, key) in request.reads.enumerated() {
-            try Self.require(!key.isSystem, "reads[\(index)] names a system key")
+            try Self.require(!key.isSystem || QueueKey(key)?.id != nil, "reads[\(index)] names a system key")
             add(key, .read)
         }
         try TransactionError.limit(all.count, to: WireLimits.transactionKeysMax, "keys, locks and queue partitions")
@@ -51,7 +51,9 @@ struct TransactionKeys {
 
     subscript(key: Key) -> Use? { uses[key] }
 
-    private static func isOpen(_ key: Key) -> Bool { !key.isSystem || TimerKey.isTransactional(key) }
+    private static func isOpen(_ key: Key) -> Bool {
+        !key.isSystem || TimerKey.isTransactional(key) || QueueKey(key)?.id != nil
+    }
 
     private mutating func add(_ key: Key, _ use: Use) {
         guard uses[key] == nil else { return }

@@ -21,6 +21,7 @@ extension QueueCommand {
             let deadline: String?
             let deliverAt: String?
             let reason: String?
+            let deadAt: String?
             let record: PrintedRecord?
 
             init(_ item: QueuePage.Item, _ state: QueuePage.State) {
@@ -29,11 +30,12 @@ extension QueueCommand {
                     item.id, item.attempt, item.ageMs.map { Double($0) / 1_000 }, item.reason
                 )
                 (deadline, deliverAt) = state == .delayed ? (nil, due) : (due, nil)
+                deadAt = item.deadMs.map { Timestamp.rfc3339(milliseconds: $0) }
                 record = item.record.map { PrintedRecord(PositionedRecord(position: item.position, record: $0)) }
             }
 
             var cells: [String] {
-                let detail = reason ?? deliverAt ?? ageSec.map { Text.duration(ms: UInt64($0 * 1_000)) } ?? "?"
+                let detail = deliverAt ?? reason ?? ageSec.map { Text.duration(ms: UInt64($0 * 1_000)) } ?? "?"
                 let value = record.map { $0.value ?? "(not text)" } ?? "(removed)"
                 return [id, "\(attempt)"]
                     + [record?.key ?? "-", detail, value].map { $0.count > 80 ? $0.prefix(79) + "…" : $0 }
@@ -74,13 +76,13 @@ extension QueueCommand {
 
         func close(by action: DeadLetterAction, done: String) async throws {
             let count = try await connect(target.flags) { [queue = target.queue, ids] client in
-                // Redriven messages may die again meanwhile, so the number at the start ends the work.
-                let wanted = try await client.queue(queue)?.deadOpen ?? 0
+                var until: DeadLetterBound?
                 var total = 0
                 while true {
-                    let closed = try await client.closeDeadLetters(of: queue, ids: ids.isEmpty ? nil : ids, by: action)
-                    total += closed.count
-                    guard closed.hasMore, total < wanted else { return total }
+                    let closed = try await client.closeDeadLetters(
+                        of: queue, ids: ids.isEmpty ? nil : ids, until: until, by: action)
+                    (total, until) = (total + closed.count, closed.until)
+                    guard closed.hasMore else { return total }
                     Console.error("stormo: \(total) \(done) so far")
                 }
             }

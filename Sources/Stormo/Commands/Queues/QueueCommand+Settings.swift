@@ -21,6 +21,22 @@ extension QueueCommand {
         }
     }
 
+    /// Parses the flags into a change of the settings that they name.
+    static func change(ackWait: String?, maxAttempts: Int?, backoff: String?, deadLetterTopic: String?, maxRun: String?)
+        throws -> @Sendable (inout QueueConfiguration) -> Void
+    {
+        let ackWaitMs = try ackWait.map { try milliseconds($0, "--ack-wait") }
+        let (delaysMs, limitMs) = (try backoff.map(backoffMs), try maxRun.map(runMs))
+        let topic = try deadLetterTopic.map(TopicCommand.name)
+        return { settings in
+            if let ackWaitMs { settings.ackWaitMs = ackWaitMs }
+            if let maxAttempts { settings.attemptsMax = maxAttempts }
+            if let delaysMs { settings.backoffMs = delaysMs }
+            if let topic { settings.deadLetterTopic = topic }
+            if let limitMs { settings.runMsMax = limitMs }
+        }
+    }
+
     struct Alter: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Change a queue's settings.",
@@ -38,16 +54,10 @@ extension QueueCommand {
             else {
                 throw ValidationError("name a setting to change")
             }
-            let ackWaitMs = try ackWait.map { try milliseconds($0, "--ack-wait") }
-            let (delaysMs, limitMs) = (try backoff.map(backoffMs), try maxRun.map(runMs))
-            let topic = try deadLetterTopic.map(TopicCommand.name)
-            try await target.alter { [maxAttempts] settings in
-                if let ackWaitMs { settings.ackWaitMs = ackWaitMs }
-                if let maxAttempts { settings.attemptsMax = maxAttempts }
-                if let delaysMs { settings.backoffMs = delaysMs }
-                if let topic { settings.deadLetterTopic = topic }
-                if let limitMs { settings.runMsMax = limitMs }
-            }
+            try await target.alter(
+                change(
+                    ackWait: ackWait, maxAttempts: maxAttempts, backoff: backoff, deadLetterTopic: deadLetterTopic,
+                    maxRun: maxRun))
         }
     }
 

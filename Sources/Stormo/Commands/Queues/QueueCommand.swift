@@ -49,15 +49,18 @@ struct QueueCommand: AsyncParsableCommand {
     struct Create: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Create a queue, and its topic if that does not exist.",
-            discussion: "Exits with 1 when the queue exists with other settings, which 'stormo queue alter' changes.")
+            discussion:
+                "Exits with 1 when the queue exists and differs in a named setting, which 'stormo queue alter' changes."
+        )
 
         @Argument(help: "The queue.") var queue: String
         @Option(help: "The topic whose records it hands out. Default: the queue's name.") var topic: String?
         @Option(parsing: .unconditional, help: ArgumentHelp("Where it starts: \(TopicPlace.help).")) var from = "start"
-        @Option(help: "How long a worker has to settle a message before it is delivered again.") var ackWait = "30s"
-        @Option(help: "Deliveries before a message becomes a dead letter.") var maxAttempts = 5
-        @Option(help: "Delays after the first, second and each further nack; the last one repeats.")
-        var backoff = "1s,10s,1m"
+        @Option(help: "How long a worker has to settle a message before it is delivered again. Default: 30s.")
+        var ackWait: String?
+        @Option(help: "Deliveries before a message becomes a dead letter. Default: 5.") var maxAttempts: Int?
+        @Option(help: "Delays after the first, second and each further nack; the last one repeats. Default: 1s,10s,1m.")
+        var backoff: String?
         @Flag(help: "Hand out the records of one key one at a time, in order.") var ordered = false
         @Option(help: "The topic for dead letters. Default: QUEUE.dead.") var deadLetterTopic: String?
         @Option(help: "How long one attempt may take with all its extensions. Default: no limit.") var maxRun: String?
@@ -70,16 +73,16 @@ struct QueueCommand: AsyncParsableCommand {
                     "a queue's name is 1 to \(QueueLimits.nameBytesMax) letters, digits, '_', '-' or '.' (not dots alone)"
                 )
             }
-            var settings = QueueConfiguration(
-                topic: try TopicCommand.name(topic ?? queue),
-                ackWaitMs: try QueueCommand.milliseconds(ackWait, "--ack-wait"),
-                attemptsMax: maxAttempts,
-                backoffMs: try QueueCommand.backoffMs(backoff),
-                isOrdered: ordered, deadLetterTopic: try deadLetterTopic.map(TopicCommand.name))
-            settings.runMsMax = try maxRun.flatMap(QueueCommand.runMs)
+            let topic = try TopicCommand.name(topic ?? queue)
+            let change = try QueueCommand.change(
+                ackWait: ackWait, maxAttempts: maxAttempts, backoff: backoff, deadLetterTopic: deadLetterTopic,
+                maxRun: maxRun)
             let start = try QueueCommand.place(from, "--from")
-            let report = try await QueueCommand.connect(flags) { [queue, settings] client in
-                try await client.createQueue(queue, settings, from: start)
+            let report = try await QueueCommand.connect(flags) { [queue, ordered] client in
+                try await client.createQueue(queue, topic: topic, from: start) {
+                    change(&$0)
+                    if ordered { $0.isOrdered = true }
+                }
                 return try await QueueCommand.report(queue, by: client)
             }
             format.print(report, lines: report.lines)

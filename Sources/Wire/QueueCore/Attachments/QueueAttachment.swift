@@ -6,6 +6,16 @@ package enum QueueAttachment: Hashable, Sendable {
     case shelf(id: UInt64)
     /// A record that may outlast its topic's retention. It expires by itself.
     case copy(offset: Offset, expiryMs: UInt64)
+    /// The text of the nack that delayed a message until `dueMs`. It expires by itself, and may be missing.
+    case reason(offset: Offset, dueMs: UInt64)
+
+    /// Until when it is needed; nil if it must be deleted.
+    package var expiryMs: UInt64? {
+        switch self {
+        case .shelf: nil
+        case .copy(_, let ms), .reason(_, let ms): ms
+        }
+    }
 
     /// The place of an attachment: `queue-data/NAME/ID/PARTITION/…`, where listings and watches of queues do not read it.
     package struct Address: Hashable, Sendable {
@@ -27,19 +37,27 @@ package enum QueueAttachment: Hashable, Sendable {
             let parts = String(decoding: key.bytes.dropFirst(prefix.bytes.count), as: UTF8.self).split(separator: "/")
             let numbers = parts.dropFirst().compactMap { UInt64($0, radix: 16) }
             guard (3...4).contains(numbers.count), let partition = UInt32(exactly: numbers[1]) else { return nil }
-            self.init(
-                queue: String(parts[0]), id: numbers[0], partition: partition,
-                attachment: numbers.count == 3
-                    ? .shelf(id: numbers[2]) : .copy(offset: numbers[2], expiryMs: numbers[3]))
+            let attachment: QueueAttachment =
+                if numbers.count == 3 {
+                    .shelf(id: numbers[2])
+                } else if parts.last == "reason" {
+                    .reason(offset: numbers[2], dueMs: numbers[3])
+                } else {
+                    .copy(offset: numbers[2], expiryMs: numbers[3])
+                }
+            self.init(queue: String(parts[0]), id: numbers[0], partition: partition, attachment: attachment)
         }
 
         package var key: Key {
             var numbers = [id, UInt64(partition)]
+            var suffix = ""
             switch attachment {
             case .shelf(let id): numbers.append(id)
             case .copy(let offset, let expiryMs): numbers += [offset, expiryMs]
+            case .reason(let offset, let dueMs): (numbers, suffix) = (numbers + [offset, dueMs], "/reason")
             }
-            return Key(prefix(of: queue).bytes + numbers.map { String($0, radix: 16) }.joined(separator: "/").utf8)
+            let name = numbers.map { String($0, radix: 16) }.joined(separator: "/") + suffix
+            return Key(prefix(of: queue).bytes + name.utf8)
         }
     }
 

@@ -18,7 +18,8 @@ package struct QueueShelf: Hashable, Sendable {
     init(_ waiting: [QueueState.Entry]) {
         var keyDueMs: [UInt32: UInt64] = [:]
         for var entry in waiting.sorted(by: { $0.offset < $1.offset }) {
-            entry.token = QueueToken.revoked(entry.token)
+            // The stored form has no room for a single crash.
+            entry.token = QueueToken.isAlone(entry.token) ? QueueToken.alone(0) : 0
             if entry.keyHash != 0 {
                 entry.dueMs = max(entry.dueMs, keyDueMs[entry.keyHash] ?? 0)
                 keyDueMs[entry.keyHash] = entry.dueMs
@@ -75,6 +76,8 @@ package struct QueueShelving: Hashable, Sendable {
     let previousID: UInt64
     var entries: [QueueState.Entry] = []
     var absorbed: [QueueShelf.Reference] = []
+    /// The letters whose messages the shelf returns.
+    var closure: LetterClosure?
 }
 
 /// A dead letter's message that returns to its queue at its old offset, with all its attempts. Its copy must be durable.

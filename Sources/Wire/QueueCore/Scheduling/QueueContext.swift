@@ -17,6 +17,7 @@ struct QueueContext {
         var partsLeft = 0
         var stale: [Int] = []
         var fault: QueueFault?
+        var hasEffect = false
     }
 
     let tuning: QueueTuning
@@ -102,15 +103,18 @@ struct QueueContext {
     }
 
     /// Answers the settlement after its last part.
-    mutating func endPart(of id: UInt64?, stale: [Int] = [], fault: QueueFault? = nil) {
+    mutating func endPart(of id: UInt64?, stale: [Int] = [], hasEffect: Bool = false, fault: QueueFault? = nil) {
         guard let id, var settlement = settlements.removeValue(forKey: id) else { return }
         settlement.partsLeft -= 1
         settlement.stale += stale
+        settlement.hasEffect = settlement.hasEffect || hasEffect
         settlement.fault = settlement.fault ?? fault
         if settlement.partsLeft > 0 {
             settlements[id] = settlement
+        } else if let fault = settlement.fault {
+            outputs.append(.settled(id, .failure(settlement.hasEffect ? .partial(fault) : fault)))
         } else {
-            outputs.append(.settled(id, settlement.fault.map { .failure($0) } ?? .success(settlement.stale.sorted())))
+            outputs.append(.settled(id, .success(settlement.stale.sorted())))
         }
     }
 }

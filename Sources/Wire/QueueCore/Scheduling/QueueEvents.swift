@@ -19,6 +19,8 @@ package enum QueueFault: Error {
     case failed(any Error)
     /// A write may have been applied, or may still be.
     case unknown(any Error)
+    /// A step of a settlement failed after another one had taken effect.
+    indirect case partial(QueueFault)
     case unreadable(WireError)
     /// The partition's register was not changed in time.
     case late
@@ -37,6 +39,8 @@ package enum QueueChore: Sendable {
     case copy([QueueCopy])
     /// Ends with `shelve`.
     case shelve(QueueShelving)
+    /// Stores a nack's reason under each name, and ends with no command.
+    case explain([QueueAttachment], reason: String)
 }
 
 /// A request to the cluster on behalf of one partition. Each but `delete` ends with one `QueueResponse`.
@@ -102,7 +106,7 @@ extension QueueScheduler {
         /// There is at least one delivery, and the scheduler knows each partition.
         case settle(UInt64, [(partition: UInt32, delivery: QueueDelivery)], QueueVerdict)
         /// Ends like a settlement. A stale index means that another shelf came first, and that it should be repeated.
-        case redrive(UInt64, partition: UInt32, [QueueRedrive])
+        case redrive(UInt64, partition: UInt32, [QueueRedrive], closing: LetterClosure?)
         case transactionWaits(partition: UInt32)
         case response(partition: UInt32, QueueResponse)
         case configure(QueueDefinition, partitions: Int)

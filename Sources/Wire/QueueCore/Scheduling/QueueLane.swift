@@ -16,11 +16,20 @@ struct QueueLane {
     /// The round under way, with the waiter of each claim.
     private struct Flight {
         let round: QueueRound
-        let commands: [Pending]
+        var commands: [Pending]
         let takers: [(waiter: UInt64, handouts: [QueueHandout])]
         /// The shelves that the round may make unnecessary.
         let shelves: [UInt64]
         let startedMs: UInt64
+    }
+
+    /// A chore under way, and the settlement that waits for it.
+    private struct Errand {
+        let chore: QueueChore
+        var settlement: UInt64?
+        var places: [Int] = []
+        /// The nack that was put off for its copies.
+        var nack: Pending?
     }
 
     let index: UInt32
@@ -33,7 +42,7 @@ struct QueueLane {
     private var resumeMs: UInt64 = 0
     private var backoff = Backoff(pauseMs: QueueTuning.retryPauseMs)
 
-    private var chores: [UInt64: (chore: QueueChore, settlement: UInt64?, places: [Int])] = [:]
+    private var chores: [UInt64: Errand] = [:]
     private var lastChore: UInt64 = 0
     /// The chore of `QueueUpkeep` that is under way.
     private var upkeep: UInt64?
@@ -55,10 +64,13 @@ struct QueueLane {
 
     mutating func requestTurn() { turns.request() }
 
-    mutating func enqueue(_ command: QueueCommand, for id: UInt64?, places: [Int] = [], _ context: inout QueueContext) {
+    mutating func enqueue(
+        _ command: QueueCommand, for id: UInt64?, places: [Int] = [], doubt: QueueFault? = nil,
+        _ context: inout QueueContext
+    ) {
         context.beginPart(of: id)
         let deadlineMs = context.nowMs + context.tuning.patienceMs
-        commands.append(Pending(command: command, settlement: id, places: places, deadlineMs: deadlineMs))
+        commands.append(Pending(command: command, settlement: id, places: places, deadlineMs: deadlineMs, doubt: doubt))
     }
 
     /// Gives back messages that no caller will see.
@@ -67,14 +79,17 @@ struct QueueLane {
     }
 
     /// Redriven messages arrive on a shelf, because the window may have no room for them.
-    mutating func redrive(_ messages: [QueueRedrive], for id: UInt64, _ context: inout QueueContext) {
+    mutating func redrive(
+        _ messages: [QueueRedrive], closing closure: LetterClosure?, for id: UInt64, _ context: inout QueueContext
+    ) {
         let state = cache.register.state
         guard state.shelves.count < QueuePolicy.shelvesMax else {
             return context.outputs.append(.settled(id, .failure(.full)))
         }
         let shelf = QueueShelf(messages.map { $0.entry(context.definition.policy) })
-        let shelving = QueueShelving(id: context.random.next() | 1, shelf: shelf, previousID: state.lastShelfID)
-        start(.shelve(shelving), for: id, places: [0], &context)
+        let shelving = QueueShelving(
+            id: context.random.next() | 1, shelf: shelf, previousID: state.lastShelfID, closure: closure)
+        start(Errand(chore: .shelve(shelving), settlement: id, places: [0]), &context)
     }
 
     mutating func handle(_ response: QueueResponse, _ context: inout QueueContext) {
@@ -160,7 +175,16 @@ struct QueueLane {
 
     private mutating func endRound(_ outcome: Result<QueueRegister.Outcome, QueueFault>, _ context: inout QueueContext)
     {
-        guard let flight = exchange(&flight, with: nil) else { return }
+        guard var flight = exchange(&flight, with: nil) else { return }
+        if case .redrive = flight.round.request, case .failure(let fault) = outcome, case .failed = fault {
+            // The round's other commands need no transaction, so they do not fail with it.
+            for pending in flight.commands where pending.command.closure != nil {
+                context.endPart(of: pending.settlement, fault: pending.doubt ?? fault)
+            }
+            flight.commands.removeAll { $0.command.closure != nil }
+            _ = try? cache.conclude(flight.round, outcome)
+            return retry(flight, after: nil, &context)
+        }
         do throws(QueueFault) {
             guard try cache.conclude(flight.round, outcome) else { return retry(flight, after: nil, &context) }
             confirm(flight, &context)
@@ -173,19 +197,12 @@ struct QueueLane {
 
     private mutating func confirm(_ flight: Flight, _ context: inout QueueContext) {
         let round = flight.round
-        for (pending, result) in zip(flight.commands, round.results) {
-            if !result.letters.isEmpty { start(.publish(result.letters), for: pending.settlement, &context) }
-            if !result.copies.isEmpty {
-                start(.copy(result.copies), for: pending.settlement, places: pending.places, &context)
-            }
-            context.endPart(
-                of: pending.settlement, stale: result.stale.compactMap { pending.places.dropFirst($0).first })
-        }
+        for (pending, result) in zip(flight.commands, round.results) { finish(pending, result, &context) }
         for (waiter, handouts) in flight.takers {
             let batch = QueueBatch(partition: index, handouts: handouts)
             if !context.updateWaiter(waiter, { $0.confirmRound(batch) }) { release(handouts, &context) }
         }
-        if !round.deal.letters.isEmpty { start(.publish(round.deal.letters), for: nil, &context) }
+        if !round.deal.letters.isEmpty { start(Errand(chore: .publish(round.deal.letters)), &context) }
         let unused = flight.shelves.filter { round.state.shelf($0) == nil }
         if !unused.isEmpty { send(.delete(unused.map(QueueAttachment.shelf)), &context) }
         backoff.reset()
@@ -194,6 +211,24 @@ struct QueueLane {
         if writesInARow > QueueTuning.writesInARowMax {
             resumeMs = context.nowMs + 1 + 2 * (context.nowMs - flight.startedMs)
         }
+    }
+
+    /// Starts the chores that follow from a confirmed command, and reports its result.
+    private mutating func finish(_ pending: Pending, _ result: QueueCommandResult, _ context: inout QueueContext) {
+        let id = pending.settlement
+        guard result.copies.isEmpty else {
+            start(Errand(chore: .copy(result.copies), settlement: id, places: pending.places, nack: pending), &context)
+            return context.endPart(of: id)
+        }
+        if !result.letters.isEmpty { start(Errand(chore: .publish(result.letters), settlement: id), &context) }
+        if !result.reasons.isEmpty, case .nack(_, let reason?) = pending.command.verdict {
+            let text = String(reason.cut(toBytes: QueueState.reasonBytesMax))
+            start(Errand(chore: .explain(result.reasons, reason: text), settlement: id), &context)
+        }
+        let stale = result.stale.compactMap { pending.places.dropFirst($0).first }
+        // A redrive that another shelf has overtaken may have committed in the round that is in doubt.
+        let doubt = pending.command.closure != nil && !stale.isEmpty ? pending.doubt : nil
+        context.endPart(of: id, stale: stale, hasEffect: stale.count < pending.places.count, fault: doubt)
     }
 
     /// Takes back a round's handouts, and keeps its commands for the next round unless they have failed for good.
@@ -214,25 +249,26 @@ struct QueueLane {
 
     // MARK: Chores
 
-    private mutating func start(_ chore: QueueChore, for id: UInt64?, places: [Int] = [], _ context: inout QueueContext)
-    {
-        context.beginPart(of: id)
+    private mutating func start(_ errand: Errand, _ context: inout QueueContext) {
+        context.beginPart(of: errand.settlement)
         lastChore += 1
-        chores[lastChore] = (chore, id, places)
-        send(.chore(number: lastChore, chore, cached: cache.records.withoutShelves), &context)
+        chores[lastChore] = errand
+        send(.chore(number: lastChore, errand.chore, cached: cache.records.withoutShelves), &context)
     }
 
     private mutating func startUpkeep(_ context: inout QueueContext) {
         guard needsUpkeep, upkeep == nil, context.nowMs >= upkeepResumeMs else { return }
         needsUpkeep = false
         var copying: Set<Offset> = []
-        for case (.copy(let copies), _, _) in chores.values { copying.formUnion(copies.map(\.offsets.lowerBound)) }
+        for case .copy(let copies) in chores.values.lazy.map(\.chore) {
+            copying.formUnion(copies.map(\.offsets.lowerBound))
+        }
         guard
             let chore = QueueUpkeep.chore(
                 for: cache.register.state, cache.records.shelves, context.definition.policy, copying: copying,
                 shelfID: context.random.next() | 1, nowMs: context.time.clusterMs)
         else { return }
-        start(chore, for: nil, &context)
+        start(Errand(chore: chore), &context)
         upkeep = lastChore
     }
 
@@ -240,20 +276,33 @@ struct QueueLane {
         _ number: UInt64, _ result: Result<(commands: [QueueCommand], firstOffset: Offset), QueueFault>,
         _ context: inout QueueContext
     ) {
-        guard let (chore, id, places) = chores.removeValue(forKey: number) else { return }
+        guard let errand = chores.removeValue(forKey: number) else { return }
         if upkeep == number { upkeep = nil }
         cache.invalidate()
-        switch result {
-        case .success(let (commands, firstOffset)):
+        let (id, doubt) = (errand.settlement, errand.nack?.doubt)
+        var failure: QueueFault?
+        switch (errand.chore, result) {
+        case (.explain, _): break
+        case (_, .success(let (commands, firstOffset))):
             needsUpkeep = false
             cache.observe(firstOffset: firstOffset)
-            for command in commands { enqueue(command, for: id, places: places, &context) }
-            context.endPart(of: id)
-        case .failure(let fault):
-            // A dying message is safe, and a later deal takes its letter over.
-            if case .publish = chore { return context.endPart(of: id) }
+            for command in commands {
+                enqueue(
+                    command.joined(with: errand.nack?.command), for: id, places: errand.places, doubt: doubt, &context)
+            }
+        case (.publish(let letters), .failure(let fault)):
+            // A later deal takes the letters over. Until then only copies protect their records from retention.
+            let (policy, nowMs) = (context.definition.policy, context.time.clusterMs)
+            let copies = letters.compactMap { policy.copy(for: $0, nowMs: nowMs) }
+            if policy.shelveAfterMs == nil {
+                failure = fault
+            } else if !copies.isEmpty {
+                start(Errand(chore: .copy(copies), settlement: id), &context)
+            }
+        case (_, .failure(let fault)):
             (needsUpkeep, upkeepResumeMs) = (true, context.nowMs + QueueTuning.retryPauseMs.upperBound)
-            context.endPart(of: id, fault: fault)
+            failure = doubt ?? fault
         }
+        context.endPart(of: id, fault: failure)
     }
 }

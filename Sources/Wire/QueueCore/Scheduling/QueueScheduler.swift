@@ -67,7 +67,8 @@ package struct QueueScheduler: Sendable {
                 let command = QueueCommand.settle(verdict, places.map { deliveries[$0].delivery })
                 lanes[Int(partition)].enqueue(command, for: id, places: places, &context)
             }
-        case .redrive(let id, let partition, let messages): lanes[Int(partition)].redrive(messages, for: id, &context)
+        case .redrive(let id, let partition, let messages, let closure):
+            lanes[Int(partition)].redrive(messages, closing: closure, for: id, &context)
         case .transactionWaits(let partition):
             usedMs = context.nowMs
             lanes[Int(partition)].requestTurn()

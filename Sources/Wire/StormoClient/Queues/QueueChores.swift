@@ -24,6 +24,7 @@ struct QueueChores {
         case .shelve(let shelving):
             try await partition.store([(.shelf(id: shelving.id), shelving.shelf.encoded)])
             commands = [.shelve(shelving)]
+        case .explain(let names, let reason): try await partition.store(names.map { ($0, Array(reason.utf8)) })
         }
         return (commands, chores.cache.firstOffset)
     }

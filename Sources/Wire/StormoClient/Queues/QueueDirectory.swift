@@ -12,6 +12,19 @@ struct QueueDirectory: Sendable {
         let definition: QueueDefinition
         let states: [UInt32: QueueState]
         let letters: ClosedLetters?
+
+        /// The records that the dead-letter topic still has and the queue has not closed; nil if a primary did not answer.
+        func lettersMax(in topic: TopicInfo?) -> UInt64? {
+            var closed = letters ?? ClosedLetters()
+            closed.attach(to: topic?.id)
+            var count: UInt64 = 0
+            for partition in topic?.partitions ?? [] {
+                guard let log = partition.extent else { return nil }
+                count += closed.countOpen(
+                    among: log.firstOffset..<max(log.firstOffset, log.highWatermark), in: partition.index)
+            }
+            return count
+        }
     }
 
     // MARK: Reading
@@ -45,8 +58,12 @@ struct QueueDirectory: Sendable {
         // Registers first, so that no position lies beyond the end of its log.
         let queues = try await scan(name)
         guard let first = queues.first else { return [] }
-        let topics = try await inCluster { () throws(ClientError) in
-            try await client.router.topicDirectory.topics(named: name == nil ? "" : first.definition.topic)
+        var topics: [TopicInfo] = []
+        let letterTopics = first.states.values.contains { $0.dead > 0 } ? [first.definition.deadLetterTopic] : []
+        for topic in name == nil ? [""] : [first.definition.topic] + letterTopics {
+            topics += try await inCluster { () throws(ClientError) in
+                try await client.router.topicDirectory.topics(named: topic)
+            }
         }
         var described: [QueueInfo] = []
         for queue in queues {
@@ -56,6 +73,9 @@ struct QueueDirectory: Sendable {
                 name: queue.name, configuration: QueueConfiguration(queue.definition), isTopicDeleted: topic == nil,
                 partitions: partitions)
             (info.isPaused, info.deadClosed) = (queue.definition.policy.isPaused, queue.letters?.count ?? 0)
+            if info.deadOpen > 0 {
+                info.deadOpenMax = queue.lettersMax(in: topics.first { $0.name == queue.definition.deadLetterTopic })
+            }
             described.append(info)
         }
         return described
@@ -125,9 +145,10 @@ struct QueueDirectory: Sendable {
 
     // MARK: Changing
 
-    /// See `StormoClient.createQueue`.
+    /// See `StormoClient.createQueue`. An existing queue conflicts if `impose` changes its settings.
     func create(
-        _ name: String, _ configuration: QueueConfiguration, from start: OffsetQuery
+        _ name: String, _ configuration: QueueConfiguration, from start: OffsetQuery,
+        impose: (inout QueueConfiguration) -> Void
     ) async throws(QueueError) -> Bool {
         try QueueLimits.check(name: name)
         let wanted = try configuration.validated(for: name)
@@ -136,7 +157,11 @@ struct QueueDirectory: Sendable {
         for _ in 0..<ClientLimits.seekAttemptsMax {
             if let existing = try await definition(of: name)?.value {
                 let found = QueueConfiguration(existing)
-                guard found == wanted else { throw .conflict(queue: name, existing: found) }
+                var imposed = found
+                impose(&imposed)
+                guard (try? imposed.validated(for: name)) == found else {
+                    throw .conflict(queue: name, existing: found)
+                }
                 _ = try await topic(of: name, existing)
                 return existing.id == id
             }

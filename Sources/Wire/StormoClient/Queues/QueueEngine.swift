@@ -95,7 +95,10 @@ actor QueueEngine {
         try await check(receipts)
         guard !receipts.isEmpty else { return [] }
         let verdict = verdict(queue.definition)
-        if case .nack = verdict { await formatCheck?.value }
+        switch verdict {
+        case .nack, .reject: await formatCheck?.value
+        default: break
+        }
         return try await submit { .settle($0, receipts.map { ($0.partition, $0.delivery) }, verdict) }.map {
             receipts[$0]
         }
@@ -108,11 +111,13 @@ actor QueueEngine {
         handle(.settle(lastRequest, messages.map { ($0.receipt.partition, $0.receipt.delivery) }, .release))
     }
 
-    /// Puts messages back into a partition.
-    func redrive(_ messages: [QueueRedrive], in partition: UInt32) async throws(QueueError) {
+    /// Puts messages back into a partition, and closes their letters in the same commit.
+    func redrive(_ messages: [QueueRedrive], in partition: UInt32, closing closure: LetterClosure?)
+        async throws(QueueError)
+    {
         if Int(partition) >= scheduler.partitions, let failure = await verify() { throw failure }
         for _ in 0..<QueueLimits.conflictsMax where Int(partition) < scheduler.partitions {
-            if try await submit({ .redrive($0, partition: partition, messages) }).isEmpty { return }
+            if try await submit({ .redrive($0, partition: partition, messages, closing: closure) }).isEmpty { return }
         }
         throw explain(.late)
     }
@@ -174,6 +179,7 @@ actor QueueEngine {
         switch fault {
         case .failed(let error), .unknown(let error):
             error as? QueueError ?? .cluster(error as? ClientError ?? .refused(.internalError, "\(error)"))
+        case .partial(let cause): explain(cause).afterPartialEffect
         case .unreadable(let error): .cluster(QueueDirectory.unreadable(name, error))
         case .late: client.overloadedQueue("queue '\(name)' was not changed in time")
         case .full: client.overloadedQueue("too many redriven or delayed messages wait in queue '\(name)'")
@@ -223,7 +229,7 @@ actor QueueEngine {
     private func perform(_ request: QueueRequest, in index: UInt32) async -> QueueResponse? {
         let partition = queue.partition(index)
         switch request {
-        case .round(let round): return .round(await attempt { try await send(round, to: partition.key) })
+        case .round(let round): return .round(await attempt { try await send(round, to: partition) })
         case .readState: return .state(await attempt { try await client.cell(of: partition.key) })
         case .fetch(let offset, let bytesMax, let waitMs):
             let fetched = await attempt { try await partition.fetch(from: offset, bytesMax: bytesMax, waitMs: waitMs) }
@@ -258,16 +264,25 @@ actor QueueEngine {
         }
     }
 
-    private func send(_ request: QueueRound.Request, to key: Key) async throws(ClientError) -> QueueRegister.Outcome {
-        guard case .write(let value, let condition) = request else { return .found(try await client.cell(of: key)) }
-        let answer = try await client.compareAndSet(key, value, if: condition)
-        guard answer.applied else { return .found(answer.current) }
+    private func send(_ request: QueueRound.Request, to partition: QueuePartition) async throws(ClientError)
+        -> QueueRegister.Outcome
+    {
+        let outcome: QueueRegister.Outcome
+        let wasAbsent: Bool
+        switch request {
+        case .read: return .found(try await client.cell(of: partition.key))
+        case .redrive(let commit): (outcome, wasAbsent) = (try await partition.commit(commit), commit.base == nil)
+        case .write(let value, let condition):
+            let answer = try await client.compareAndSet(partition.key, value, if: condition)
+            outcome = answer.applied ? .applied(answer.version) : .found(answer.current)
+            wasAbsent = condition == .absent
+        }
         // The register may have been absent because the queue was deleted. Its messages must not be delivered again.
-        if condition == .absent, let failure = await verify() {
+        if wasAbsent, case .applied = outcome, let failure = await verify() {
             if case .unknownQueue = failure { await QueueDirectory(client: client).deleteOrphanedStates(of: name) }
             throw .outcomeUnknown("\(failure)")
         }
-        return .applied(answer.version)
+        return outcome
     }
 
     // MARK: Transactions
@@ -333,7 +348,7 @@ actor QueueEngine {
         handle(.configure(definition, partitions: queue.topic.partitions.count))
     }
 
-    /// The check asks every node, so only a nack waits for it.
+    /// The check asks every node, so only a nack or a reject waits for it.
     private func checkFormat() {
         guard !protectsDelays, formatCheck == nil else { return }
         formatCheck = Task {

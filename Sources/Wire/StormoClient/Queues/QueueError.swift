@@ -40,6 +40,14 @@ public enum QueueError: Error, Hashable, Sendable, CustomStringConvertible {
     }
 }
 
+extension QueueError {
+    /// The same failure of a request that has changed something, which only `outcomeUnknown` admits.
+    var afterPartialEffect: QueueError {
+        guard case .cluster(let cause) = self, !cause.isOutcomeUnknown else { return self }
+        return .cluster(.outcomeUnknown("only a part of the request is done, and a repetition does the rest: \(cause)"))
+    }
+}
+
 /// Runs an operation of the client on behalf of a queue.
 func inCluster<T>(
     isolation: isolated (any Actor)? = #isolation, _ body: () async throws(ClientError) -> T

@@ -45,6 +45,8 @@ public struct QueueInfo: Hashable, Sendable {
     public var isPaused = false
     /// Dead letters that were redriven or discarded.
     public var deadClosed: UInt64 = 0
+    /// The most open letters that the dead-letter topic can have; nil if that is unknown.
+    var deadOpenMax: UInt64?
 
     public init(name: String, configuration: QueueConfiguration, isTopicDeleted: Bool, partitions: [Partition]) {
         self.name = name
@@ -61,8 +63,8 @@ public struct QueueInfo: Hashable, Sendable {
     public var delayed: UInt64 { sum(\.delayed) }
     /// Dead letters of all partitions.
     public var dead: UInt64 { sum(\.dead) }
-    /// Dead letters that were neither redriven nor discarded. Their topic's retention may have removed some.
-    public var deadOpen: UInt64 { dead - min(dead, deadClosed) }
+    /// Dead letters that were not redriven, discarded or removed by retention. It is an upper bound if their topic is shared.
+    public var deadOpen: UInt64 { min(dead - min(dead, deadClosed), deadOpenMax ?? .max) }
     /// Settled records in all partitions.
     public var settled: UInt64 { sum(\.settled) }
     /// Records lost to retention in all partitions.

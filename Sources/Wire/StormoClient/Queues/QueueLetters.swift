@@ -14,6 +14,7 @@ struct QueueLetters {
         let offset: Offset
         let origin: DeadLetter
         let record: Record
+        let appendedMs: UInt64
     }
 
     /// How long one call reads letters, and how long it excludes other calls if it dies, in milliseconds.
@@ -25,6 +26,8 @@ struct QueueLetters {
     private let deadlineMs = SystemClock.monotonicMs + sliceMs
     private var closed = ClosedLetters()
     private var version: Ballot?
+    /// The letters that this call has closed.
+    private var count = 0
 
     private var client: StormoClient { queue.client }
     private var key: Key { QueueKey.letters(queue: queue.name, id: queue.definition.id).key }
@@ -57,7 +60,9 @@ struct QueueLetters {
     // MARK: Reading
 
     func fill(_ page: inout QueuePage, from start: RecordPosition) async throws(ClientError) {
-        for (partition, log) in try await logs() where partition >= start.partition {
+        let logs = try await logs()
+        page.until = DeadLetterBound(topic: topic?.id, ends: logs.map(\.1.upperBound))
+        for (partition, log) in logs where partition >= start.partition {
             var rest = log.dropFirst(before: partition == start.partition ? start.offset : 0)
             while !rest.isEmpty {
                 for letter in try await read(&rest, of: partition) {
@@ -69,7 +74,7 @@ struct QueueLetters {
                     page.add(
                         .init(
                             position: origin.position, record: letter.record, attempt: origin.attempts,
-                            reason: origin.reason))
+                            reason: origin.reason, deadMs: client.timeOfDayMs(ofClusterMs: letter.appendedMs)))
                 }
                 guard SystemClock.monotonicMs < deadlineMs else {
                     page.next = RecordPosition(partition: partition, offset: rest.lowerBound)
@@ -94,31 +99,36 @@ struct QueueLetters {
     private func read(_ offsets: inout Range<Offset>, of partition: UInt32) async throws(ClientError) -> [Letter] {
         offsets = offsets.dropFirst(before: closed.firstOpen(from: offsets.lowerBound, in: partition))
         guard let topic, !offsets.isEmpty else { return [] }
-        let found = try await client.fetch(
-            topic.name, partition: partition, offset: offsets.lowerBound, incarnation: topic.id)
-        let end = min(
-            found.records.dropFirst(QueueLimits.batchMax).first?.position.offset ?? found.nextOffset, offsets.upperBound
-        )
+        var (end, bytes) = (offsets.lowerBound, 0)
+        var found: [(entry: RecordBatch.Entry, appendedMs: UInt64)] = []
+        for batch in try await client.batches(topic, partition: partition, from: offsets.lowerBound) {
+            guard found.count < QueueLimits.batchMax, bytes < QueueLimits.batchBytesMax else { break }
+            let entries = try StormoClient.coding(batch.entries)
+            found += entries.filter { $0.offset >= offsets.lowerBound }.map { ($0, batch.appendedMs) }
+            (end, bytes) = (batch.endOffset, bytes + Int(batch.rawCount))
+        }
+        end = min(found.dropFirst(QueueLimits.batchMax).first?.entry.offset ?? end, offsets.upperBound)
         guard end > offsets.lowerBound else {
             throw .refused(.notReady, "topic '\(topic.name)' does not serve its letters yet")
         }
         offsets = offsets.dropFirst(before: end)
-        return found.records.compactMap { entry in
-            let offset = entry.position.offset
+        return found.compactMap { entry, appendedMs in
+            let offset = entry.offset
             guard offset < end, closed.firstOpen(from: offset, in: partition) == offset,
                 let origin = DeadLetter(entry.record),
                 origin.group == queue.name, origin.topic == queue.definition.topic
             else { return nil }
-            return Letter(offset: offset, origin: origin, record: DeadLetter.original(of: entry.record))
+            return Letter(
+                offset: offset, origin: origin, record: DeadLetter.original(of: entry.record), appendedMs: appendedMs)
         }
     }
 
     // MARK: Closing
 
-    /// Redrives or discards letters for a few seconds. A lease keeps two calls from redriving one letter twice.
+    /// Redrives or discards letters for a few seconds. A lease keeps two calls from refusing each other's commits.
     static func close(
-        _ ids: Set<RecordPosition>?, of queue: OpenQueue, by action: DeadLetterAction
-    ) async throws(QueueError) -> (count: Int, hasMore: Bool) {
+        _ ids: Set<RecordPosition>?, until: DeadLetterBound?, of queue: OpenQueue, by action: DeadLetterAction
+    ) async throws(QueueError) -> DeadLetterProgress {
         let (client, lease) = (queue.client, Key.system("queue-lease/\(Hex.fixed(queue.definition.id))"))
         let token = try await inCluster { () throws(ClientError) -> Ballot in
             if action == .redrive { try await client.requireManagedQueues() }
@@ -130,18 +140,24 @@ struct QueueLetters {
             }
             throw .overloaded("another request is redriving or discarding the dead letters of queue '\(queue.name)'")
         }
-        let result: Result<(count: Int, hasMore: Bool), QueueError>
+        let result: Result<DeadLetterProgress, QueueError>
         do throws(QueueError) {
             var letters = try await inCluster { () throws(ClientError) in try await QueueLetters(queue) }
-            result = .success(try await letters.close(ids, by: action))
+            do throws(QueueError) { result = .success(try await letters.close(ids, until: until, by: action)) } catch {
+                throw letters.count > 0 ? error.afterPartialEffect : error
+            }
         } catch { result = .failure(error) }
         _ = try? await client.delete(lease, if: .version(token))
         return try result.get()
     }
 
-    private mutating func close(_ ids: Set<RecordPosition>?, by action: DeadLetterAction) async throws(QueueError) -> (
-        count: Int, hasMore: Bool
-    ) {
+    static func takenOver(_ queue: String) -> ClientError {
+        .overloaded("another request has taken over the dead letters of queue '\(queue)'")
+    }
+
+    private mutating func close(
+        _ ids: Set<RecordPosition>?, until: DeadLetterBound?, by action: DeadLetterAction
+    ) async throws(QueueError) -> DeadLetterProgress {
         guard ids == nil || !closed.isFull else {
             throw .invalid(
                 .ids, "too many single dead letters were selected: redrive or discard the remaining ones together")
@@ -150,13 +166,20 @@ struct QueueLetters {
         let states = try await queue.topic.partitions.mapConcurrently { partition throws(QueueError) in
             try await inCluster { () throws(ClientError) in try await queue.partition(partition.index).state() }
         }
-        var (count, isAnyLeft) = (0, false)
-        for (partition, log) in try await inCluster({ () throws(ClientError) in try await logs() }) {
-            var (rest, closedFrom) = (log, Offset(0))
+        let logs = try await inCluster { () throws(ClientError) in try await self.logs() }
+        let until = until ?? DeadLetterBound(topic: topic?.id, ends: logs.map(\.1.upperBound))
+        var isAnyLeft = false
+        for (partition, log) in logs {
+            var (rest, closedFrom) = (log.clamped(to: 0..<until.end(of: partition, in: topic?.id)), Offset(0))
+            isAnyLeft = isAnyLeft || rest.count < log.count
             while !rest.isEmpty {
                 // A repeated call must get further, so one that has closed nothing goes on.
-                guard SystemClock.monotonicMs < deadlineMs || count == 0 else { return (count, true) }
+                guard SystemClock.monotonicMs < deadlineMs || count == 0 else {
+                    return DeadLetterProgress(count: count, hasMore: true, until: until)
+                }
                 var selected: [Letter] = []
+                // The selected letters with other queues' records between them.
+                var finished: [Range<Offset>] = []
                 for letter in try await inCluster({ () throws(ClientError) in try await read(&rest, of: partition) }) {
                     let position = letter.origin.position
                     // After a seek the queue may be before the message, and will deliver it anyway.
@@ -166,26 +189,27 @@ struct QueueLetters {
                         continue
                     }
                     if selected.last.map({ $0.offset >= closedFrom }) == true {
-                        closed.close(closedFrom..<letter.offset, in: partition)
+                        finished.append(closedFrom..<letter.offset)
                     }
                     (closedFrom, isAnyLeft) = (letter.offset + 1, true)
                 }
-                closed.close(closedFrom..<rest.lowerBound, in: partition)
+                if action == .redrive, !selected.isEmpty { try await redrive(selected, of: partition) }
+                for offsets in finished + [closedFrom..<rest.lowerBound] { closed.close(offsets, in: partition) }
                 guard !selected.isEmpty else { continue }
-                if action == .redrive { try await redrive(selected) }
-                count += selected.count
-                closed.count += UInt64(selected.count)
-                try await save()
+                try await save(counting: action == .discard ? selected.count : 0)
             }
         }
         // Letters that their topic no longer has are not open either.
         if !isAnyLeft { closed.count = max(closed.count, states.reduce(0) { $0 + $1.dead }) }
-        try await save()
-        return (count, false)
+        try await save(counting: 0)
+        return DeadLetterProgress(count: count, hasMore: false, until: until)
     }
 
-    /// The messages return before their letters are closed, so a failure in between can repeat a message but cannot lose it.
-    private func redrive(_ letters: [Letter]) async throws(QueueError) {
+    /// Each partition of the queue gets its messages in the commit that closes their letters.
+    private mutating func redrive(_ letters: [Letter], of letterPartition: UInt32) async throws(QueueError) {
+        let (queue, client) = (queue, client)
+        // Nodes of version 0.3.0 refuse that transaction. The messages then return first, so that a failure cannot lose them.
+        let isAtomic = await !client.features().lacking(.fourthRelease).contains { $0.role == .node }
         var policy = queue.definition.policy
         policy.protectDelays(from: queue.topic.configuration)
         let expiryMs = policy.copyExpiryMs(dueMs: client.router.nowMs)
@@ -199,21 +223,32 @@ struct QueueLetters {
             let messages = letters.map {
                 QueueRedrive(offset: $0.origin.position.offset, key: $0.record.key, copyExpiryMs: expiryMs)
             }
+            for letter in letters { closed.close(letter.offset..<letter.offset + 1, in: letterPartition) }
+            closed.count += UInt64(letters.count)
+            let closure = isAtomic ? LetterClosure(closed, replacing: version) : nil
             try await client.router.queues.withEngine(of: queue.name, client: client) { engine throws(QueueError) in
                 guard engine.id == queue.definition.id else { throw .unknownQueue(queue.name) }
-                try await engine.redrive(messages, in: index)
+                try await engine.redrive(messages, in: index, closing: closure)
             }
+            count += letters.count
+            if isAtomic { try await readVersion() } else { try await save(counting: 0) }
         }
     }
 
-    private mutating func save() async throws(QueueError) {
+    /// Finds the version that a commit has given `closed`. After any other change the selected letters may be closed already.
+    private mutating func readVersion() async throws(QueueError) {
+        let stored = try await inCluster { () throws(ClientError) in try await client.get(key) }
+        guard stored?.value == closed.encoded else { throw .cluster(Self.takenOver(queue.name)) }
+        version = stored?.version
+    }
+
+    private mutating func save(counting discarded: Int) async throws(QueueError) {
+        closed.count += UInt64(discarded)
         let answer = try await inCluster { () throws(ClientError) in
             try await client.compareAndSet(key, closed.encoded, if: version.map { .version($0) } ?? .absent)
         }
-        guard answer.applied else {
-            throw .cluster(.outcomeUnknown("another request has taken over the dead letters of queue '\(queue.name)'"))
-        }
-        version = answer.version
+        guard answer.applied else { throw .cluster(Self.takenOver(queue.name)) }
+        (version, count) = (answer.version, count + discarded)
     }
 }
 

@@ -23,8 +23,10 @@ public struct QueuePage: Sendable {
         public var dueMs: UInt64?
         /// How long its worker has had it, if that is known.
         public var ageMs: UInt64?
-        /// Why it is a dead letter.
+        /// Why it is a dead letter, or why it was nacked with a delay of five seconds or more.
         public var reason: String?
+        /// When its dead letter was stored, since 1970.
+        public var deadMs: UInt64?
 
         /// See `QueueMessage.id`.
         public var id: String { position.messageID }
@@ -33,6 +35,8 @@ public struct QueuePage: Sendable {
     public private(set) var items: [Item] = []
     /// Where the next page begins; nil after the last one. Any page may be short or empty.
     public internal(set) var next: RecordPosition?
+    /// For dead letters: the end of those that exist now, on all pages.
+    public internal(set) var until: DeadLetterBound?
     private let limit: Int
     private var bytes = 0
 
@@ -68,10 +72,11 @@ public struct QueuePage: Sendable {
                 let record = try await partition.record(
                     at: message.offset, copyExpiryMs: message.copyExpiryMs, cache: &cache)
                 let ageMs = message.deliveredMs.map { nowMs - min(nowMs, $0) }
+                let reason = wanted == .delayed ? try await partition.reason(of: message) : nil
                 add(
                     Item(
                         position: position, record: record, attempt: message.attempt,
-                        dueMs: queue.client.timeOfDayMs(ofClusterMs: message.dueMs), ageMs: ageMs
+                        dueMs: queue.client.timeOfDayMs(ofClusterMs: message.dueMs), ageMs: ageMs, reason: reason
                     ))
             }
         }

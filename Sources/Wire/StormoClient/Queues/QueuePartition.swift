@@ -20,6 +20,14 @@ struct QueuePartition: Sendable {
         do { return try QueueState(found.value) } catch { throw QueueDirectory.unreadable(name, error) }
     }
 
+    /// Sends the transaction of a round that redrives.
+    func commit(_ redrive: RedriveCommit) async throws(ClientError) -> QueueRegister.Outcome {
+        let letters = QueueKey.letters(queue: name, id: definition.id).key
+        let response = try await client.sendOnce(redrive.transaction(stateKey: key, lettersKey: letters))
+        guard let outcome = RedriveCommit.outcome(of: response) else { throw QueueLetters.takenOver(name) }
+        return outcome
+    }
+
     /// When retention has removed the offset, it returns only the ends of the log.
     func fetch(from offset: Offset, bytesMax: Int, waitMs: UInt32 = 0) async throws(ClientError)
         -> QueueResponse.Fetched
@@ -63,6 +71,12 @@ struct QueuePartition: Sendable {
         QueueAttachment.Address(queue: name, id: definition.id, partition: index, attachment: attachment).key
     }
 
+    /// The reason of the nack that delayed a message, if it was kept.
+    func reason(of message: QueueSighting) async throws(ClientError) -> String? {
+        let found = try await client.get(key(of: .reason(offset: message.offset, dueMs: message.dueMs)))
+        return found.map { String(decoding: $0.value, as: UTF8.self) }
+    }
+
     /// Reads the first attachments, and no further ones after the bytes of one batch of messages.
     func load(_ attachments: [QueueAttachment]) async throws(ClientError) -> [(QueueAttachment, [UInt8]?)] {
         var loaded: [(QueueAttachment, [UInt8]?)] = []
@@ -81,8 +95,7 @@ struct QueuePartition: Sendable {
     func store(_ attachments: [(QueueAttachment, [UInt8])]) async throws(ClientError) {
         let nowMs = client.router.nowMs
         _ = try await pipelined(attachments, inFlightMax: Self.attachmentsAtOnceMax) { item throws(ClientError) in
-            var ttlMs: UInt64?
-            if case .copy(_, let expiryMs) = item.0 { ttlMs = expiryMs - min(expiryMs, nowMs) + Self.expiryMarginMs }
+            let ttlMs = item.0.expiryMs.map { $0 - min($0, nowMs) + Self.expiryMarginMs }
             return try await client.put(key(of: item.0), item.1, ttlMs: ttlMs)
         }
     }

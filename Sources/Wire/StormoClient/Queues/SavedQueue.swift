@@ -17,9 +17,11 @@ package struct SavedQueue: Sendable {
     private var definition: QueueDefinition
     private var states: [UInt32: QueueState] = [:]
     private var attachments: [UInt32: [(QueueAttachment, [UInt8])]] = [:]
-    private let closedLetters: [UInt8]?
+    private var closedLetters: [UInt8]?
 
     package var topic: String { definition.topic }
+    /// Where the restored queue sends its dead letters.
+    package var deadLetterTopic: String { definition.deadLetterTopic }
     /// Nil when the topic was deleted before the backup.
     package var topicID: TopicID? { definition.topicID }
 
@@ -65,6 +67,11 @@ package struct SavedQueue: Sendable {
         var queue = self
         queue.definition.id = .random(in: .min ... .max)
         return queue
+    }
+
+    /// Keeps the closed letters closed in the restored copy of their topic.
+    package mutating func attachLetters(to restored: RestoredLetters) {
+        closedLetters = restored.move(closedLetters) ?? closedLetters
     }
 
     /// Writes the states and then the definition, so the queue appears at once and whole. It can be repeated.

@@ -12,7 +12,21 @@ extension StormoClient {
     public func createQueue(
         _ name: String, _ configuration: QueueConfiguration, from start: OffsetQuery = .earliest
     ) async throws(QueueError) -> Bool {
-        try await QueueDirectory(client: self).create(name, configuration, from: start)
+        try await QueueDirectory(client: self).create(name, configuration, from: start) { $0 = configuration }
+    }
+
+    /// The same, but compares only the topic and the settings that `configure` sets, so an operator's other changes stay.
+    @discardableResult
+    public func createQueue(
+        _ name: String, topic: String, from start: OffsetQuery = .earliest,
+        _ configure: (inout QueueConfiguration) -> Void = { _ in }
+    ) async throws(QueueError) -> Bool {
+        var configuration = QueueConfiguration(topic: topic)
+        configure(&configuration)
+        return try await QueueDirectory(client: self).create(name, configuration, from: start) {
+            $0.topic = topic
+            configure(&$0)
+        }
     }
 
     /// Returns all queues with their backlogs, in the order of their names.
@@ -71,25 +85,45 @@ extension StormoClient {
     /// headers, and has all its attempts again. The call works for a few seconds; repeat it while it returns `hasMore`.
     @discardableResult
     public func redrive(_ queue: String, ids: [String]? = nil) async throws(QueueError) -> (count: Int, hasMore: Bool) {
-        try await closeDeadLetters(of: queue, ids: ids, by: .redrive)
+        let progress = try await redrive(queue, ids: ids, until: nil)
+        return (progress.count, progress.hasMore)
+    }
+
+    /// The same for the letters before the `until` of a page or of the previous call; nil for those that exist now. A message that
+    /// dies again meanwhile is thus not redriven twice.
+    @discardableResult
+    public func redrive(_ queue: String, ids: [String]? = nil, until: DeadLetterBound?) async throws(QueueError)
+        -> DeadLetterProgress
+    {
+        try await closeDeadLetters(of: queue, ids: ids, until: until, by: .redrive)
     }
 
     /// Drops dead letters from a queue's list, as `redrive` selects them. Their records stay in the dead-letter topic.
     @discardableResult
     public func discard(_ queue: String, ids: [String]? = nil) async throws(QueueError) -> (count: Int, hasMore: Bool) {
-        try await closeDeadLetters(of: queue, ids: ids, by: .discard)
+        let progress = try await discard(queue, ids: ids, until: nil)
+        return (progress.count, progress.hasMore)
+    }
+
+    /// The same for the letters before the `until` of a page or of the previous call; nil for those that exist now.
+    @discardableResult
+    public func discard(_ queue: String, ids: [String]? = nil, until: DeadLetterBound?) async throws(QueueError)
+        -> DeadLetterProgress
+    {
+        try await closeDeadLetters(of: queue, ids: ids, until: until, by: .discard)
     }
 
     /// Redrives or discards.
     package func closeDeadLetters(
-        of queue: String, ids: [String]?, by action: DeadLetterAction
-    ) async throws(QueueError) -> (count: Int, hasMore: Bool) {
+        of queue: String, ids: [String]?, until: DeadLetterBound?, by action: DeadLetterAction
+    ) async throws(QueueError) -> DeadLetterProgress {
         try QueueLimits.check(.ids, ids?.count ?? 0, in: 0...QueueLimits.batchMax, "ids")
         let positions = try ids?.map { id throws(QueueError) in
             if let position = RecordPosition(messageID: id) { return position }
             throw .invalid(.ids, "expected message ids such as 3@120, found \(String(id.prefix(64)).debugDescription)")
         }
-        return try await QueueLetters.close(positions.map(Set.init), of: OpenQueue(queue, client: self), by: action)
+        return try await QueueLetters.close(
+            positions.map(Set.init), until: until, of: OpenQueue(queue, client: self), by: action)
     }
 
     // MARK: Working
@@ -140,7 +174,7 @@ extension StormoClient {
     }
 
     /// Sends messages to the dead-letter topic with `reason`, cut to 1,024 bytes. If that topic takes no records at present, the
-    /// messages stay in flight and the queue retries. Returns the stale receipts, which include those of settled messages.
+    /// queue keeps copies in flight and retries. Returns the stale receipts, which include those of settled messages.
     @discardableResult
     public func reject(
         _ receipts: [QueueReceipt], in queue: String, reason: String

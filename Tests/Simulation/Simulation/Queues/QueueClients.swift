@@ -12,10 +12,11 @@ enum QueueStep {
         case watch
         /// The deadline of a receive has passed.
         case expect(receive: UInt64)
-        case redrive(Offset)
     }
 
     case produce
+    /// The operator redrives a message's first letter if it is open, and looks again so many times.
+    case redrive(Offset, repeats: Int)
     case work(worker: Int)
     case gateway(Int, run: Int, OfGateway)
     /// A gateway waits no longer for the answer to a request.
@@ -24,10 +25,11 @@ enum QueueStep {
 
 /// A gateway's share of a queue, as the client library keeps it. A crash loses all of it.
 struct SimulatedGateway {
-    /// A request to the queue's register.
+    /// A request to the queue's registers.
     enum Call {
         case round(settlements: [UInt64], planned: QueueHistory.Moment, written: QueueState?)
         case readState, watch
+        case readLetters(redriving: Offset)
     }
 
     let skewMs: Int64
@@ -80,6 +82,8 @@ struct QueueClients {
     /// The numbers of their requests. Members of groups use the same, in other scenarios.
     static let numbers = GroupClients.numbers
     static let key = QueueKey.state(queue: "q", id: 1, partition: 0).key
+    /// A message's first letter has the offset of the message.
+    static let lettersKey = QueueKey.letters(queue: "q", id: 1).key
 
     var dice = Dice(seed: 0, Scenario.queueDice)
     var gateways: [SimulatedGateway] = []
@@ -97,6 +101,8 @@ struct QueueClients {
     var latest = (state: QueueState(next: 0), version: Ballot.zero)
     /// What workers do with the first delivery of some messages once the faults are over. They acknowledge all others.
     var verdicts: [Offset: QueueVerdict] = [:]
+    /// Whether the cluster has no room for dead letters, and for copies.
+    var refuses = (letters: false, copies: false)
     var requests = 0
     var endsMs: UInt64 = 0
     var isOver = false

@@ -60,6 +60,19 @@ struct QueueHistory {
         var failures = messages.flatMap {
             $0.deliveryFailures(plan.policy, isLimited: $0.offset < limitedEnd) + $0.receiptFailures()
         }
+        // A message behind a redriven one of its key can move to a shelf, which forgets a single crash.
+        if !plan.policy.isOrdered || redrives.isEmpty {
+            failures += messages.prefix(Int(limitedEnd)).compactMap { $0.isolationFailure(plan.policy) }
+        }
+        for message in messages {
+            let again = (deliveries[message.offset] ?? []).dropFirst(message.deliveries.count)
+            let isRepeated = (settlements[message.offset] ?? []).contains { settlement in
+                guard settlement.verdict == .ack, let (isStale, effective) = settlement.answer, let last = again.last
+                else { return false }
+                return !isStale && effective.stamp <= last.planned.stamp && again.contains { $0.id == settlement.id }
+            }
+            if isRepeated { failures.append(message.failure("redrives", "returns twice from one letter")) }
+        }
         for message in messages where redrives[message.offset]?.isDone == true {
             guard message.deliveries.count == deliveries[message.offset]?.count ?? 0, !diedAgain(message.offset) else {
                 continue
@@ -136,11 +149,6 @@ struct QueueHistory {
                 failures.append(
                     failure("one worker", "is delivered again at \(later.planned.ms) ms, before its deadline"))
             }
-            let afterDeath = deliveries.drop { delivery in settlements.contains { $0.id == delivery.id } }.dropFirst()
-            if let shared = afterDeath.first(where: { $0.batch > 1 }) {
-                failures.append(
-                    failure("deadly jobs", "shares a batch at \(shared.planned.ms) ms, after its worker died"))
-            }
             guard let last = deliveries.last?.planned.stamp else { return failures }
             let isAcknowledged = settlements.contains {
                 $0.verdict == .ack && $0.answer?.isStale == false && ($0.answer?.effective.stamp ?? .max) <= last
@@ -153,6 +161,23 @@ struct QueueHistory {
                 failures.append(failure("attempts", "has attempt \(attempt) of \(policy.attemptsMax)"))
             }
             return failures
+        }
+
+        /// A message goes alone after two crashes, or after one on its last attempt, and no sooner.
+        func isolationFailure(_ policy: QueuePolicy) -> Failure? {
+            var (crashes, isSuspect) = (0, false)
+            for delivery in deliveries {
+                let crashesMin = delivery.attempt >= policy.attemptsMax ? 1 : 2
+                isSuspect = isSuspect || crashes >= crashesMin
+                if isSuspect, delivery.batch > 1 {
+                    return failure("deadly jobs", "shares a batch at \(delivery.planned.ms) ms, after its workers died")
+                }
+                if QueueToken.isAlone(delivery.id.token), delivery.attempt <= crashesMin {
+                    return failure("innocent jobs", "goes alone on attempt \(delivery.attempt)")
+                }
+                crashes = settlements.contains { $0.id == delivery.id } ? 0 : crashes + 1
+            }
+            return nil
         }
 
         func receiptFailures() -> [Failure] {

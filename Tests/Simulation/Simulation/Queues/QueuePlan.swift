@@ -63,6 +63,10 @@ extension Scenario {
         plan.policy.copyAfterMs = plan.cleanup == .retention ? 0 : nil
         plan.policy.runMsMax = dice.chance(0.4) ? plan.ackWaitMs + dice.pick(0...100) : nil
         plan.redrives = dice.chance(0.5) ? dice.pick(0...1.0) : 0
+        if plan.redrives > 0 {
+            limits.transactions = CoreLimits.Transactions()
+            (limits.transactions.slots, limits.transactions.overdueMs) = (4, limits.operationTimeoutMs / 2)
+        }
         queues = plan
     }
 }

@@ -66,16 +66,28 @@ extension Simulator {
         case .watch: if queues.gateways[index].isWatching { call(.watch, .read, at: index, plan) }
         case .expect(let number):
             if queues.gateways[index].receives[number] != nil { fail("deadlines", "a receive is not answered in time") }
-        case .redrive(let offset):
-            let (number, record) = (nextQueueRequest(), queues.log.record(at: offset))
-            let expiryMs = plan.policy.copyExpiryMs(dueMs: time(skewMs: 0).clusterMs)
-            queues.attachments[.copy(offset: offset, expiryMs: expiryMs)] = QueueCopy.encode(record)
-            queues.history.redrives[offset] = (stamp(), false)
-            queues.gateways[index].redrives[number] = offset
-            handle(
-                .redrive(number, partition: 0, [.init(offset: offset, key: record.key, copyExpiryMs: expiryMs)]),
-                at: index, plan)
         }
+    }
+
+    func startRedrive(of offset: Offset, repeats: Int, _ plan: QueuePlan) {
+        guard isStormy else { return }
+        call(.readLetters(redriving: offset), .read, at: queues.dice.pick(0...plan.gateways - 1), plan)
+        if repeats > 0 { self.plan(.queue(.redrive(offset, repeats: repeats - 1)), inMs: queues.dice.pick(1...1_000)) }
+    }
+
+    private func redrive(_ offset: Offset, letters cell: Cell?, at index: Int, _ plan: QueuePlan) {
+        var closed = cell?.value(atMs: 0).flatMap { try? ClosedLetters($0) } ?? ClosedLetters()
+        guard isStormy, closed.firstOpen(from: offset, in: 0) == offset else { return }
+        closed.close(offset..<offset + 1, in: 0)
+        let (number, record) = (nextQueueRequest(), queues.log.record(at: offset))
+        let expiryMs = plan.policy.copyExpiryMs(dueMs: time(skewMs: 0).clusterMs)
+        queues.attachments[.copy(offset: offset, expiryMs: expiryMs)] = QueueCopy.encode(record)
+        if queues.history.redrives[offset] == nil { queues.history.redrives[offset] = (stamp(), false) }
+        queues.gateways[index].redrives[number] = offset
+        let message = QueueRedrive(offset: offset, key: record.key, copyExpiryMs: expiryMs)
+        handle(
+            .redrive(number, partition: 0, [message], closing: LetterClosure(closed, replacing: cell?.version)),
+            at: index, plan)
     }
 
     func handle(_ input: QueueScheduler.Input, at index: Int, _ plan: QueuePlan) {
@@ -161,6 +173,9 @@ extension Simulator {
             return .fetched(maybe(.init(items: log.items(in: range), offsets: range, log: all)), isPoll: waitMs > 0)
         case .load(let wanted):
             return .loaded(maybe(wanted.prefix(queues.dice.pick(1...9)).map { ($0, queues.attachments[$0]) }))
+        case .chore(let number, .publish, _) where queues.refuses.letters,
+            .chore(let number, .copy, _) where queues.refuses.copies:
+            return .chore(number: number, .failure(.failed(Refusal())))
         case .chore(let number, let chore, _):
             return .chore(number: number, maybe((perform(chore, plan), log.firstOffset)))
         case .delete(let unused):
@@ -177,6 +192,7 @@ extension Simulator {
     private func perform(_ chore: QueueChore, _ plan: QueuePlan) -> [QueueCommand] {
         switch chore {
         case .publish(let letters): return letters.map { .settle(publish($0, plan), [$0.delivery]) }
+        case .explain: return []
         case .copy(let copies):
             for copy in copies {
                 for offset in copy.offsets where exists(offset, copyExpiryMs: copy.previousExpiryMs) {
@@ -208,7 +224,7 @@ extension Simulator {
         statistics.add(.outcomes, "dead letters")
         queues.history.letters[offset] = (letter, stamp())
         if isStormy, queues.dice.chance(plan.redrives) {
-            soon(step(.redrive(offset), of: queues.dice.pick(0...plan.gateways - 1)), plan)
+            soon(.redrive(offset, repeats: 3), plan)
         }
         return .letterPublished
     }
@@ -218,7 +234,13 @@ extension Simulator {
     private func startRound(_ request: QueueRound.Request, at index: Int, _ plan: QueuePlan) {
         let (planned, gateway) = (moment(), queues.gateways[index])
         var written: QueueState?
-        if case .write(let bytes, _) = request {
+        let bytes: [UInt8]? =
+            switch request {
+            case .write(let bytes, _): bytes
+            case .redrive(let commit): commit.state
+            case .read: nil
+            }
+        if let bytes {
             guard let state = try? QueueState(bytes), state.encoded == bytes else {
                 return fail("answers", "a state changes when it is stored")
             }
@@ -247,10 +269,13 @@ extension Simulator {
         guard !up.isEmpty else { return }
         // Without faults a client finds the key's one coordinator.
         let node = isStormy ? up[queues.dice.pick(0...up.count - 1)] : up[0]
-        var message = Message.readRequest(ReadRequest(key: QueueClients.key, consistency: .quorum))
+        let key = if case .readLetters = call { QueueClients.lettersKey } else { QueueClients.key }
+        var message = Message.readRequest(ReadRequest(key: key, consistency: .quorum))
         if case .write(let value, let condition) = request {
             let change = RegisterChange.put(value: value, ttlMs: nil, condition: condition)
             message = .writeRequest(WriteRequest(key: QueueClients.key, consistency: .serial, change: change))
+        } else if case .redrive(let commit) = request {
+            message = .transact(commit.transaction(stateKey: key, lettersKey: QueueClients.lettersKey))
         }
         cluster.request(
             QueueClients.numbers.lowerBound + number, to: node, message,
@@ -272,10 +297,15 @@ extension Simulator {
             switch message {
             case .readAnswer(let answer)?: .success(.found(answer.cell))
             case .writeAnswer(let answer)?: .success(answer.applied ? .applied(answer.version) : .found(answer.current))
+            case .transacted(let answer)?:
+                RedriveCommit.outcome(of: answer).map { .success($0) } ?? .failure(.failed(Refusal()))
             case .error(let error)? where error.code != .outcomeUnknown: .failure(.failed(Refusal()))
             default: .failure(.unknown(Refusal()))
             }
         let cell = outcome.map { if case .found(let cell) = $0 { cell } else { Cell?.none } }
+        if case .readLetters(let offset) = call, case .success(let letters) = cell {
+            return redrive(offset, letters: letters, at: index, plan)
+        }
         var response: QueueResponse?
         if let cell = try? cell.get(), case .value(let bytes) = cell.content, let state = try? QueueState(bytes) {
             observe(state, version: cell.version)
@@ -290,6 +320,7 @@ extension Simulator {
                 changeAnswered()
             }
             response = .round(outcome)
+        case .readLetters: break
         case .readState: response = .state(cell)
         case .watch: self.plan(.queue(step(.watch, of: index)), inMs: queues.dice.pick(20...200))
         }

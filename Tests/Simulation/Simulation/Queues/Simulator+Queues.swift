@@ -33,6 +33,7 @@ extension Simulator {
         guard let plan = scenario.queues, !queues.isOver else { return }
         switch step {
         case .produce: produce(plan)
+        case .redrive(let offset, let repeats): startRedrive(of: offset, repeats: repeats, plan)
         case .work(let worker): work(worker, plan)
         case .gateway(let index, let run, let step): if queues.gateways[index].run == run { go(step, at: index, plan) }
         case .giveUp(let request): concludeCall(request, nil)
@@ -157,7 +158,8 @@ extension Simulator {
             queues.log.retain(from: queues.log.end, at: stamp())
             for index in queues.gateways.indices { restartGateway(index, plan) }
         }
-        guard drain(plan, but: 0, "wake-ups") else { return }
+        guard drain(plan, but: 0, "wake-ups"), plan.cleanup != .retention || checkFullDisks(plan) else { return }
+        let slowOffset = queues.log.end
         append(key: .max, .extend(ackWaitMs: Self.slowMs))
         // More than a small window holds. In an ordered queue each also blocks a later record.
         let delayed = UInt8(100)...113
@@ -167,7 +169,7 @@ extension Simulator {
         guard drain(plan, but: unsettled, "progress") else { return }
         append(key: 1)
         guard drain(plan, but: unsettled, "progress"),
-            let nacked = queues.history.deliveries.last(where: { $0.id.offset == delayedOffset + 2 })
+            let nacked = queues.history.deliveries.last(where: { $0.id.offset == slowOffset + 1 })
         else { return }
         // The message may be on a shelf by now. Its late ack must then be stale.
         let place = queues.history.settlements.count
@@ -176,6 +178,30 @@ extension Simulator {
         if queues.history.settlements[place].answer?.isStale == false {
             _ = drain(plan, but: unsettled - 1, "acknowledgements")
         }
+    }
+
+    /// A nack that gets no copy changes nothing, and a reject that gets no letter outlasts the retention.
+    private func checkFullDisks(_ plan: QueuePlan) -> Bool {
+        queues.refuses.copies = true
+        queues.verdicts[queues.log.end] = .nack(delayMs: Self.slowMs, reason: nil)
+        queues.log.append(key: nil)
+        guard drain(plan, but: 0, "refusals") else { return false }
+
+        let offset = queues.log.end
+        queues.refuses = (letters: true, copies: false)
+        queues.verdicts[offset] = .reject(reason: "full")
+        queues.log.append(key: nil)
+        let isRejected = cluster.run(forMs: 5_000) {
+            queues.history.settlements.last.map {
+                $0.id.offset == offset && $0.verdict != .ack && $0.answer?.isStale == false
+            } == true
+        }
+        if isRejected { queues.log.retain(from: queues.log.end, at: stamp()) }
+        queues.refuses.letters = false
+        if drain(plan, but: 0, "liveness"), isRejected, queues.history.letters[offset] == nil {
+            fail("dead letters", "offset \(offset) is lost to retention after its reject")
+        }
+        return failures.isEmpty
     }
 
     private func backlog(_ plan: QueuePlan) -> QueueBacklog {

@@ -73,7 +73,9 @@ package final class Simulator: ClusterObserver {
             zones: scenario.zones, uncompactedNode: scenario.logs?.hasBitRot == true ? 1 : nil)
         cluster.isTracing = isTracing
         var features: ProtocolFeatures = scenario.logs?.hasBitRot == true ? .batchRepair : []
-        if scenario.transactions != nil || scenario.workload == .backups { features.insert(.transactions) }
+        if scenario.transactions != nil || [.backups, .queues].contains(scenario.workload) {
+            features.insert(.transactions)
+        }
         // The other seeds stand for a rolling upgrade, during which no batch is deferred.
         if features.contains(.transactions), scenario.seed % 3 != 0 { features.insert(.fourthRelease) }
         if !features.isEmpty { cluster.features = features.union(.rollback) }
