@@ -21,6 +21,8 @@ package struct ClusterAnswers: Sendable {
     package var queues: [QueueInfo]? = []
     /// The backup whose restore has not ended; nil when there is none, or when that is not known.
     package var unfinishedRestore: String?
+    /// The topics whose own restore has not ended, as far as that is known.
+    package var topicsBeingRestored: [String] = []
 
     /// Answers put together by hand.
     package init(cluster: ClusterState) { self.cluster = cluster }
@@ -36,6 +38,7 @@ package struct ClusterAnswers: Sendable {
         async let topics = Self.topics(client)
         async let queues = try? client.queues()
         async let restore = try? UnfinishedRestore.backup(in: client)
+        async let restoredTopics = try? client.topicsBeingRestored()
         async let about = client.fromNodes { client, node throws(ClientError) in try await client.about(node) }
         async let features = client.features()
         self.statistics = await statistics
@@ -48,6 +51,7 @@ package struct ClusterAnswers: Sendable {
         self.topics = await topics
         self.queues = await queues
         unfinishedRestore = await restore
+        topicsBeingRestored = await restoredTopics ?? []
         self.about = await about
         self.features = await features
         let answering = await client.answeringNodes()

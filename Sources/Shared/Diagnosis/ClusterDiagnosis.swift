@@ -65,7 +65,7 @@ package struct ClusterDiagnosis {
                         "wait for its end; if it was interrupted, run 'stormo backup restore DIRECTORY --name \(name)' again"
                 )
             ]
-        } ?? []
+        } ?? answers.topicsBeingRestored.map(UnfinishedRestore.problem)
     }
 
     // MARK: Keys

@@ -23,7 +23,7 @@ package struct BackupCommand: AsyncParsableCommand {
 
             A cluster that has lost a majority of its nodes cannot be saved: see 'stormo backup salvage'.
             """,
-        subcommands: [Save.self, List.self, Verify.self, Restore.self, Salvage.self])
+        subcommands: [Save.self, List.self, Verify.self, Restore.self, Abandon.self, Salvage.self])
 
     struct Save: AsyncParsableCommand {
         static let configuration = CommandConfiguration(

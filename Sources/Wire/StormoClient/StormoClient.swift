@@ -152,6 +152,8 @@ public final class StormoClient: Sendable {
     /// Deletes a topic with all its records, and what groups remember of it; nothing when it does not exist.
     public func deleteTopic(_ name: String) async throws(ClientError) {
         try await router.deleteTopic(name)
+        // A pause that names the deleted topic has no effect any more, so a failure only leaves an unused key.
+        _ = try? await endRestore(ofTopic: name)
         await GroupDirectory(client: self).forgetPreviousIncarnations(of: name)
     }
 

@@ -195,6 +195,67 @@ extension ProcessTests {
             }
         }
 
+        @Test func `closed letters stay closed in any order of restores`() async throws {
+            try await withSite { site, client in
+                try await site.publish(0..<10, to: "mail")
+                try await client.createQueue("mail", topic: "mail")
+                for _ in 0..<10 {
+                    let receipts = try await client.receive(from: "mail", waitMs: 20_000).map(\.receipt)
+                    try await client.reject(receipts, in: "mail", reason: "bad")
+                }
+                try await client.redrive("mail", ids: (0..<6).map { "0@\($0)" })
+                for number in 0..<6 { #expect(try await site.work(1, in: "mail") == [number]) }
+                try await client.discard("mail", ids: ["0@6", "0@7", "0@8"])
+                try await site.save()
+                let (queue, letters) = ("--queue mail", "--topic mail.dead")
+                for steps in [["\(queue) \(letters)"], [queue, letters], [letters, queue]] {
+                    try await client.deleteQueue("mail")
+                    for topic in ["mail", "mail.dead"] { try await client.deleteTopic(topic) }
+                    for flags in steps { try await site.restore(flags) }
+                    #expect(try await client.peek("mail", .dead).items.map(\.id) == ["0@9"], "\(steps)")
+                }
+                try await client.deleteTopic("mail.dead")
+                try await site.restore(letters)
+                #expect(try await client.redrive("mail").count == 1)
+                #expect(try await site.work(1, in: "mail") == [9])
+            }
+        }
+
+        @Test func `the pause of a failed restore is reported, can be given up, and ends with its topic`() async throws
+        {
+            try await withSite { site, client in
+                try await site.publish(0..<600, to: "t")
+                try await site.save()
+                try await client.deleteTopic("t")
+                let restore = try site.start(["restore", site.backups, "--topic", "t"])
+                let deadline = ContinuousClock.now + .seconds(30)
+                while (try? await client.find("t", partition: 0, .latest).highWatermark) ?? 0 == 0 {
+                    try #require(ContinuousClock.now < deadline, "\(restore.logTail())")
+                }
+                try await restore.killNow()
+                let key = Key.system("timer-pause/t")
+                let pause = try #require(try await client.get(key)).value
+                try await site.publish(700..<701, to: "t")
+                _ = try await site.cluster.command("topic publish t 701 --delay 0")
+                #expect(try await site.cluster.command("status").output.contains("stormo backup abandon t"))
+                #expect(try await client.scheduledRecords("t").records.count == 1)
+                for code: Int32 in [0, 1] { #expect(try await site.cluster.command("backup abandon t").code == code) }
+                try await eventually("the timer fires") {
+                    try await site.numbers(in: "t").filter { $0 ?? 0 >= 700 } == [700, 701]
+                }
+
+                // A deletion that is killed after its first step leaves the pause.
+                try await client.deleteTopic("t")
+                try await client.put(key, pause)
+                try await site.publish(0..<1, to: "t")
+                _ = try await site.cluster.command("topic publish t 1 --delay 0")
+                try await eventually("the successor's timer fires") { try await site.numbers(in: "t") == [0, 1] }
+                #expect(try await !site.cluster.command("status").output.contains("restore"))
+                try await client.deleteTopic("t")
+                #expect(try await client.get(key) == nil)
+            }
+        }
+
         @Test func `a save outlasts a cluster that does not respond for a while`() async throws {
             try await withSite(nodes: 3) { site, client in
                 try await site.publish(0..<3, to: "orders")

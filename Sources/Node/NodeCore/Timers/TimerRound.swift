@@ -16,6 +16,7 @@ struct TimerRound {
     private(set) var hadConflict = false
     private let lane: Key
     private var topic: TopicRegister?
+    private var pauses: [TimerPause] = []
     private var moves: [TimerMove] = []
     private var outstanding = 0
 
@@ -41,8 +42,7 @@ struct TimerRound {
             topic = found?.cell.value(atMs: 0).flatMap { TopicRegister($0) }
             if topic == nil { failure = ErrorMessage(code: .unknownTopic, detail: "the topic does not exist") }
         case (.pause, .read(let found?)):
-            guard found.cell.content != .tombstone else { break }
-            failure = ErrorMessage(code: .notReady, detail: "a restore from a backup is not finished")
+            if case .value(let bytes) = found.cell.content { pauses.append(TimerPause(bytes)) }
         case (.move(let index), _):
             guard case .transacted(let outcome)? = result.response else { break }
             if outcome.failures.isEmpty { counters.add(committed: moves[index].counts) } else { hadConflict = true }
@@ -56,6 +56,10 @@ struct TimerRound {
     }
 
     private mutating func move(to topic: TopicRegister, _ context: inout NodeContext) {
+        guard !pauses.contains(where: { $0.applies(to: topic.id) }) else {
+            failure = ErrorMessage(code: .notReady, detail: "a restore from a backup is not finished")
+            return
+        }
         do throws(WireError) {
             moves = try TimerMove.moves(of: timers, to: topic, &context)
             for (index, move) in moves.enumerated() {

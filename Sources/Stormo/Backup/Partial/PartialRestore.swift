@@ -1,3 +1,4 @@
+import CommandKit
 import Diagnosis
 import StormoClient
 import Wire
@@ -39,40 +40,71 @@ struct PartialRestore: Sendable {
                     delayed: waiting?.recordCount, schedules: waiting?.schedules))
             let queues = plan.queues.filter { $0.saved.topic == topic.restore.name }
             report.queues += queues.map { .init(name: $0.name, target: $0.saved.target, action: $0.action) }
-            guard !selection.dryRun else { continue }
-            let id =
-                if let waiting {
-                    try await waiting.run(isLogKept: topic.action == .unchanged) { try await restoreRecords(topic) }
-                } else {
-                    try await restoreRecords(topic)
-                }
+        }
+        let written = selection.dryRun ? [] : plan.topics
+        var ids: [TopicID] = []
+        for topic in written {
+            let id = try await restoreTopic(topic, timers[topic.restore.name])
             if !topic.isInUse { report.warnings += try await restorePositions(topic, id) }
-            for queue in queues where queue.action != .unchanged {
-                try await BackupRetry.run {
-                    try await queue.saved.restore(
-                        in: client, on: id, saved: saved.partitions.map(\.offsets), replacing: queue.action == .replaced
-                    )
-                }
-            }
+            ids.append(id)
         }
         if !keyParts.isEmpty { report.keys = try await keys.run(keyParts) }
+        // Queues and timers come last. Both append to topics, which a repeated restore would then refuse as changed.
+        for (topic, id) in zip(written, ids) {
+            for queue in plan.queues where queue.saved.topic == topic.restore.name && queue.action != .unchanged {
+                try await restoreQueue(queue, on: id, saved: topic.restore.saved)
+            }
+        }
+        for topic in written where !topic.isInUse {
+            try await BackupRetry.run { try await client.endRestore(ofTopic: topic.restore.name) }
+        }
         return report
     }
 
-    /// Returns the id of the topic that holds the saved records.
-    private func restoreRecords(_ planned: PartialRestorePlan.Topic) async throws -> TopicID {
-        if planned.action == .unchanged, let existing = planned.existing { return existing.id }
+    /// Returns the id of the topic that holds the saved records. Only a topic that is in use has no `timers`.
+    private func restoreTopic(_ planned: PartialRestorePlan.Topic, _ timers: TimerRestore?) async throws -> TopicID {
         let restore = planned.restore
+        guard let timers else {
+            if let existing = planned.existing { return existing.id }
+            preconditionFailure("a topic that is in use exists")
+        }
         if planned.action == .replaced { try await BackupRetry.run { try await client.deleteTopic(restore.name) } }
-        let topic = try await restore.create()
+        do {
+            return try await timers.run(keeping: planned.action == .unchanged ? planned.existing : nil) {
+                try await restoreRecords(restore, to: $0)
+            }
+        } catch {
+            Console.warning(
+                "delayed records and schedules of topic '\(restore.name)' wait until it is restored, or until 'stormo backup abandon \(restore.name)'"
+            )
+            throw error
+        }
+    }
+
+    private func restoreQueue(_ planned: PartialRestorePlan.Queue, on id: TopicID, saved: BackupManifest.Topic)
+        async throws
+    {
+        var queue = planned.saved
+        if let letters = entry.manifest.topics.first(where: { $0.name == queue.deadLetterTopic }) {
+            let restore = TopicRestore(
+                client: client, entry: entry, saved: letters, name: letters.name, progress: progress)
+            if let restored = try await restore.restoredLetters() { queue.attachLetters(to: restored) }
+        }
+        try await BackupRetry.run {
+            try await queue.restore(
+                in: client, on: id, saved: saved.partitions.map(\.offsets), replacing: planned.action == .replaced)
+        }
+    }
+
+    private func restoreRecords(_ restore: TopicRestore, to topic: TopicInfo) async throws {
         // A publisher creates a missing topic, and may have been faster.
         guard [.same, .incomplete].contains(try await restore.relation(to: topic)) else {
             throw BackupError.selection(
                 "another client writes to topic '\(restore.name)': stop its publishers and repeat with --overwrite, or use --as"
             )
         }
+        try await restore.attachLettersOfLiveQueues(to: topic)
         try await restore.appendRecords(to: topic)
-        return topic.id
     }
 
     /// Sets the saved positions of consumer groups, and returns a warning for each group that keeps another one.

@@ -36,16 +36,20 @@ struct TimerRestore: Sendable {
         if !parts.isEmpty { try await topic.client.require(.timers) }
     }
 
-    /// Runs `restoreLog`, and then stores the timers. After a failure they stay paused until the restore is repeated.
+    /// Creates the topic, runs `restoreLog`, and stores the timers. They stay paused until `StormoClient.endRestore`.
     ///
-    /// - Parameter isLogKept: whether the cluster's topic has all saved records already.
-    func run(isLogKept: Bool, after restoreLog: () async throws -> TopicID) async throws -> TopicID {
+    /// - Parameter kept: the cluster's topic if it has all saved records already.
+    func run(keeping kept: TopicInfo?, after restoreLog: (TopicInfo) async throws -> Void) async throws -> TopicID {
         let (client, pause) = (topic.client, TimerKey.pause(of: topic.name))
-        let isLive = try await BackupRetry.run { try await client.get(pause) } == nil && isLogKept
-        if isLive, parts.isEmpty { return try await restoreLog() }
-        try await BackupRetry.run { try await client.put(pause, [1]) }
+        let earlier = try await BackupRetry.run { try await client.get(pause) }
+        let isLive = kept != nil && earlier.map { TimerPause($0.value).applies(to: kept?.id) } != true
+        if let kept, isLive, parts.isEmpty { return kept.id }
+        // Waiting timers would fire into a new topic before its id is known here.
+        if kept == nil { try await BackupRetry.run { try await client.put(pause, TimerPause(topic: nil).encoded) } }
+        let target = try await topic.create()
+        try await BackupRetry.run { try await client.put(pause, TimerPause(topic: target.id).encoded) }
         let fromMs = isLive ? SystemClock.wallMs + Self.marginMs : 0
-        let id = try await restoreLog()
+        if kept == nil { try await restoreLog(target) }
         for part in parts {
             _ = try await pipelined(try items(in: part).filter { $0.dueMs >= fromMs }, inFlightMax: Self.keysMax) {
                 item in
@@ -53,8 +57,7 @@ struct TimerRestore: Sendable {
                 topic.progress.add(keys: 1, bytes: item.value.count)
             }
         }
-        try await BackupRetry.run { try await client.delete(pause) }
-        return id
+        return target.id
     }
 
     /// The topic's keys in a file, under their names in the cluster.
