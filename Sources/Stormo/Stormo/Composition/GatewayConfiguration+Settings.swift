@@ -47,7 +47,7 @@ extension GatewayConfiguration {
             callerRateLimit = RateLimit(
                 perSecond: rate, burst: try settings.optional(GatewaySettings.callerBurst) ?? rate)
         }
-        limits.divideMemory(try settings.value(GatewaySettings.memory))
+        limits.divideMemory(try settings.memoryBudget(GatewaySettings.memory))
         limits.requestsInFlightMax = try settings.value(GatewaySettings.requestsMax)
         limits.connectionsMax = try DescriptorBudget.gateway(
             limit: DescriptorLimit.current, wanted: try settings.optional(GatewaySettings.connectionsMax)

@@ -45,7 +45,7 @@ extension NodeConfiguration {
             // Members redial a lost peer every 500 ms. Across a network, an attempt whose packets were dropped adds a second.
             core.ring.bootstrapSearchMs = listen.isLoopback ? 1_000 : 2_500
         }
-        divideMemory(try settings.value(NodeSettings.memory))
+        divideMemory(try settings.memoryBudget(NodeSettings.memory))
         core.replicationFactor = try settings.value(NodeSettings.replicationFactor)
         core.virtualNodes = UInt16(clamping: try settings.value(NodeSettings.virtualNodes))
         core.operationTimeoutMs = try settings.value(NodeSettings.operationTimeout)

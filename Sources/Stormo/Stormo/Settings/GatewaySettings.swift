@@ -88,7 +88,8 @@ enum GatewaySettings {
     static let memory = Setting.bytes(
         .gateway, "memory", default: "1GiB", in: (256 << 20)...(1 << 40),
         "Memory that the gateway divides among request bodies, listings, watches and responses that wait to be read. Requests "
-            + "beyond their share wait or are refused as overloaded.")
+            + "beyond their share wait or are refused as overloaded. Unless given, at most half of the memory limit of the "
+            + "process or its cgroup.")
     static let requestsMax = Setting.integer(
         .gateway, "requests-max", default: 4_096, in: 1...1_000_000, unit: "requests",
         "Requests that are answered at the same time. Further ones are refused as overloaded.")

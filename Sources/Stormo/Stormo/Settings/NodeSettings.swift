@@ -54,7 +54,8 @@ enum NodeSettings {
     static let memory = Setting.bytes(
         .node, "memory", default: "1GiB", in: (256 << 20)...(1 << 40),
         "Memory that the node divides among caches, recent writes, scans, watches and connections. Requests beyond their "
-            + "share wait or are refused as overloaded.")
+            + "share wait or are refused as overloaded. Unless given, at most half of the memory limit of the "
+            + "process or its cgroup.")
 
     // MARK: Storage
 
