@@ -78,6 +78,8 @@ package enum Mutation: String, CaseIterable, Sendable {
     case leaseWithoutMargin
     /// A replica that lost its state votes as if it had not.
     case stateLossVotes
+    /// The keys of a damaged range are dropped instead of being recovered from the other replicas.
+    case lostKeyIsForgotten
     /// A cell seen at a replica is proposed again under a ballot below the one it was seen with.
     case settlesBelowSeen
     /// A replica that fails to read a register answers as if it had none.

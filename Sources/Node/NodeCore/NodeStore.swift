@@ -59,6 +59,13 @@ package protocol NodeStore: AnyObject {
     /// The disk space that is left until the store becomes read-only; negative beyond that, and `.max` if unknown.
     var spareBytes: Int { get }
 
+    /// Whether a range of keys has damage that is not repaired yet. Reads that need the damaged part throw `corrupt`.
+    var hasDamagedRanges: Bool { get }
+
+    /// Returns replicated keys and `VitalKeys` whose newest state is lost to damage. Their range is repaired once each was written
+    /// again. Reads no disk.
+    func lostKeys(limit: Int) -> [Key]
+
     /// A fact as last applied.
     func fact(_ fact: NodeFact) -> [UInt8]?
 

@@ -119,6 +119,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         if nowMs >= nextMaintenanceMs, !isDraining {
             nextMaintenanceMs = nowMs + 50
             storage.maintain(nowMs: nowMs)
+            for line in storage.takeWarnings() { observer.note(.warning, "\(transport.identity.name) \(line)") }
             if let damage = storage.damage { onFailure?(.storage(.corrupt(damage))) }
             if nowMs > refusedAfterMs, let refusal { onFailure?(.refused(refusal)) }
         }

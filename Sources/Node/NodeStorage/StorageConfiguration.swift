@@ -61,6 +61,8 @@ package struct StorageConfiguration: Sendable, Hashable {
     package var retryPauseMsMin = 50
     /// Longest pause between attempts, in milliseconds: a disk that comes back is noticed within this time.
     package var retryPauseMsMax = 2_000
+    /// The same for work that no writer waits for, because each read of a bad sector can occupy a disk for seconds.
+    var setbackPauseMsMax: UInt64 { 30 * UInt64(retryPauseMsMax) }
     /// How long closing waits for a segment that the last entries need, in milliseconds: a flush to SQLite may be under
     /// way.
     package var closeWaitMsMax = 30_000

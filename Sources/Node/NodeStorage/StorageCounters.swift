@@ -39,6 +39,7 @@ final class StorageCounters: Sendable {
     let mergeNs = Atomic<UInt64>(0)
     /// Merges, deallocations and steps of the conversion that failed, and merges that found no room.
     let mergeFailures = Atomic<UInt64>(0)
+    let rangesRepaired = Atomic<UInt64>(0)
 
     /// The monotonic clock, in milliseconds.
     static func nowMs() -> UInt64 { now() / 1_000_000 }

@@ -21,6 +21,7 @@ package final class StorageEngine: NodeStore {
     private let publishedKeys: PublishedKeys
     private let notice: DurableNotice
     private let reserve: DiskReserve
+    private let log: StorageLog
 
     // What is newest first: a lane's active memtable, its frozen ones from the last to the first, the disk.
     var keyLane: FlushLane<Memtable>
@@ -63,7 +64,7 @@ package final class StorageEngine: NodeStore {
     init(_ parts: StorageParts) throws(StorageOpenError) {
         let context = parts.context
         (configuration, health, counters) = (context.configuration, context.health, context.counters)
-        (databaseDamage, notice, reserve) = (context.damage, context.notice, context.reserve)
+        (databaseDamage, notice, reserve, log) = (context.damage, context.notice, context.reserve, context.log)
         (lock, reader, logs, facts, recovered) = (parts.lock, parts.reader, parts.logs, parts.facts, parts.recovered)
         (publishedKeys, flushedKeys) = (parts.runs.published, parts.runs.snapshot)
         let (keyWorker, logWorker) = (KeyWorker(configuration), LogWorker(context, disk: parts.disk))
@@ -79,6 +80,7 @@ package final class StorageEngine: NodeStore {
         replayedUse = parts.replayed == nil ? nil : parts.journal.lastUse
         share = .random(in: configuration.memtableShares)
 
+        keyWorker.order { $0.vitalKeys = VitalKeys.all(ring: parts.facts[.ring]) }
         let (runs, writer, found) = (parts.runs, parts.writer, parts.journal)
         journalThread = try StorageThread(name: "stormo-journal") { journal.run(found) }
         // From here on `deinit` ends the threads that have started.
@@ -118,6 +120,7 @@ package final class StorageEngine: NodeStore {
         case .fact(let fact, let value):
             logLane.active.update(fact, value)
             facts[fact] = value
+            if fact == .ring { keyWorker.order { $0.vitalKeys = VitalKeys.all(ring: value) } }
         case .append, .compact, .truncate, .log, .producers, .remove, .renew: logs.apply(entry, to: &logLane.active)
         }
         switch entry.lane {
@@ -187,7 +190,7 @@ package final class StorageEngine: NodeStore {
         let due = space.due(
             nowMs: nowMs, hasDeletions: freesSpace, isFull: health.isFull, isFlushing: isFlushing,
             journalBytes: counters.journalBytes.value)
-        if due.flush || owesCompaction, mayFreeze {
+        if due.flush || owesCompaction || repairAwaitsFlush, mayFreeze {
             // Without a spare segment every commit would wait until one is prepared, which takes seconds on a slow disk.
             if journal.isReadyForSeal || health.isFull {
                 freeze(Lane.allCases)
@@ -317,10 +320,14 @@ package final class StorageEngine: NodeStore {
         readOnlyReason == nil || acceptsDeletions && (mayFreeze || !hasFilledJournalShare)
     }
 
-    /// What of the database was found damaged while it was read or written, and where: not the state of one key that is
-    /// repaired by writing it again, but a page or a block, whose keys nobody knows. Stays until the directory is opened with
-    /// `salvage`; nil while nothing was found.
-    package var damage: String? { databaseDamage.found }
+    /// Damage that the storage cannot repair in place: in a database, in both trees of runs, or in any run while it is offline. It
+    /// stays until the directory is opened with `salvage`; nil while none was found.
+    package var damage: String? {
+        databaseDamage.found ?? (configuration.isOffline ? flushedKeys.files.damagedRuns.all.values.min() : nil)
+    }
+
+    /// Returns the lines that background work has left for the log, each once. See `StorageLog`.
+    package func takeWarnings() -> [String] { log.take() }
 
     /// Makes all that was applied durable and ends the storage's threads. Throws when the disk refused it; what was
     /// reported durable is so all the same. The storage must not be used afterwards.

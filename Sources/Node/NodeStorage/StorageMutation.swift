@@ -9,4 +9,8 @@ enum StorageMutation: CaseIterable, Sendable {
     case reusesJournalAfterOneLane
     /// Markers vanish while unconverted keys lie below them.
     case conversionDropsMarkers
+    /// A repair takes a row below a damaged block for the newest one.
+    case repairKeepsOutdatedRows
+    /// A repair drops a damaged run before its keys were written again.
+    case repairDropsLostKeys
 }

@@ -49,12 +49,12 @@ struct StorageReader {
         case .register(let key): return .register(try published.current.state(key))
         case .rows(var query, let skip):
             if let skip { query.walk = query.walk.resumed(after: skip.last) }
-            return .rows(try published.current.rows(query, skipsDamage: skipsDamage))
+            return .rows(try published.current.rows(query, skipsDamage: skipsDamage || query.isScrub))
         case .page(let query, let pin): return .page(try pin.page(query))
         case .batches(let query):
             let (places, isAll) = try index.places(
                 query.partition, from: query.from, limit: query.limit, end: query.end, bytesMax: query.bytesMax)
-            let batches = try segments.batches(query.partition, places)
+            let batches = try segments.batches(query.partition, places, bypassesCache: query.isScrub)
             return .batches(batches, isAll: isAll && batches.count == places.count)
         case .find(let search, let partition, let from, let limit):
             return .find(try index.find(search, in: partition, from: from, limit: limit))

@@ -65,6 +65,14 @@ extension StorageEngine {
         }
         add("damaged", damage == nil ? 0 : 1)
         add("read_only", readOnlyReason == nil ? 0 : 1)
+        let damagedFiles = flushedKeys.files.damagedRuns.all.keys.map(\.file)
+        items += [
+            Statistic.storageSetbacks.item(results.faults.count), Statistic.storageRunsDamaged.item(damagedFiles.count),
+            Statistic.storageRangesRepaired.item(counters.rangesRepaired.value),
+        ]
+        if let file = damagedFiles.min() ?? results.faults.lazy.compactMap(flushedKeys.files.file(namedBy:)).first {
+            items.append(Statistic.storageFailingFile.item(file))
+        }
         return NodeStatistics(items: items + loader.statistics)
     }
 

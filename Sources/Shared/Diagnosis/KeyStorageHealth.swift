@@ -25,9 +25,10 @@ package struct KeyStorageHealth {
         }.filter { $0.statistics["storage_runs"] != nil }.sorted { $0.member.name < $1.member.name }
         guard !nodes.isEmpty else { return }
         for (member, statistics) in nodes {
+            let isFailing = checkFailures(at: labels[member.id], statistics)
             if statistics["storage_converting"] == 1 {
                 checkConversion(at: labels[member.id], statistics)
-            } else {
+            } else if !isFailing {
                 checkMerges(at: labels[member.id], statistics)
                 checkDeadSpace(of: member, label: labels[member.id], statistics)
             }
@@ -40,6 +41,35 @@ package struct KeyStorageHealth {
             + "\(Text.size(bytes: total("storage_merge_debt_bytes"))) of merge debt, "
             + "\(Text.size(bytes: total("storage_dead_bytes"))) of dead space"
             + (nodes.count < count ? ", as far as \(nodes.count) of \(count) nodes report" : "")
+    }
+
+    /// Returns whether the disk holds up merges, in which case neither fewer writes nor a compaction would help.
+    private mutating func checkFailures(at node: String, _ statistics: NodeStatistics) -> Bool {
+        if let ranges = statistics[.storageRangesRepaired], ranges > 0 {
+            notes.append(
+                "\(node) has repaired \(ranges) damaged \(ranges == 1 ? "range" : "ranges") of keys since its start: check its disk"
+            )
+        }
+        let file =
+            statistics[.storageFailingFile].map { " in runs/\($0).\($0.isMultiple(of: 2) ? "run" : "values")" } ?? ""
+        if let runs = statistics[.storageRunsDamaged], runs > 0 {
+            problems.append(
+                Problem(
+                    .damagedData, "\(node) has damaged keys to repair\(file)",
+                    fix:
+                        "start all other nodes, and replace none: it needs a majority of each key's replicas besides itself, and free disk space. With fewer than three replicas, see 'stormo backup salvage --help'"
+                ))
+        } else if let setbacks = statistics[.storageSetbacks], setbacks > 0 {
+            problems.append(
+                Problem(
+                    .mergesBehind, "background work on \(node)'s keys fails with a disk error\(file)",
+                    fix:
+                        "its log has the error; check the disk and the file's permissions, and replace the node if the error persists"
+                ))
+        } else {
+            return false
+        }
+        return true
     }
 
     private mutating func checkConversion(at node: String, _ statistics: NodeStatistics) {

@@ -129,6 +129,25 @@ import Wire
         #expect(try content(cluster, 0, "k3") == .value(Array("v3".utf8)))
     }
 
+    @Test func theKeysOfADamagedRangeAreRecoveredWithoutAReader() throws {
+        let cluster = cluster(keys: 40)
+        cluster.stores[1].damaged = Set((0..<30).map { Key("k\($0)") } + [MarkLedger.key])
+        cluster.stores[1].listsDamage = true
+        #expect(cluster.run(forMs: 5_000) { cluster.stores[1].damaged.isEmpty })
+        #expect(cluster.nodes[1]?.counters.replica.registersRecovered == 30 && !hasLostState(cluster, 1))
+        for key in 0..<40 { #expect(try content(cluster, 1, "k\(key)") == .value(Array("v\(key)".utf8))) }
+    }
+
+    @Test func aKeyThatCannotBeRecoveredYetRaisesTheFloorOnce() {
+        let cluster = cluster(keys: 4)
+        cluster.crash(2)
+        (cluster.stores[1].damaged, cluster.stores[1].listsDamage) = ([Key("k1")], true)
+        #expect(cluster.run(forMs: 5_000) { cluster.stores[1].fact(.promiseFloor) != nil })
+        let floor = cluster.stores[1].fact(.promiseFloor)
+        #expect(cluster.run(forMs: 60_000) { cluster.nodes[1]?.counters.replica.recoveryRetries ?? 0 > 6 })
+        #expect(cluster.stores[1].fact(.promiseFloor) == floor && cluster.stores[1].damaged == [Key("k1")])
+    }
+
     @Test func aPromiseGivenBeforeTheDamageIsKept() throws {
         var lone = LoneNode()
         lone.run(forMs: 20)

@@ -75,7 +75,7 @@ final class CrashHistory {
             if !chance(4) || disk.faults.withLock(\.hasFailedSync) { try disk.losePower() }
         }
         disk.faults.withLock { ($0.callsToCrash, $0.failureOdds, $0.freeBytes) = (.max, .max, nil) }
-        try finish()
+        try finish(on: disk)
     }
 
     private func open() throws -> TestEngine {
@@ -93,7 +93,7 @@ final class CrashHistory {
         let test = try open()
         var isRecovered = false
         defer {
-            disk.faults.withLock { $0.callsToCrash = 0 }
+            disk.faults.withLock { ($0.callsToCrash, $0.badSectors) = (0, []) }
             merges += test.engine.counters.merges.value
             try? test.engine.close()
             if isRecovered { durable = Int(test.durable) }
@@ -103,10 +103,15 @@ final class CrashHistory {
         isRecovered = true
         disk.faults.withLock { $0.failureOdds = odds }
         var pinned: (snapshot: KeySnapshot, rows: [RegisterState])?
+        var hasBadSector = false
         for _ in 0..<300 where !disk.hasCrashed {
             for _ in 0..<pick(1..<20) where test.engine.backlogBytes < 128 << 10 { apply(randomEntry(), test) }
             if chance(25) { disk.faults.withLock { $0.freeBytes = $0.freeBytes == nil ? pick(0..<50_000) : nil } }
             if chance(60) { test.engine.compact() }
+            if !hasBadSector, chance(40) { hasBadSector = spoilSector(on: disk, test) }
+            for key in test.engine.lostKeys(limit: 5) {
+                apply(model.registers[key].map { .register(key, $0) } ?? .forget(key), test)
+            }
             nowMs += UInt64(pick(0..<3_000))
             test.engine.maintain(nowMs: nowMs)
             test.until { test.durable == test.last.rawValue || test.engine.readOnlyReason != nil || disk.hasCrashed }
@@ -116,22 +121,36 @@ final class CrashHistory {
                 guard chance(15) else { continue }
                 if let (snapshot, rows) = pinned { try require(try Self.rows(snapshot) == rows, "a pinned snapshot") }
                 pinned = (test.engine.flushedKeys, try Self.rows(test.engine.flushedKeys))
-            } catch StoreError.io {}
+            } catch StoreError.io {} catch StoreError.corrupt where hasBadSector {}
         }
+        try require(hasBadSector || !test.engine.hasDamagedRanges, "the finding of a damaged run")
         try require(test.engine.damage == nil, "the finding \(test.engine.damage ?? "")")
     }
 
-    /// Without faults, conversion and compaction end, the count is exact, and no file is left over.
-    private func finish() throws {
+    /// With one bad sector and no other fault, repair, conversion and compaction end, the count is exact, and no file is left over.
+    private func finish(on disk: CrashingFileSystem) throws {
         let test = try open()
         defer { try? test.engine.close() }
         try recover(test)
         test.until { test.engine.statistics[storage: "converting"] == 0 || test.engine.damage != nil }
+        try require(!test.engine.hasDamagedRanges, "the finding of a damaged run")
+        test.drain()
+        if spoilSector(on: disk, test) { try test.scrub() }
+        test.repair(from: model.registers)
         test.compact()
         try require(try content(of: test).registers == model.registers, "the compacted content")
         let values = model.registers.count { !$0.key.isSystem && $0.value.hasValue }
         try require(test.engine.valueCount == UInt64(values), "the number of keys")
         try require(!exists(LegacyRegisters.path(in: directory.path)), "the end of the conversion")
+    }
+
+    /// Returns false if there is no run to spoil. A repair drops hints and cannot run during a conversion, so both are spared.
+    private func spoilSector(on disk: CrashingFileSystem, _ test: TestEngine) -> Bool {
+        let snapshot = test.engine.flushedKeys
+        let ranges = snapshot.trees.keys.ranges.filter { $0.lower.first ?? 0 > 0 } + snapshot.trees.digests.ranges
+        guard snapshot.legacy == nil, let run = ranges.flatMap(\.runs).randomElement(using: &dice) else { return false }
+        disk.spoil(run.extent, at: pick(0..<run.extent.bytes))
+        return true
     }
 
     private func recover(_ test: TestEngine) throws {

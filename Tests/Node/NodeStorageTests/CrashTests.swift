@@ -4,7 +4,7 @@ import Testing
 
 @testable import NodeStorage
 
-/// The storage under failing calls, full disks, kills and losses of power. `STORMO_CRASH_SEEDS` asks for more histories.
+/// The storage under failing calls, bad sectors, full disks, kills and losses of power. `STORMO_CRASH_SEEDS` asks for more histories.
 @Suite(.timeLimit(.minutes(30))) struct CrashTests {
     private static let seeds = getenv("STORMO_CRASH_SEEDS").flatMap { UInt64(String(cString: $0)) } ?? 60
 

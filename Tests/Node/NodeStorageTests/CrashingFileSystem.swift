@@ -20,6 +20,12 @@ final class CrashingFileSystem: FileSystem, @unchecked Sendable {
         /// Syncs of paths with this ending do nothing, as if the storage had left them out.
         var unsyncedSuffix: String?
         var hasFailedSync = false
+        /// Every read of these bytes fails with `EIO`.
+        var badSectors: [(path: String, place: Range<Int>)] = []
+        /// Every call on this path fails with `EACCES`.
+        var forbiddenPath: String?
+        /// Reads of paths with this ending fail.
+        var unreadableSuffix: String?
     }
 
     private enum Change {
@@ -74,6 +80,12 @@ final class CrashingFileSystem: FileSystem, @unchecked Sendable {
 
     var hasCrashed: Bool { faults.withLock { $0.callsToCrash <= 0 } }
 
+    /// Makes one page of a run or of a large value unreadable.
+    func spoil(_ extent: Extent, at offset: Int = 0) {
+        let (path, start) = (RunFiles(directory: directory).path(extent.file), extent.position + offset & ~4_095)
+        faults.withLock { $0.badSectors.append((path, start..<start + 4_096)) }
+    }
+
     /// Leaves in the directory what was synced, and a random part of the other changes, writes torn at sectors.
     func losePower() throws {
         unmount()
@@ -92,7 +104,11 @@ final class CrashingFileSystem: FileSystem, @unchecked Sendable {
         faults.withLock { faults in
             guard faults.callsToCrash > 0 else { return EIO }
             let fails = Int.random(in: 0..<faults.failureOdds, using: &dice) == 0
+            guard path != faults.forbiddenPath else { return EACCES }
             switch call {
+            case .read(let place) where faults.badSectors.contains { $0.path == path && $0.place.overlaps(place) }:
+                return EIO
+            case .read where faults.unreadableSuffix.map(path.hasSuffix) == true: return EIO
             case .read, .list, .open(creates: false, truncates: false): return fails ? EIO : system()
             case .punchHole where !faults.hasHoles: return EOPNOTSUPP
             case .write where faults.brokenSuffix.map(path.hasSuffix) == true: return EIO

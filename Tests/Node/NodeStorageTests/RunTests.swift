@@ -116,19 +116,23 @@ import Wire
         try flip(test.engine.flushedKeys.files.path(newest.file), at: newest.position + 50)
         #expect(throws: StoreError.self) { try test.engine.register(key(100)) }
         #expect(throws: StoreError.self) { try test.keys() }
-        #expect(test.engine.damage?.contains(".run") == true)
+        #expect(test.engine.hasDamagedRanges && test.engine.damage == nil)
         try test.engine.close()
         test = try open { $0.isOffline = true }
         let salvaged = try test.keys()
         #expect(salvaged.count > 990 && !salvaged.contains("k10100") && !salvaged.contains("k10900"))
+        #expect(test.engine.damage?.contains(".run") == true)
         try test.engine.close()
         try TestEngine(directory, salvage: true).engine.close()
         #expect(exists("\(directory.path)/damaged-1/runs/\(newest.file).run"))
     }
 
     @Test func `a scrub finds a flipped bit anywhere in a run`() throws {
-        let test = try open()
+        var test = try open()
         flush(0..<100, round: 0, test)
+        try test.engine.close()
+        // Nothing is repaired offline, so the same run can be damaged again and again.
+        test = try open { $0.isOffline = true }
         for kind in TreeKind.allCases {
             let run = test.engine.flushedKeys.trees[kind].ranges[0].runs[0]
             let path = test.engine.flushedKeys.files.path(run.extent.file)
@@ -139,10 +143,12 @@ import Wire
             for offset in Array(stride(from: 0, to: run.extent.bytes, by: 97)) + run.indexPlace + [run.extent.bytes - 1]
             {
                 try flip(path, at: run.extent.position + offset)
-                #expect(throws: StoreError.self, "\(kind) at \(offset)") { try test.engine.registers(query) }
+                _ = try test.engine.registers(query)
+                #expect(test.engine.hasDamagedRanges, "\(kind) at \(offset)")
+                _ = test.engine.flushedKeys.files.damagedRuns.retain(in: RunTrees())
                 try flip(path, at: run.extent.position + offset)
             }
-            #expect(try test.engine.registers(query).items.count == 100)
+            #expect(try test.engine.registers(query).items.count == 100 && !test.engine.hasDamagedRanges)
         }
     }
 

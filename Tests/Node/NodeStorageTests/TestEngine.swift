@@ -220,6 +220,31 @@ final class TestEngine {
         engine.collect()
     }
 
+    /// Reads the digests and the keys of users as a scrub does.
+    func scrub() throws {
+        for walk in [RegisterQuery.Walk.tokens(.all, after: nil), .keys(prefix: [], after: [], isDescending: false)] {
+            var query = RegisterQuery(walk, limit: 1 << 20, bytesMax: 1 << 30, omitsValues: true)
+            query.isScrub = true
+            _ = try engine.registers(query)
+        }
+    }
+
+    /// Plays the core and the other replicas until no range is damaged. Returns the keys that the storage has asked for.
+    @discardableResult
+    func repair(from registers: [Key: RegisterState]) -> [Key] {
+        var asked: [Key] = []
+        until {
+            for key in engine.lostKeys(limit: .max) {
+                asked.append(key)
+                apply(registers[key].map { .register(key, $0) } ?? .forget(key))
+            }
+            engine.maintain(nowMs: 0)
+            return !engine.hasDamagedRanges || engine.damage != nil
+        }
+        engine.collect()
+        return asked
+    }
+
     /// A statistic of the storage, once the flushed keys are counted.
     func counted(_ name: String) -> UInt64 {
         until { engine.flushedKeys.trees.keys.ranges.allSatisfy(\.isCounted) }

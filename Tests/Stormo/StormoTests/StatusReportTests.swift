@@ -172,6 +172,16 @@ import Wire
         #expect(storage()?.problems.map(\.kind) == [.mergesBehind])
     }
 
+    @Test(arguments: [Statistic.storageSetbacks.name, Statistic.storageRunsDamaged.name])
+    func `doctor names a failing file, and does not blame the writers`(cause: String) {
+        var scene = Scene()
+        scene.statistics[2] = [
+            "storage_runs": 40, "storage_range_runs_max": 20, cause: 1, Statistic.storageFailingFile.name: 12,
+        ]
+        let problems = DoctorReport(scene.answers, [:]).checks.flatMap(\.problems).map { "\($0)" }
+        #expect(problems.count { $0.contains("runs/12.run") } == 1 && !problems.contains { $0.contains("write less") })
+    }
+
     @Test func `doctor reports a stuck transaction under keys`() {
         var scene = Scene()
         scene.statistics[1] = ["transactions_overdue": 1, "transaction_overdue_ms": 12_000]

@@ -4,7 +4,8 @@ package import Wire
 package enum StoreRead: Hashable, Sendable {
     case register(Key)
     case registers(RegisterQuery)
-    case batches(PartitionID, from: Offset, limit: Offset, bytesMax: Int)
+    /// A scrub loads them from the disk, past the page cache.
+    case batches(PartitionID, from: Offset, limit: Offset, bytesMax: Int, isScrub: Bool = false)
     case find(LogSearch, PartitionID, limit: Offset)
     case bytes(PartitionID, from: Offset, limit: Offset)
 }
@@ -46,7 +47,8 @@ package struct RegisterQuery: Hashable, Sendable {
     package var readMsMax: UInt64?
     /// Whether the store may return every value as empty. A walk of tokens then reads only digests.
     package var omitsValues: Bool
-    /// Whether the store also verifies the stored copies of the indexes that it has in memory.
+    /// Whether the store reads past the page cache, and also verifies the stored copies of its indexes. The page then omits the keys of
+    /// damaged blocks, whose repair the store begins.
     package var isScrub = false
     /// The pin to read in place of the present registers; see `NodeStore.pinRegisters`.
     package var pin: UInt64?

@@ -9,6 +9,8 @@ extension CoreLimits {
         package var recoveryRetryPauseMaxMs: UInt64 = 10_000
         /// How often the operator hears of damage that cannot be attributed to one register, in milliseconds.
         package var damageNoteMs: UInt64 = 60_000
+        /// How often the store is asked for the keys of its damaged ranges, in milliseconds.
+        package var lostKeysIntervalMs: UInt64 = 250
         /// Bytes that a new owner copies in a second, so that live traffic keeps its latency.
         package var copyBytesPerSecond = 32 << 20
         /// Registers that a new owner copies in a second: small ones cost their reading, not their bytes.

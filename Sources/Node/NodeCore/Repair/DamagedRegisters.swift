@@ -19,6 +19,8 @@ struct DamagedRegisters {
     private(set) var keys: [Key] = []
     /// When the operator may hear again of damage that is no single register's.
     var nextNoteMs: UInt64 = 0
+    /// When the store is next asked for its lost keys.
+    var nextListingMs: UInt64 = 0
 
     var isEmpty: Bool { keys.isEmpty }
 
@@ -63,7 +65,7 @@ extension RegisterReplica {
                 damaged.nextNoteMs = context.nowMs + limits.damageNoteMs
                 context.note(
                     .error,
-                    "\(context.identity.name) cannot scan a range of keys: \(error); if this persists, restart the node: it then checks its database and recovers it from the other replicas"
+                    "\(context.identity.name) cannot scan a range of keys until it is repaired: \(error)"
                 )
             }
             return true
@@ -80,6 +82,7 @@ extension RegisterReplica {
     }
 
     mutating func tickDamaged(_ context: inout NodeContext) {
+        queueLostKeys(&context)
         guard !damaged.isEmpty, context.ring != nil, context.hasRoomForBackgroundWrites else { return }
         var inFlight = damaged.inFlight
         for key in damaged.keys where inFlight < limits.recoveriesInFlightMax {
@@ -105,7 +108,8 @@ extension RegisterReplica {
                 "\(context.identity.name) cannot repair key \"\(key)\": a majority of its replicas is needed besides \(context.identity.name), and there are only \(others.nodes.count) others; add a node, or restore a backup into a new cluster"
             )
         }
-        raisePromiseFloor(&context)
+        // The key has got no promise since the first attempt, and a rising floor holds up the writes of all other keys.
+        if damaged[key]?.failures == 0 { raisePromiseFloor(&context) }
         // The next tick tries again.
         guard let ballot = context.freshBallot() else { return }
         damaged[key]?.isWaiting = true

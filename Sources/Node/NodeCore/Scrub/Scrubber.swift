@@ -86,7 +86,7 @@ struct Scrubber {
     /// The list of damaged batches is in memory only. While there are any, the stored record makes a restarted node scrub again.
     private mutating func save(hasDamage: Bool, _ context: NodeContext) {
         guard let record, limits.intervalMs > 0 else { return }
-        let wanted = hasDamage ? ScrubRecord() : record
+        let wanted = hasDamage || context.store.hasDamagedRanges ? ScrubRecord() : record
         guard wanted != saved, wanted.position == nil || context.nowMs >= nextSaveMs,
             context.store.readOnlyReason == nil
         else { return }
@@ -100,7 +100,7 @@ struct Scrubber {
         let (from, end) = (max(next, log.offsets.lowerBound), min(end ?? .max, log.offsets.upperBound))
         var reached = end
         if from < end {
-            let read = StoreRead.batches(log.id, from: from, limit: end, bytesMax: limits.sliceBytes)
+            let read = StoreRead.batches(log.id, from: from, limit: end, bytesMax: limits.sliceBytes, isScrub: true)
             guard context.isLoaded(read, orPark: .job(.scrub)) else { return }
             do throws(StoreError) {
                 let batches = try context.store.batches(log.id, from: from, limit: end, bytesMax: limits.sliceBytes)

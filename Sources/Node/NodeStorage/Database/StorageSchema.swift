@@ -20,7 +20,7 @@ enum StorageSchema {
         let database = try StorageOpenError.fromSQLite { () throws(SQLiteError) in
             try SQLiteDatabase(path: path, cacheBytes: configuration.sqliteCacheBytes, damage: damage)
         }
-        let files = RunFiles(directory: directory, damage: damage)
+        let files = RunFiles(directory: directory)
         switch try StorageOpenError.fromSQLite({ () throws(SQLiteError) in try check(database) }) {
         case version: return database
         case SchemaMigration.legacyVersion where configuration.isOffline:

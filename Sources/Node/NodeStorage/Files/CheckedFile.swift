@@ -63,7 +63,7 @@ final class PageChecks: Sendable {
         page.storeBytes(of: digest.littleEndian, toByteOffset: pageBytes - reservedBytes, as: UInt64.self)
     }
 
-    private func note(_ what: String) { failure.withLock { $0 = what } }
+    fileprivate func note(_ what: String) { failure.withLock { $0 = what } }
 
     private static func number(_ offset: Int64) -> Int64 { offset / Int64(pageBytes) + 1 }
 
@@ -227,12 +227,22 @@ enum CheckedFile {
         _ file: File?, _ buffer: UnsafeMutableRawPointer?, _ count: Int32, _ offset: Int64
     ) -> Int32 {
         guard let file, let buffer, let below = below(file) else { return SQLITE_IOERR }
-        let code = perform(.read, at: head(file).pointee.name) {
-            below.methods.xRead?(below.file, buffer, count, offset) ?? SQLITE_IOERR
+        var code = SQLITE_OK
+        func fails() -> Bool {
+            code = perform(.read(Int(offset)..<Int(offset) + Int(count)), at: head(file).pointee.name) {
+                below.methods.xRead?(below.file, buffer, count, offset) ?? SQLITE_IOERR
+            }
+            return code != SQLITE_OK && code != shortRead
         }
-        // SQLite's own layer reports EIO as SQLITE_IOERR_CORRUPTFS, which a statement turns into SQLITE_CORRUPT. A failed
+        // SQLite's own layer reports EIO as SQLITE_IOERR_CORRUPTFS, which a statement turns into SQLITE_CORRUPT. One failed
         // read says nothing about what is stored.
-        guard code == SQLITE_OK || code == shortRead else { return failedRead }
+        if fails() {
+            guard let checks = head(file).pointee.checks?.takeUnretainedValue(),
+                Sectors.keepsFailing(at: checks.path, { fails() && code != failedRead })
+            else { return failedRead }
+            checks.note("the page at \(offset) is unreadable")
+            return damaged
+        }
         guard let checks = head(file).pointee.checks else { return code }
         if offset + Int64(count) <= Int64(PageChecks.headerBytes) { return code }
         let page = UnsafeRawBufferPointer(start: buffer, count: Int(count))

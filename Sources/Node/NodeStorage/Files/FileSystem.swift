@@ -4,7 +4,7 @@ import Synchronization
 /// A system call that reads or changes what a directory stores.
 enum FileCall {
     case open(creates: Bool, truncates: Bool)
-    case read
+    case read(Range<Int>)
     case write(UnsafeRawBufferPointer, offset: Int)
     case truncate(bytes: Int)
     case allocate(bytes: Int)

@@ -61,7 +61,7 @@ struct PosixFile: Sendable {
         var filled = 0
         while filled < buffer.count {
             let rest = UnsafeMutableRawBufferPointer(rebasing: buffer[filled...])
-            let count = try system.call(.read, "read", at: path) {
+            let count = try system.call(.read(offset + filled..<offset + buffer.count), "read", at: path) {
                 pread(descriptor, rest.baseAddress, rest.count, off_t(offset + filled))
             }
             guard count > 0 else { break }

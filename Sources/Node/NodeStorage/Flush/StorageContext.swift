@@ -6,4 +6,5 @@ struct StorageContext: Sendable {
     let notice: DurableNotice
     let health = StorageHealth()
     let counters = StorageCounters()
+    let log = StorageLog()
 }

@@ -1,24 +1,13 @@
 import NodeCore
 import Wire
 
-/// The thread that flushes keys, merges runs, counts keys and converts old ones, each in bounded steps.
+/// The thread that flushes keys, merges and repairs runs, counts keys and converts old ones, each in bounded steps.
 ///
 /// A flush goes first, unless merges are far behind. Then each flush is followed by a share of their debt, the next one is late, and
 /// `FlushPace` slows the writers to the rate that flushes and merges reach together.
+///
+/// Work that fails gets a setback and is passed over until its retry, so that it holds up no other.
 struct KeyScheduler {
-    /// When work that has failed is tried again.
-    private struct Retry {
-        var failures = 0
-        var atMs: UInt64 = 0
-
-        var isDue: Bool { StorageCounters.nowMs() >= atMs }
-
-        mutating func fail(_ configuration: StorageConfiguration) {
-            let pauseMs = min(configuration.retryPauseMsMin << min(failures, 16), configuration.retryPauseMsMax)
-            self = Retry(failures: failures + 1, atMs: StorageCounters.nowMs() + UInt64(pauseMs))
-        }
-    }
-
     /// Room for a commit of the catalog.
     private static let commitBytes = 32 << 10
     private static let countMsMax: UInt64 = 50
@@ -33,12 +22,18 @@ struct KeyScheduler {
     private var due: [Merge] = []
     /// Bytes that merges must read before the next flush.
     private var owedBytes = 0
-    private var retries = (flush: Retry(), merge: Retry(), free: Retry(), count: Retry(), conversion: Retry())
+    private var setbacks: Setbacks
+    private var repairs: RunRepairs
+    private var compactor: Compactor
+    private var census: ValueCensus?
+    /// Why flushes must wait: a range has its most runs, and not even the newer ones can be merged.
+    private var flushObstacle: StoreError?
     /// The last memtable whose deletions were written ahead of it.
     private var deletedAheadOf: UInt64 = 0
     private var conversionMissingBytes = 0
 
     private var configuration: StorageConfiguration { context.configuration }
+    private var nowMs: UInt64 { StorageCounters.nowMs() }
     private var debtBytes: Int { due.reduce(0) { $0 + $1.inputBytes } }
     /// Up to this debt, merges only use the time that flushes leave.
     private var debtBytesAllowed: Int { 2 * configuration.memtableBytesMax }
@@ -48,6 +43,8 @@ struct KeyScheduler {
         // A range must be able to merge within the reserve.
         let fitting = context.reserve.bytes == 0 ? .max : max(context.reserve.bytes / 4, 16 << 10)
         policy = MergePolicy(rangeBytesMin: min(context.configuration.rangeBytes, fitting))
+        (setbacks, compactor) = (Setbacks(context.configuration), Compactor(context.configuration))
+        repairs = RunRepairs(context)
     }
 
     /// Returns when the storage closes. What it leaves is in the journal.
@@ -59,8 +56,7 @@ struct KeyScheduler {
             }
             let nowMs = StorageCounters.nowMs()
             let pollMs = store.space.hasGarbage ? Self.pollMs.garbage : Self.pollMs.idle
-            let waitMs = [retries.flush, retries.merge, retries.count, retries.conversion].filter { $0.atMs >= nowMs }
-                .reduce(pollMs) { min($0, Int($1.atMs - nowMs) + 1) }
+            let waitMs = min(pollMs, setbacks.nextRetryMs(after: nowMs).map { Int($0 - nowMs) + 1 } ?? .max)
             _ = worker.mailbox.wait(atMostMs: waitMs) { $0.orders.version == version ? nil : () }
         }
         store.close()
@@ -78,8 +74,9 @@ struct KeyScheduler {
         let isBehind =
             owedBytes > 0 || store.snapshot.trees.ranges.contains { $0.runs.count >= MergePolicy.runsPerRangeMax }
         let hasWorked =
-            deleteAhead(orders) || isBehind && merge() || flush(orders) || merge() || checkValues() || count()
-            || convert()
+            deleteAhead(orders) || isBehind && merge() || flush(orders) || repair(orders) || takeCensus() || merge()
+            || checkValues()
+            || count() || convert()
         return (orders.version, hasWorked)
     }
 
@@ -89,18 +86,25 @@ struct KeyScheduler {
         (policy.isIdle, policy.isFull) = (orders.isIdle, context.health.isFull)
         policy.keepsMarkers = snapshot.legacy != nil
         let isOrdered = orders.compactsAfter.map { $0 <= snapshot.generation } ?? false
-        if isOrdered || policy.compaction == nil && store.space.needsCompaction {
-            policy.compaction = .init(beforeFile: store.progress.nextFile, movesAll: !store.space.hasHoles)
-        }
-        let rangesLeft = policy.compaction.map { snapshot.trees.ranges.count(where: $0.includes) } ?? 0
-        if rangesLeft == 0, !store.space.hasGarbage { policy.compaction = nil }
+        repairs.update(from: snapshot)
+        if isOrdered { beginCompaction() }
+        findObstacles(in: snapshot.trees)
+        let rangesLeft = planCompaction(of: snapshot.trees)
         due = policy.due(in: snapshot.trees)
+        clearObsoleteSetbacks(in: snapshot.trees)
+        let crowded = due.filter {
+            snapshot.trees[$0.kind].ranges[$0.ranges.upperBound - 1].runs.count >= MergePolicy.runsPerRangeMax
+        }
+        flushObstacle =
+            crowded.compactMap { if case .mergeNewer = $0.work { setbacks.all[$0.work]?.error } else { nil } }.first
+        due = due.filter { setbacks.allows($0.work, nowMs: nowMs) }
         if due.isEmpty { owedBytes = 0 }
         let percent = snapshot.legacy.map { Int(100 * (store.progress.convertedRow ?? 0) / ($0.lastRow + 1)) }
         worker.mailbox.withLock { mailbox in
             if isOrdered, mailbox.orders.compactsAfter == orders.compactsAfter { mailbox.orders.compactsAfter = nil }
             mailbox.results.compactionRangesLeft = policy.compaction == nil ? 0 : max(1, rangesLeft)
             (mailbox.results.diskBytes, mailbox.results.debtBytes) = (store.space.diskBytes, debtBytes)
+            (mailbox.results.faults, mailbox.results.lost) = (setbacks.faults, (repairs.lostKeys, snapshot.generation))
             mailbox.results.unfreedBytes = store.space.diskBytes - store.space.liveBytes
             (mailbox.results.conversionPercent, mailbox.results.conversionMissingBytes) = (
                 percent, conversionMissingBytes
@@ -110,24 +114,91 @@ struct KeyScheduler {
         worker.rests.setUrgency(isAwaited ? 1 : Double(debtBytes) / Double(debtBytesAllowed))
     }
 
+    /// An operator's compaction retries every merge at once. It cannot merge a damaged range, and the counter tells the operator so.
+    private mutating func beginCompaction() {
+        compactor.beginForOperator(nextFile: store.progress.nextFile)
+        setbacks.clear { if case .merge = $0 { true } else { false } }
+        context.counters.mergeFailures.add(UInt64(repairs.targets.count))
+    }
+
+    /// Returns the ranges that the present round has yet to merge, without those that have an obstacle.
+    private mutating func planCompaction(of trees: RunTrees) -> Int {
+        func rangesLeft() -> Int {
+            guard let round = compactor.round else { return 0 }
+            return trees.identifiedRanges.count { round.includes($0.range) && policy.obstacles[$0.id] == nil }
+        }
+        while rangesLeft() == 0, !store.space.hasGarbage {
+            let reserve = context.reserve
+            compactor.beginNextRound(
+                in: store, isFull: policy.isFull, roomBytes: reserve.roomBytes - reserve.bytes / 2, nowMs: nowMs)
+            if compactor.round == nil { break }
+        }
+        policy.compaction = compactor.round
+        return rangesLeft()
+    }
+
+    // MARK: Setbacks
+
+    private mutating func findObstacles(in trees: RunTrees) {
+        policy.obstacles = [:]
+        guard !setbacks.all.isEmpty || !repairs.targets.isEmpty else { return }
+        for (id, range) in trees.identifiedRanges where !range.runs.isEmpty {
+            if let damaged = range.runs.lastIndex(where: repairs.isDamaged) {
+                policy.obstacles[id] = .setAside(runs: damaged + 1)
+                setbacks.clear { $0 == .merge(id) || $0 == .count(id) }
+            } else if let setback = setbacks.all[.merge(id)] {
+                let runs = max(1, range.runs.count { $0.extent.file < setback.nextFile })
+                policy.obstacles[id] =
+                    nowMs < setback.retryAtMs ? .setAside(runs: runs) : setback.error.isFull ? nil : .retry
+            }
+        }
+    }
+
+    private mutating func clearObsoleteSetbacks(in trees: RunTrees) {
+        guard !setbacks.all.isEmpty else { return }
+        let dueWork = Set(due.map(\.work))
+        let uncounted = Set(trees.identifiedRanges.filter { !$0.range.isCounted }.map(\.id))
+        setbacks.clear { [policy, repairs] work in
+            switch work {
+            case .merge(let id), .mergeNewer(let id): policy.obstacles[id] == nil && !dueWork.contains(.merge(id))
+            case .count(let id): !uncounted.contains(id)
+            case .repair(let run): !repairs.targets.contains { $0.run == run }
+            case .flush, .free, .census, .conversion: false
+            }
+        }
+    }
+
+    /// Records one failed attempt. The runs are as they were, so the node goes on serving.
+    private mutating func setBack(_ failed: [KeyWork], after error: StoreError) {
+        if failed == [.flush] { context.counters.flushFailures.add(1) } else { context.counters.mergeFailures.add(1) }
+        var logged: KeyWork?
+        for work in failed where setbacks.record(error, of: work, nextFile: store.progress.nextFile, nowMs: nowMs) {
+            logged = work
+        }
+        if let logged { context.log.add("cannot \(logged.action), and will retry: \(error)") }
+    }
+
     private mutating func freeGarbage() {
-        guard store.space.hasGarbage, retries.free.isDue else { return }
-        do throws(StoreError) {
+        let retried = setbacks.all.keys.compactMap { work -> String? in
+            if case .free(let path) = work, setbacks.allows(work, nowMs: nowMs) { path } else { nil }
+        }
+        guard store.space.hasGarbage || !retried.isEmpty else { return }
+        do throws(DiskError) {
             // A hole can take as long as a write, so steps are short until garbage piles up. Then they outpace the flushes.
             let isUrgent = policy.isFull || store.space.diskBytes > store.space.liveBytes / 4 * 5
             try store.freeGarbage(bytesMax: configuration.memtableBytesMax * 2 / (isUrgent ? 1 : 16))
-            retries.free = Retry()
-        } catch {
-            context.counters.mergeFailures.add(1)
-            retries.free.fail(configuration)
-        }
+            for path in retried {
+                try store.freeDeferredGarbage(at: path)
+                setbacks.clear(.free(path: path))
+            }
+        } catch { setBack([.free(path: error.path)], after: error.storeError) }
         context.reserve.refill()
     }
 
     // MARK: Flushes
 
     private mutating func flush(_ orders: KeyWorker.Orders) -> Bool {
-        guard let flush = orders.flushes.first, retries.flush.isDue else { return false }
+        guard let flush = orders.flushes.first, setbacks.allows(.flush, nowMs: nowMs) else { return false }
         let beganNs = StorageCounters.now()
         var memtable = flush.memtable
         // A value that the journal has deleted since needs no room.
@@ -137,13 +208,13 @@ struct KeyScheduler {
             }
         }
         do throws(StoreError) {
+            if let flushObstacle { throw flushObstacle }
             // A large flush leaves half of the reserve to the merges that carry out deletions.
             let sparedBytes = memtable.flushBytes > context.reserve.bytes / 4 ? context.reserve.bytes / 2 : 0
             try write(memtable, generation: memtable.generation, sparing: sparedBytes) { $0.journalUse = flush.use }
         } catch {
-            context.counters.flushFailures.add(1)
             context.health.report(.keys, StorageHealth.Fault(reason: error.description, isFull: error.isFull))
-            retries.flush.fail(configuration)
+            setBack([.flush], after: error)
             // A compaction that waits for this flush has failed with it.
             if orders.compactsAfter != nil {
                 context.counters.mergeFailures.add(1)
@@ -157,7 +228,8 @@ struct KeyScheduler {
                 mailbox.orders.preview = nil
             }
         }
-        retries.flush = Retry()
+        setbacks.clear(.flush)
+        repairs.recordFlush(of: memtable)
         owedBytes = (debtBytes - debtBytesAllowed) / 3
         context.health.report(.keys, nil)
         context.counters.flushes.add(memtable.isEmpty ? 0 : 1)
@@ -172,7 +244,7 @@ struct KeyScheduler {
     private mutating func deleteAhead(_ orders: KeyWorker.Orders) -> Bool {
         let snapshot = store.snapshot
         var waiting = orders.flushes.map(\.memtable).filter {
-            policy.isFull && retries.flush.failures > 0 && $0.generation > deletedAheadOf
+            policy.isFull && setbacks.all[.flush] != nil && $0.generation > deletedAheadOf
         }
         deletedAheadOf = waiting.last?.generation ?? deletedAheadOf
         let preview = orders.preview.flatMap { $0.sequence > worker.results.previewedSequence ? $0 : nil }
@@ -232,7 +304,7 @@ struct KeyScheduler {
 
     /// Carries out the most urgent merges that fit. Small ones share a file and a commit.
     private mutating func merge() -> Bool {
-        guard !due.isEmpty, retries.merge.isDue else { return false }
+        guard !due.isEmpty else { return false }
         let (beganNs, roomBytes) = (StorageCounters.now(), context.reserve.roomBytes)
         var chosen: [Merge] = []
         var (inputBytes, outputBytes) = (0, 0)
@@ -240,17 +312,31 @@ struct KeyScheduler {
             chosen.append(merge)
             (inputBytes, outputBytes) = (inputBytes + merge.inputBytes, outputBytes + merge.outputBytes)
         }
-        guard !chosen.isEmpty else { return store.space.hasGarbage ? false : failMerge() }
-        let sparseFiles = store.space.sparseFiles
-        let bytes = try? edit(needing: outputBytes) { edit, writer throws(StoreError) in
-            // From the last range on, so that a split renumbers none that is still to come.
-            for merge in chosen.sorted(by: { $0.ranges.lowerBound > $1.ranges.lowerBound }) {
-                let rangeBytes = policy.rangeBytes(of: edit.trees[merge.kind])
-                try edit.merge(merge, rangeBytes: rangeBytes, sparseFiles: sparseFiles, &writer)
-            }
+        guard !chosen.isEmpty else {
+            guard !store.space.hasGarbage else { return false }
+            setBack(due.map(\.work), after: .full("too little is free in \(configuration.directory) to merge keys"))
+            return true
         }
-        guard let bytes else { return failMerge() }
-        retries.merge = Retry()
+        // A merge that frees space must not fail for the values that it could move along.
+        let round = policy.compaction.flatMap { outputBytes + $0.valueBytes <= roomBytes ? $0 : nil }
+        let sparseFiles = store.space.sparseFiles.union(round?.files ?? [])
+        var underWay: KeyWork?
+        let bytes: Int
+        do throws(StoreError) {
+            bytes = try edit(needing: outputBytes + (round?.valueBytes ?? 0)) { edit, writer throws(StoreError) in
+                // From the last range on, so that a split renumbers none that is still to come.
+                for merge in chosen.sorted(by: { $0.ranges.lowerBound > $1.ranges.lowerBound }) {
+                    underWay = merge.work
+                    let rangeBytes = policy.rangeBytes(of: edit.trees[merge.kind])
+                    try edit.merge(merge, rangeBytes: rangeBytes, sparseFiles: sparseFiles, &writer)
+                }
+                underWay = nil
+            }
+        } catch {
+            setBack(underWay.map { [$0] } ?? chosen.map(\.work), after: error)
+            return true
+        }
+        for merge in chosen { setbacks.clear(merge.work) }
         owedBytes -= inputBytes
         context.counters.merges.add(UInt64(chosen.count))
         context.counters.mergedBytes.add(UInt64(bytes))
@@ -258,11 +344,38 @@ struct KeyScheduler {
         return true
     }
 
-    /// The runs are as they were, so the node goes on serving and flushing. Returns true.
-    private mutating func failMerge() -> Bool {
-        context.counters.mergeFailures.add(1)
-        retries.merge.fail(configuration)
-        policy.compaction = nil
+    private mutating func repair(_ orders: KeyWorker.Orders) -> Bool {
+        let target = repairs.targets.first {
+            repairs.hasWork(for: $0, nowMs: nowMs) && setbacks.allows(.repair($0.run), nowMs: nowMs)
+        }
+        guard let target, context.damage.found == nil else { return false }
+        let snapshot = store.snapshot
+        do throws(StoreError) {
+            guard let repair = try repairs.advance(target, in: snapshot, vitalKeys: orders.vitalKeys, nowMs: nowMs)
+            else { return true }
+            _ = try edit(needing: snapshot.trees[target.kind].ranges[target.range].runBytes) {
+                edit, writer throws(StoreError) in
+                try edit.rewrite(range: target.range, of: target.kind, by: repair, &writer)
+            }
+            context.counters.rangesRepaired.add(1)
+            context.log.add("has repaired the damaged keys of \(snapshot.files.path(target.run.file)): check its disk")
+        } catch { setBack([.repair(target.run)], after: error) }
+        return true
+    }
+
+    private mutating func takeCensus() -> Bool {
+        let begun = census.take()
+        guard repairs.targets.isEmpty, setbacks.allows(.census, nowMs: nowMs),
+            var next = begun ?? ValueCensus(store.snapshot, space: store.space)
+        else { return false }
+        do throws(StoreError) {
+            if let bytes = try next.advance() {
+                _ = try edit(needing: 0) { edit, _ in edit.unclaimedBytes = bytes }
+                setbacks.clear(.census)
+            } else {
+                census = next
+            }
+        } catch { setBack([.census], after: error) }
         return true
     }
 
@@ -284,26 +397,33 @@ struct KeyScheduler {
     }
 
     private mutating func count() -> Bool {
-        let ranges = store.snapshot.trees.keys.ranges
-        let uncounted = ranges.indices.filter { !ranges[$0].isCounted }
-        guard policy.isFull || policy.isIdle && !policy.keepsMarkers, !uncounted.isEmpty, retries.count.isDue else {
-            return false
-        }
-        let endMs = StorageCounters.nowMs() + Self.countMsMax
-        let bytes = try? edit(needing: 0) { edit, _ throws(StoreError) in
-            for range in uncounted {
-                try edit.count(range: range)
-                if StorageCounters.nowMs() >= endMs { break }
+        guard policy.isFull || policy.isIdle && !policy.keepsMarkers else { return false }
+        let uncounted = store.snapshot.trees.keys.ranges.enumerated()
+            .filter { !$1.isCounted && !$1.runs.contains(where: repairs.isDamaged) }
+            .map { (range: $0, work: KeyWork.count(RangeID(kind: .keys, lower: $1.lower))) }
+            .filter { setbacks.allows($0.work, nowMs: nowMs) }
+        guard !uncounted.isEmpty else { return false }
+        let endMs = nowMs + Self.countMsMax
+        var underWay: KeyWork?
+        do throws(StoreError) {
+            _ = try edit(needing: 0) { edit, _ throws(StoreError) in
+                for (range, work) in uncounted {
+                    underWay = work
+                    try edit.count(range: range)
+                    if nowMs >= endMs { break }
+                }
+                underWay = nil
             }
-        }
-        if bytes == nil { retries.count.fail(configuration) } else { retries.count = Retry() }
+        } catch { setBack(underWay.map { [$0] } ?? uncounted.map(\.work), after: error) }
         return true
     }
 
     /// Flushes a batch of unconverted keys, if the disk has room for all that follow at the size of these.
     private mutating func convert() -> Bool {
         let snapshot = store.snapshot
-        guard let legacy = snapshot.legacy, let row = store.progress.convertedRow, retries.conversion.isDue else {
+        guard let legacy = snapshot.legacy, let row = store.progress.convertedRow,
+            setbacks.allows(.conversion, nowMs: nowMs)
+        else {
             return false
         }
         do throws(StoreError) {
@@ -320,11 +440,19 @@ struct KeyScheduler {
             conversionMissingBytes = hasRoom ? 0 : boundBytes - spareBytes
             if hasRoom {
                 try write(batch.memtable) { $0.convertedRow = batch.lastRow }
-                retries.conversion = Retry()
-                return true
+                setbacks.clear(.conversion)
+            } else {
+                // A wait for room is no failure, and has its own statistic.
+                _ = setbacks.record(
+                    .full("the conversion waits"), of: .conversion, nextFile: store.progress.nextFile, nowMs: nowMs)
             }
-        } catch { context.counters.mergeFailures.add(1) }
-        retries.conversion.fail(configuration)
+        } catch { setBack([.conversion], after: error) }
         return true
+    }
+}
+
+extension RunTrees {
+    fileprivate var identifiedRanges: [(id: RangeID, range: KeyRange)] {
+        TreeKind.allCases.flatMap { kind in self[kind].ranges.map { (RangeID(kind: kind, lower: $0.lower), $0) } }
     }
 }

@@ -1,3 +1,6 @@
+import NodeCore
+import Wire
+
 /// The event loop's side of the thread that writes runs, and that thread's mailbox. `KeyScheduler` is its body.
 final class KeyWorker: Sendable {
     struct Flush: Sendable {
@@ -16,6 +19,8 @@ final class KeyWorker: Sendable {
         var compactsAfter: UInt64?
         /// Whether few keys are being written.
         var isIdle = true
+        /// See `VitalKeys`.
+        var vitalKeys: [Key] = []
         /// Written memtables, whose many small values would stall the loop if it released them.
         var discarded: [Memtable] = []
         var isClosing = false
@@ -36,6 +41,10 @@ final class KeyWorker: Sendable {
         /// Nil when no keys are to be converted.
         var conversionPercent: Int?
         var conversionMissingBytes = 0
+        /// See `Setbacks.faults`.
+        var faults: [StoreError] = []
+        /// `RunRepairs.lostKeys` after the flush of a memtable.
+        var lost: (keys: [Key], generation: UInt64) = ([], 0)
     }
 
     let mailbox = Monitor((orders: Orders(), results: Results()))

@@ -13,6 +13,7 @@ struct Merge: Equatable {
     var outputBytes: Int
     /// Merges with higher numbers go first.
     let urgency: Int
+    let work: KeyWork
 }
 
 /// Decides which runs are merged.
@@ -30,17 +31,15 @@ struct MergePolicy {
     var isFull = false
     /// Whether markers are still needed in a base, to hide unconverted keys.
     var keepsMarkers = false
-    var compaction: Compaction?
+    var compaction: Compactor.Round?
+    var obstacles: [RangeID: Obstacle] = [:]
 
-    /// A merge of every range whose base is older than a file.
-    struct Compaction {
-        let beforeFile: UInt64
-        /// Whether a range with one run is rewritten too, so that its files can be deleted.
-        let movesAll: Bool
-
-        func includes(_ range: KeyRange) -> Bool {
-            range.runs.count > (movesAll ? 0 : 1) && range.runs[0].extent.file < beforeFile
-        }
+    /// Why a range is merged apart from its neighbours.
+    enum Obstacle {
+        /// So many of its oldest runs cannot be merged now. The newer ones still are, which bounds their number.
+        case setAside(runs: Int)
+        /// Its merge has met a disk error, and is due until it succeeds.
+        case retry
     }
 
     func rangeBytes(of tree: RunTree) -> Int {
@@ -56,14 +55,16 @@ struct MergePolicy {
         let rangeBytes = rangeBytes(of: tree)
         var merges: [Merge] = []
         for (number, range) in tree.ranges.enumerated() {
-            let isWhole = needsNewBase(range, rangeBytes: rangeBytes)
-            guard let first = isWhole ? 0 : firstOfSimilarRuns(range.runs) else { continue }
+            let id = RangeID(kind: kind, lower: range.lower)
+            guard let (first, work) = firstRun(of: range, id, rangeBytes: rangeBytes) else { continue }
+            let isWhole = first == 0
             let bytes = range.runs[first...].reduce(0) { $0 + $1.extent.diskBytes }
             var merge = Merge(
                 kind: kind, ranges: number..<number + 1, firstRun: first, inputBytes: bytes,
                 outputBytes: isWhole ? min(bytes, range.weight - range.deadBytes + Extent.alignment) : bytes,
-                urgency: isFull ? range.deadBytes : range.runs.count)
+                urgency: isFull ? range.deadBytes : range.runs.count, work: work)
             if isWhole, !isFull, number > 0, merges.last?.ranges.upperBound != number,
+                obstacles[id] == nil, obstacles[RangeID(kind: kind, lower: tree.ranges[number - 1].lower)] == nil,
                 case let neighbour = tree.ranges[number - 1].runBytes, merge.outputBytes + neighbour < rangeBytes / 2
             {
                 merge.ranges = number - 1..<number + 1
@@ -73,6 +74,16 @@ struct MergePolicy {
             merges.append(merge)
         }
         return merges
+    }
+
+    private func firstRun(of range: KeyRange, _ id: RangeID, rangeBytes: Int) -> (Int, KeyWork)? {
+        switch obstacles[id] {
+        case .setAside(let runs)?:
+            firstOfSimilarRuns(Array(range.runs[(runs - 1)...])).map { ($0 + runs - 1, .mergeNewer(id)) }
+        case .retry?: (0, .merge(id))
+        case nil:
+            (needsNewBase(range, rangeBytes: rangeBytes) ? 0 : firstOfSimilarRuns(range.runs)).map { ($0, .merge(id)) }
+        }
     }
 
     private func needsNewBase(_ range: KeyRange, rangeBytes: Int) -> Bool {

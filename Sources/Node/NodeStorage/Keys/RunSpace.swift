@@ -20,8 +20,10 @@ struct RunSpace {
     }
 
     private let files: RunFiles
-    private var usage: [UInt64: FileUsage]
+    private(set) var usage: [UInt64: FileUsage]
     private var garbage: Deque<Garbage> = []
+    /// Unreachable garbage that could not be freed, by path: its holes, or none if the whole file is dead.
+    private var deferred: [String: [Extent]] = [:]
     /// Holes that were punched and that the catalog still lists.
     private(set) var freed: [Extent] = []
     /// False once the file system has refused to punch a hole.
@@ -36,14 +38,17 @@ struct RunSpace {
 
     var liveBytes: Int { usage.values.reduce(0) { $0 + $1.liveBytes } }
 
+    var liveValueBytes: [UInt64: Int] { usage.filter { RunFiles.holdsValues($0.key) }.mapValues(\.liveBytes) }
+
     var diskBytes: Int {
-        usage.values.reduce(0) { $0 + (hasHoles ? $1.liveBytes : $1.bytes) } + garbage.reduce(0) { $0 + $1.bytes }
+        let unfreedBytes = deferred.values.joined().reduce(garbage.reduce(0) { $0 + $1.bytes }) { $0 + $1.diskBytes }
+        return usage.values.reduce(unfreedBytes) { $0 + (hasHoles ? $1.liveBytes : $1.bytes) }
     }
 
     /// The mostly dead files of a file system without holes. Only copying their live parts frees them.
     var sparseFiles: Set<UInt64> { hasHoles ? [] : Set(usage.filter { 2 * $1.liveBytes < $1.bytes }.keys) }
 
-    /// Whether the sparse files waste enough to rewrite all runs for.
+    /// Whether the sparse files waste enough to be rewritten.
     var needsCompaction: Bool {
         guard !hasHoles else { return false }
         let wasted = sparseFiles.compactMap { usage[$0] }.reduce(0) { $0 + $1.bytes - $1.liveBytes }
@@ -56,11 +61,11 @@ struct RunSpace {
     func isComplete(_ present: [UInt64]) -> Bool { Set(present).isSuperset(of: usage.keys) }
 
     /// The usage of the files that an edit creates or takes from.
-    func usage(creating sizes: [UInt64: Int], dead: [Extent]) -> [UInt64: FileUsage] {
+    func usage(creating sizes: [UInt64: Int], dead: [Extent], unclaimedBytes: [UInt64: Int]) -> [UInt64: FileUsage] {
         var changed = sizes.mapValues { FileUsage(bytes: $0, liveBytes: $0) }
-        for extent in dead {
-            changed[extent.file] = changed[extent.file] ?? usage[extent.file]
-            changed[extent.file]?.liveBytes -= extent.diskBytes
+        for (file, bytes) in dead.map({ ($0.file, $0.diskBytes) }) + unclaimedBytes.map({ ($0.key, $0.value) }) {
+            changed[file] = changed[file] ?? usage[file]
+            changed[file]?.liveBytes -= bytes
         }
         return changed
     }
@@ -77,13 +82,13 @@ struct RunSpace {
                 holes: Deque(holes), bytes: dead.reduce(0) { $0 + $1.diskBytes }))
     }
 
-    /// Frees unreachable garbage, and stops after holes of about `bytesMax`. After an error the same work is still to do.
+    /// Frees unreachable garbage, and stops after holes of about `bytesMax`. What fails is left to `freeDeferred`.
     mutating func free(bytesMax: Int) throws(DiskError) {
         var bytes = 0
         while !garbage.isEmpty, garbage[0].snapshot == nil {
-            while let path = garbage[0].paths.last {
-                try PosixDirectory.removeFile(path)
-                garbage[0].paths.removeLast()
+            while let path = garbage[0].paths.popLast() {
+                freed += deferred.updateValue([], forKey: path) ?? []
+                try freeDeferred(at: path)
             }
             while let first = garbage[0].holes.first {
                 guard bytes < bytesMax else { return }
@@ -94,13 +99,30 @@ struct RunSpace {
                         end += next.diskBytes
                         return true
                     })
-                try punchHole(first.position..<end, in: first.file)
-                bytes += end - first.position
-                freed += adjacent
                 garbage[0].holes.removeFirst(adjacent.count)
+                bytes += end - first.position
+                let path = files.path(first.file)
+                guard deferred[path]?.isEmpty ?? true else {
+                    deferred[path]? += adjacent
+                    continue
+                }
+                do throws(DiskError) { try punchHole(first.position..<end, in: first.file) } catch {
+                    deferred[path] = adjacent
+                    throw error
+                }
+                freed += adjacent
             }
             garbage.removeFirst()
         }
+    }
+
+    /// Frees the garbage of a file for which `free` has thrown.
+    mutating func freeDeferred(at path: String) throws(DiskError) {
+        guard let holes = deferred[path] else { return }
+        if holes.isEmpty { try PosixDirectory.removeFile(path) }
+        for hole in holes { try punchHole(hole.position..<hole.position + hole.diskBytes, in: hole.file) }
+        freed += holes
+        deferred[path] = nil
     }
 
     private mutating func punchHole(_ range: Range<Int>, in number: UInt64) throws(DiskError) {

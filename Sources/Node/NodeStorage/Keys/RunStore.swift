@@ -21,7 +21,7 @@ final class RunStore: @unchecked Sendable {
     /// Reads the catalog, and the indexes and filters that fit into memory. It changes no run.
     init(_ configuration: StorageConfiguration, damage: DatabaseDamage) throws(StorageOpenError) {
         self.configuration = configuration
-        files = RunFiles(directory: configuration.directory, damage: damage)
+        files = RunFiles(directory: configuration.directory)
         catalog = try RunCatalog(for: files, damage: damage)
         var trees: RunTrees
         do throws(SQLiteError) {
@@ -52,7 +52,9 @@ final class RunStore: @unchecked Sendable {
                 }
             } catch {
                 guard case .corrupt(let what, _) = error else { throw .database("\(error)") }
-                guard configuration.isOffline else { throw .corrupt(what) }
+                // Damage within a file is repaired in the background, but a missing file may mean that the catalog is outdated.
+                let isMissing = (try? PosixDirectory.exists(files.path(run.extent.file))) == false
+                guard configuration.isOffline || !isMissing else { throw .corrupt(what) }
             }
             trees[summary] = run
         }
@@ -62,8 +64,8 @@ final class RunStore: @unchecked Sendable {
     func removeUnlistedFiles() throws(DiskError) {
         let present = try files.list()
         progress.nextFile = max(progress.nextFile, ((present.max() ?? 0) | 1) + 1)
-        // A catalog that lists a missing file may be outdated, and then the unlisted files hold the only copy.
-        guard space.isComplete(present) else { return }
+        // A catalog that lists a missing file or run may be outdated, and then the unlisted files hold the only copy.
+        guard space.isComplete(present), files.damagedRuns.all.isEmpty else { return }
         for file in present where !space.isListed(file) { try PosixDirectory.removeFile(files.path(file)) }
         if progress.convertedRow == nil {
             try PosixDirectory.removeFile(LegacyRegisters.path(in: configuration.directory))
@@ -98,9 +100,10 @@ final class RunStore: @unchecked Sendable {
     }
 
     /// See `RunSpace.free`.
-    func freeGarbage(bytesMax: Int) throws(StoreError) {
-        do throws(DiskError) { try space.free(bytesMax: bytesMax) } catch { throw error.storeError }
-    }
+    func freeGarbage(bytesMax: Int) throws(DiskError) { try space.free(bytesMax: bytesMax) }
+
+    /// See `RunSpace.freeDeferred`.
+    func freeDeferredGarbage(at path: String) throws(DiskError) { try space.freeDeferred(at: path) }
 
     func close() { catalog.close() }
 
@@ -111,7 +114,7 @@ final class RunStore: @unchecked Sendable {
     }
 
     private func commit(_ edit: TreeEdit, sizes: [UInt64: Int], generation: UInt64?) throws(StoreError) {
-        let usage = space.usage(creating: sizes, dead: edit.dead)
+        let usage = space.usage(creating: sizes, dead: edit.dead, unclaimedBytes: edit.unclaimedBytes)
         if configuration.mutation == .freesBeforeCommit {
             var early = RunSpace(files, usage: usage, dead: edit.dead)
             try? early.free(bytesMax: .max)

@@ -24,6 +24,8 @@ struct KeyRange: Sendable {
     var weight: Int { runs.reduce(0) { $0 + $1.weight } }
     /// Disk space without the large values: what a merge of all runs reads.
     var runBytes: Int { runs.reduce(0) { $0 + $1.extent.diskBytes } }
+    /// Disk space of the large values.
+    var valueBytes: Int { runs.reduce(0) { $0 + $1.content.valueBytes } }
 
     /// About the disk space that a merge of all runs frees.
     var deadBytes: Int {

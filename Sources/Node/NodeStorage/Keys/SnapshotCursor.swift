@@ -43,7 +43,7 @@ struct SnapshotCursor {
         guard let key, key == keyInRuns, let row = rows.row else { return try legacy?.state() ?? .empty }
         guard !rows.mayBeOutdated else { return .empty }
         guard kind == .digests, row.hasValue, !omitsValue else {
-            return try snapshot.files.state(of: row, key: key, omitsValue: omitsValue)
+            return try snapshot.files.state(of: row, key: key, omitsValue: omitsValue, bypassesCache: options.isScrub)
         }
         guard let state = try snapshot.stateInRuns(key, omitsValue: false) else {
             throw .corrupt("\(snapshot.files.folder): key \"\(key)\" has a digest and no row", key: key)

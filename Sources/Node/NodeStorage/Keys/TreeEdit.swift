@@ -19,6 +19,8 @@ struct TreeEdit {
     private(set) var stored: [Placed] = []
     /// Runs and large values that the trees no longer refer to.
     private(set) var dead: [Extent] = []
+    /// The result of a `ValueCensus`: dead bytes whose place in their file is unknown.
+    var unclaimedBytes: [UInt64: Int] = [:]
 
     init(_ trees: RunTrees, progress: RunCatalog.Progress, files: RunFiles, keepsMarkers: Bool) {
         (self.trees, self.progress, self.files, self.keepsMarkers) = (trees, progress, files, keepsMarkers)
@@ -88,13 +90,33 @@ struct TreeEdit {
 
     /// The checksum moves unverified, so damage goes along and is found by a reader.
     private mutating func move(_ value: LargeValue, of row: Row, _ writer: inout RunWriter) throws(StoreError) {
-        var bytes = try files.read(0..<value.extent.bytes, of: value.extent)
-        bytes += repeatElement(0, count: value.extent.bytes - bytes.count)
+        let found = try files.read(0..<value.extent.bytes, of: value.extent)
+        // An unreadable value stays where it is, because it may be the last copy.
+        guard !found.hasBadPages else { return try writer.append(row, token: XXH64.hash(row.key)) }
+        let bytes = found.bytes + repeatElement(0, count: value.extent.bytes - found.bytes.count)
         var state = RawBuffer()
         state.append(UnsafeRawBufferPointer(rebasing: row.state.dropLast(LargeValue.encodedBytes)))
         state.append(LargeValue(extent: try writer.append(largeValue: bytes), checksum: value.checksum))
         try writer.append(Row(key: row.key, state: state.bytes), token: XXH64.hash(row.key))
         dead.append(value.extent)
+    }
+
+    // MARK: Repairs
+
+    /// Replaces all runs of a damaged range by one. Throws if that would lose a key.
+    mutating func rewrite(range number: Int, of kind: TreeKind, by repair: RangeRepair, _ writer: inout RunWriter)
+        throws(StoreError)
+    {
+        let range = trees[kind].ranges[number]
+        var tally = Tally()
+        let (lostKeys, deadValues) = try repair.resolve(range.runs, files: files) { row throws(StoreError) in
+            try writer.append(row, token: kind == .keys ? XXH64.hash(row.key) : nil)
+            tally += row.tally
+        }
+        guard lostKeys.isEmpty else { throw .io("a block in \(files.folder) has become unreadable again") }
+        dead += deadValues + range.runs.map(\.extent)
+        let base = try endBase(of: kind, lower: number == 0 ? [] : range.lower, tally: tally, &writer)
+        trees[kind].replace(number..<number + 1, with: [base])
     }
 
     // MARK: Counts

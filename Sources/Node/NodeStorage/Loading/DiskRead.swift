@@ -28,6 +28,7 @@ enum DiskRead: Hashable, Sendable {
         let limit: Offset
         let end: Offset
         let bytesMax: Int
+        var isScrub = false
     }
 }
 

@@ -39,8 +39,10 @@ extension StorageEngine {
         case .registers(var query):
             query.readMsMax = min(query.readMsMax ?? .max, DiskLoader.pageReadMsMax)
             return [.rows(query, skip: nil)]
-        case .batches(let partition, let from, let limit, let bytesMax):
-            return filedBatches(partition, from: from, limit: limit, bytesMax: bytesMax).map { [.batches($0)] } ?? []
+        case .batches(let partition, let from, let limit, let bytesMax, let isScrub):
+            var query = filedBatches(partition, from: from, limit: limit, bytesMax: bytesMax)
+            query?.isScrub = isScrub
+            return query.map { [.batches($0)] } ?? []
         case .find(let search, let partition, let limit):
             return [filedSearch(search, in: partition, limit: limit), filedBytes(before: search, in: partition)]
                 .compactMap(\.self)
@@ -57,7 +59,7 @@ extension StorageEngine {
             return loader.results.first { other, _ in
                 guard case .rows(let loaded, _) = other else { return false }
                 return loaded.walk == query.walk && loaded.omitsValues == query.omitsValues
-                    && continuation(of: other) == nil
+                    && loaded.isScrub == query.isScrub && continuation(of: other) == nil
             }?.value
         case .batches(let query):
             return loader.results[read] ?? loader.results.lazy.compactMap { Self.serve(query, from: $0, $1) }.first

@@ -254,7 +254,9 @@ struct LogSegmentReader {
     /// The batches at their places, in their order, up to the first that is not what the index says or fails its checksum.
     /// Neighbours in a file are read at once. When the very first is damaged, throws `corruptBatches` with the damaged ones that
     /// follow it.
-    mutating func batches(_ partition: PartitionID, _ places: [BatchPlace]) throws(StoreError) -> [RecordBatch] {
+    mutating func batches(_ partition: PartitionID, _ places: [BatchPlace], bypassesCache: Bool = false)
+        throws(StoreError) -> [RecordBatch]
+    {
         var batches: [RecordBatch] = []
         batches.reserveCapacity(places.count)
         var start = 0
@@ -270,7 +272,11 @@ struct LogSegmentReader {
             var content: [UInt8] = []
             var problem = "is damaged"
             do throws(DiskError) {
-                content = try file(partition, places[start].file).read(at: places[start].position, count: bytes)
+                let place = places[start].position..<places[start].position + bytes
+                let found = try Sectors.read(
+                    place, of: file(partition, places[start].file), bypassesCache: bypassesCache)
+                content = found.bytes
+                if found.hasBadPages { problem = "is unreadable" }
             } catch {
                 guard error.code == ENOENT else { throw .io("partition \(partition): \(error)") }
                 problem = "is lost with its file"

@@ -33,8 +33,11 @@ struct MergedRuns {
     /// Whether a damaged block that was skipped may hold a newer row of the present key.
     var mayBeOutdated: Bool {
         guard options.skipsDamage, let head = heads.first else { return false }
-        return cursors[(head.run + 1)...].contains { $0.mayHaveSkipped(head.row.key) }
+        return cursors[(head.run + 1)...].contains { $0.gap?.mayHold(head.row.key) == true }
     }
+
+    /// The damage that the walk has passed.
+    var gaps: [RunGap] { cursors.compactMap(\.gap) }
 
     /// Moves to the next key. `hidden` gets the older rows of the present one.
     mutating func advance(hidden: (Row) -> Void = { _ in }) throws(StoreError) {

@@ -4,9 +4,9 @@ import Wire
 /// How runs are walked.
 struct WalkOptions {
     var isDescending = false
-    /// For an offline salvage: a walk leaves out the keys that a damaged block may hold, instead of failing.
+    /// For a scrub, a repair and an offline salvage: a walk leaves out the keys that a damaged block may hold, instead of failing.
     var skipsDamage = false
-    /// Whether a walk that reads a run's first block also verifies its stored index and filter.
+    /// Whether a walk bypasses the page cache, and verifies a run's stored index and filter with its first block.
     var isScrub = false
 }
 
@@ -68,10 +68,9 @@ struct RunCursor {
         row = block?[rowNumber]
     }
 
-    /// Whether a row of a key that the cursor has passed may have been in a damaged block.
-    func mayHaveSkipped(_ key: UnsafeRawBufferPointer) -> Bool {
-        (index.map { !skippedBlocks.isEmpty && skippedBlocks.contains($0.block(for: key)) } ?? true)
-            && run.mayContain(XXH64.hash(key))
+    /// The damage that the cursor has passed.
+    var gap: RunGap? {
+        index != nil && skippedBlocks.isEmpty ? nil : RunGap(run: run, index: index, blocks: skippedBlocks)
     }
 
     private func firstRow(from key: UnsafeRawBufferPointer) -> Int {
@@ -80,11 +79,11 @@ struct RunCursor {
 
     private mutating func load(_ number: Int) throws(StoreError) {
         guard number != blockNumber, let place = index?.place(of: number) else { return }
-        if options.isScrub, number == 0 { _ = (try files.readIndex(of: run), try files.readFilter(of: run)) }
+        if options.isScrub, number == 0 { try files.scrubSummaries(of: run) }
         if place.lowerBound < windowStart || place.upperBound > windowStart + window.count {
             let ahead = number == blockNumber + 1 ? min(2 * window.count, Self.readAheadBytesMax) : 0
             let end = min(place.upperBound + ahead, run.indexPlace.lowerBound)
-            window = try files.read(place.lowerBound..<end, of: run.extent)
+            window = try files.read(place.lowerBound..<end, of: run.extent, bypassesCache: options.isScrub).bytes
             windowStart = place.lowerBound
         }
         let loaded = window.withUnsafeBytes { bytes in

@@ -20,7 +20,9 @@ struct ScrubReport: Encodable, Sendable, Hashable {
         isRunning = running > 0
         bytes = statistics["scrub_read_bytes"] ?? 0
         batchesRepaired = statistics["batches_repaired_total"] ?? 0
-        damaged = (statistics["records_damaged"] ?? 0) + (statistics["registers_damaged"] ?? 0)
+        // A damaged run counts as one key until its keys are known.
+        let keys = max(statistics["registers_damaged"] ?? 0, statistics[.storageRunsDamaged] ?? 0)
+        damaged = (statistics["records_damaged"] ?? 0) + keys
         unreadable = statistics["scrub_unreadable_parts"] ?? 0
     }
 

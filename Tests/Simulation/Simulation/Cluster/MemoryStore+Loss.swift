@@ -18,6 +18,16 @@ extension MemoryStore {
         _ = sync()
     }
 
+    /// See `NodeStore`.
+    package var hasDamagedRanges: Bool { !lostKeys(limit: 1).isEmpty }
+
+    /// See `NodeStore`.
+    package func lostKeys(limit: Int) -> [Key] {
+        guard listsDamage, !damaged.isEmpty else { return [] }
+        let vital = VitalKeys.all(ring: fact(.ring))
+        return Array(damaged.filter { !$0.isLocal || vital.contains($0) }.sorted().prefix(limit))
+    }
+
     /// Damage as the real store finds it: by the register, and by every page that it is on.
     func expectComplete(_ keys: some Sequence<Key>) throws(StoreError) {
         try readFailures?.read()

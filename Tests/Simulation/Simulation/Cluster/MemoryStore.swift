@@ -87,6 +87,8 @@ package final class MemoryStore: NodeStore {
             disk.damaged = newValue
         }
     }
+    /// Whether the store knows its damaged registers, as those of a damaged block. A restart forgets that.
+    package var listsDamage = false
     /// Which reads fail with an I/O error; nil for none.
     var readFailures: ReadFailures?
     /// Which reads miss memory; nil for none.

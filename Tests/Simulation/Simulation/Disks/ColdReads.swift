@@ -44,6 +44,9 @@ package struct ColdReads {
     mutating func isInMemory(_ read: StoreRead) -> Bool {
         guard granted?.contains(read) == true || isLoaded(read) || !dice.chance(chance) else { return false }
         granted?.insert(read)
+        if case .batches(let id, let from, let limit, let bytesMax, isScrub: true) = read {
+            granted?.insert(.batches(id, from: from, limit: limit, bytesMax: bytesMax))
+        }
         return true
     }
 
@@ -65,7 +68,7 @@ package struct ColdReads {
             switch (read, other) {
             case (.registers(let a), .registers(let b)):
                 a.walk == b.walk && a.omitsValues == b.omitsValues && a.pin == b.pin
-            case (.batches(let a, let fromA, _, _), .batches(let b, let fromB, _, _)): a == b && fromA == fromB
+            case (.batches(let a, let fromA, _, _, _), .batches(let b, let fromB, _, _, _)): a == b && fromA == fromB
             case (.bytes(let a, let fromA, _), .bytes(let b, let fromB, _)): a == b && fromA == fromB
             case (.find(let searchA, let a, _), .find(let searchB, let b, _)): a == b && searchA == searchB
             default: read == other

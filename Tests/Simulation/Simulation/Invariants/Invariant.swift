@@ -25,7 +25,7 @@ enum Invariants {
         [
             BallotsAreUsedOnce(), RepliesAreDurable(), PromisesStay(), VersionsAreImmutable(), EpochsAreDecidedOnce(),
             LostReplicasAreSilent(), EpochsMatch(), OldFramesAreRefused(), ConditionsArePromised(),
-            OnlyOldCellsAreDropped(),
+            OnlyOldCellsAreDropped(), DamagedKeysAreRecovered(),
             CopiesAreOfMajorities(), GivenUpIsGone(), OldImagesAreSilent(), ReadsNeverBlock(), PreparesAreCurrent(),
             ListedExpiriesAreUnpromised(),
         ]

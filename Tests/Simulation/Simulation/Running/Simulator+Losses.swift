@@ -16,6 +16,7 @@ extension Simulator {
         let keys = cluster.virtualNodes[fault.node].store.settledKeys.filter { _ in dice.chance(0.5) }
         statistics.add(.faults, "registers damaged", keys.count)
         cluster.damage(fault.node, keys)
+        cluster.virtualNodes[fault.node].store.listsDamage = keys.count.isMultiple(of: 2)
     }
 
     /// Whether everything that a node has is known to a majority that does without it.

@@ -10,6 +10,7 @@ extension Scenario {
         case .node(.slowDiskUnnoticed), .node(.withdrawsWithoutComparing), .node(.withdrawnPrimaryStays):
             hasSlowDisksAtEnd
         case .node(.rollbackKeepsCollected): aim == .collection && kinds.contains(.rolledBackDisks)
+        case .node(.lostKeyIsForgotten): kinds.contains(.damagedRegisters)
         case .node(.leadsWithAnotherLog): isDense && logs?.faults.contains { $0.kind == .damage } == true
         case .node(.scrubSkipsLogs), .node(.replacedByUnverifiedLog): logs?.hasBitRot == true
         case .node(.repairIgnoresPurges): logs?.hasBitRot == true && logs?.purgesMarkers == true
