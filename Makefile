@@ -74,7 +74,7 @@ PACKAGES := liblz4-dev libsqlite3-dev libssl-dev libjemalloc-dev libmosquitto-de
 TEST_PACKAGES := python3 strace sqlite3 openssl git
 # Tools of the process tests. Debian starts some of them as services, so only `make test-tools` installs them.
 TOOL_PACKAGES := python3-venv curl jq xz-utils chromium iproute2 openssh-server tshark prometheus haproxy \
-  prometheus-alertmanager systemd mosquitto mosquitto-clients
+  prometheus-alertmanager systemd mosquitto mosquitto-clients nftables
 
 help:
 	@echo "make up      build and run a cluster with its applications on this machine (Ctrl-C stops it); OPTIMISED=1 for full speed"
@@ -192,6 +192,10 @@ test-processes: tests
 
 stress: tests
 	$(RUN_LANES) $(SUITES) --times $(TIMES) --load
+
+soak: release http-clients
+	@.ci/packages haproxy iproute2 nftables
+	.build/python/bin/python -B Tests/Process/Soak/soak.py $(RELEASE) $(ARGS)
 
 test-tools: test-packages
 	@.ci/packages $(TOOL_PACKAGES)

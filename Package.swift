@@ -226,7 +226,8 @@ let package = Package(
         library(
             "ApplicationKit", "Agents/ApplicationKit",
             [
-                "Gateway", "Settings", "JSON", "StormoClient", "TimeZones", "Wire", "WireTransport", arguments, logging,
+                "Certificates", "Gateway", "Settings", "JSON", "StormoClient", "TimeZones", "Wire", "WireTransport",
+                arguments, logging,
                 lifecycle, nioCore, nioPosix, nioHTTP1, nioSSL,
             ]),
         .systemLibrary(name: "CMosquitto", path: "Sources/Agents/CMosquitto", providers: [.apt(["libmosquitto-dev"])]),
