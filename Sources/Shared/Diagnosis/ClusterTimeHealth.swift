@@ -33,8 +33,8 @@ package struct ClusterTimeHealth {
         }
         if let leadMs = reports(.clockLead).map(\.ms).max() {
             notes.append(
-                "the clocks were ahead, so versions are \(Self.text(leadMs)) ahead of the time of day; timers and expiries are right, "
-                    + "and restoring a backup into a new cluster ends the difference")
+                "the clocks were ahead, so versions are \(Self.text(leadMs)) ahead of the time of day: put the schedules again, or those "
+                    + "from then pause for that long; restoring a backup into a new cluster ends the difference")
         }
     }
 

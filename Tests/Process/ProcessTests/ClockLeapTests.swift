@@ -87,6 +87,9 @@ extension ProcessTests {
         @Test func `times of day are true after the clocks were ahead, at a gateway that still is`() async throws {
             try await withCluster(faking: 3, aheadBySeconds: 7_200) { cluster, client, clock in
                 let before = try #require(try await client.put("k", "1").version)
+                try await cluster.expect("topic create ticks --partitions 1")
+                let putSchedule = "schedule put hourly tick --topic ticks --cron @hourly"
+                try await cluster.expect(putSchedule)
                 try clock.set(aheadBySeconds: 0)
                 try await cluster.expectStatus(0, "ahead of the time of day", within: 90)
                 let directory = try TestDirectory()
@@ -109,6 +112,9 @@ extension ProcessTests {
                 try await eventually("only the short delay ends", cluster.running) {
                     try await records(client) == ["first", "soon"]
                 }
+                try await cluster.expect(putSchedule)
+                let nextMs = try #require(try await client.schedule("hourly")?.nextMs)
+                #expect(nextMs <= SystemClock.wallMs + Self.hourMs + 1_000)
                 withExtendedLifetime(directory) {}
             }
         }

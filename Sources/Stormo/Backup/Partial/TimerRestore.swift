@@ -48,7 +48,7 @@ struct TimerRestore: Sendable {
         if kept == nil { try await BackupRetry.run { try await client.put(pause, TimerPause(topic: nil).encoded) } }
         let target = try await topic.create()
         try await BackupRetry.run { try await client.put(pause, TimerPause(topic: target.id).encoded) }
-        let fromMs = isLive ? SystemClock.wallMs + Self.marginMs : 0
+        let fromMs = isLive ? client.timeOfDayMs + Self.marginMs : 0
         if kept == nil { try await restoreLog(target) }
         for part in parts {
             _ = try await pipelined(try items(in: part).filter { $0.dueMs >= fromMs }, inFlightMax: Self.keysMax) {

@@ -55,6 +55,9 @@ package struct StoredSchedule: Sendable {
         doneMs = old.cron.text == cron.text && old.zoneName == zoneName ? old.doneMs : max(doneMs, old.doneMs)
     }
 
+    /// Whether it was stored or has fired under clocks that were ahead, so that it would pause until their time.
+    package func isAhead(ofMs nowMs: UInt64) -> Bool { doneMs > nowMs + Self.graceMs }
+
     /// Whether both publish the same records at the same times. A record's own timestamp is never published.
     package func hasDefinition(of other: StoredSchedule) -> Bool {
         (topic, cron.text, zoneName, zoneFile, missed) == (

@@ -22,8 +22,10 @@ extension StormoClient {
             (stored, isNew) = (fresh, found == nil)
             if let found {
                 let present = try Self.decode(found.value)
-                stored.succeed(present)
-                if stored.hasDefinition(of: present) { return nil }
+                if !present.isAhead(ofMs: fresh.doneMs) {
+                    stored.succeed(present)
+                    if stored.hasDefinition(of: present) { return nil }
+                }
             } else {
                 try await requireRoomForSchedule()
             }
