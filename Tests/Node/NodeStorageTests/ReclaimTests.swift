@@ -42,9 +42,14 @@ final class ReclaimTests {
         test.until { test.engine.statistics[storage: "flush_failures_total"] > 2 }
     }
 
-    /// Waits until the journal and the write-ahead log have no space left to give.
+    /// Waits until merges, the journal and the write-ahead log have no space left to give.
     private func idle(_ test: TestEngine) {
         let path = disk.directory.path
+        maintain(test) {
+            let results = test.engine.keyWorker.results
+            return test.engine.flushedKeys.trees.keys.ranges.allSatisfy(\.isCounted)
+                && results.debtBytes + results.unfreedBytes == 0
+        }
         maintain(test) {
             DatabaseFiles.logBytes(path + "/state.sqlite") == 0
                 && (try? PosixJournalDisk(directory: path + "/journal").slots().allSatisfy { $0.bytes <= 64 << 10 })

@@ -56,13 +56,17 @@ enum Sectors {
     /// Cached pages and holes can be read without a disk, so only a direct read of other bytes than zeros counts.
     private static func diskResponds(near path: String) -> Bool {
         let folder = String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)])
-        let others = [folder, folder + "/journal"].flatMap { folder in
+        // A short log may be alone in its folder, three levels below the data directory.
+        let journal = folder + (path.hasSuffix(".log") ? "/../../../journal" : "/journal")
+        var failing = stat()
+        guard stat(path, &failing) == 0 else { return false }
+        let others = [folder, journal].flatMap { folder in
             ((try? PosixDirectory.names(folder)) ?? []).map { folder + "/" + $0 }
         }
-        let witnesses = ([path] + others).filter { path in witnessSuffixes.contains { path.hasSuffix($0) } }
+        let witnesses = ([path] + others.filter { $0 != path }).filter { path in witnessSuffixes.contains { path.hasSuffix($0) } }
         return witnesses.prefix(witnessFilesMax).contains { path in
             var status = stat()
-            guard stat(path, &status) == 0 else { return false }
+            guard stat(path, &status) == 0, status.st_dev == failing.st_dev else { return false }
             let lastPage = max(0, Int(status.st_size) - 1) / pageBytes
             return [lastPage, lastPage / 2, 0].contains { page in
                 (try? readDirectly(page * pageBytes..<(page + 1) * pageBytes, of: path))?.contains { $0 != 0 } == true
