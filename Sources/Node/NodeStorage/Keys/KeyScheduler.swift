@@ -163,6 +163,7 @@ struct KeyScheduler {
             case .merge(let id), .mergeNewer(let id): policy.obstacles[id] == nil && !dueWork.contains(.merge(id))
             case .count(let id): !uncounted.contains(id)
             case .repair(let run): !repairs.targets.contains { $0.run == run }
+            case .deletions: !policy.isFull
             case .flush, .free, .census, .conversion: false
             }
         }
@@ -241,12 +242,17 @@ struct KeyScheduler {
 
     /// Writes the deletions of memtables that wait on a full disk, so that merges can make room for them. The memtables are durable
     /// in the journal, and hide these rows until they are flushed.
+    ///
+    /// A finished preview admits more deletions, whose journal takes the room that merges need. After a failure the preview therefore
+    /// stays open until merges have freed what they can.
     private mutating func deleteAhead(_ orders: KeyWorker.Orders) -> Bool {
+        let expectsRoom = store.space.hasGarbage || !due.isEmpty
+        if expectsRoom, setbacks.all[.deletions] != nil { return false }
         let snapshot = store.snapshot
         var waiting = orders.flushes.map(\.memtable).filter {
             policy.isFull && setbacks.all[.flush] != nil && $0.generation > deletedAheadOf
         }
-        deletedAheadOf = waiting.last?.generation ?? deletedAheadOf
+        let lastGeneration = waiting.last?.generation ?? deletedAheadOf
         let preview = orders.preview.flatMap { $0.sequence > worker.results.previewedSequence ? $0 : nil }
         if let preview { waiting.append(preview.memtable) }
         var deletions = Memtable(generation: 0)
@@ -255,7 +261,18 @@ struct KeyScheduler {
             deletions.update(entry.key, entry.state)
         }
         deletions.sort()
-        let isWritten = !deletions.isEmpty && (try? write(deletions)) != nil
+        var isWritten = false
+        do throws(StoreError) {
+            if !deletions.isEmpty {
+                try write(deletions)
+                setbacks.clear(.deletions)
+                isWritten = true
+            }
+        } catch {
+            setBack([.deletions], after: error)
+            if expectsRoom { return false }
+        }
+        deletedAheadOf = lastGeneration
         if let preview { worker.mailbox.withLock { $0.results.previewedSequence = preview.sequence } }
         return isWritten
     }

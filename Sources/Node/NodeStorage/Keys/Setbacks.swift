@@ -9,6 +9,8 @@ struct RangeID: Hashable {
 /// A piece of background work that fails, and is retried, independently of all others.
 enum KeyWork: Hashable {
     case flush
+    /// The deletions that are written ahead of a flush that waits for room.
+    case deletions
     case merge(RangeID)
     /// The merge of the runs above those that are damaged or have failed to merge.
     case mergeNewer(RangeID)
@@ -22,6 +24,7 @@ enum KeyWork: Hashable {
     var action: String {
         switch self {
         case .flush: "flush its keys"
+        case .deletions: "carry out deletions"
         case .merge, .mergeNewer: "merge a range of keys"
         case .count: "count a range of keys"
         case .repair: "repair a range of keys"
