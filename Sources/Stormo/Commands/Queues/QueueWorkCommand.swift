@@ -30,22 +30,22 @@ struct QueueWorkCommand: AsyncParsableCommand {
     /// Signals within this time are one request: a launcher forwards its own copy of a signal to the process group.
     private static let signalCopiesMs: UInt64 = 1_000
 
-    /// Debug builds of ArgumentParser accept two lists only within a group, even though `--` separates them.
-    struct Operands: ParsableArguments, Sendable {
-        @Argument(help: "The queue.") var queue: String
+    @Argument(help: "The queue.") var queue: String
+    // Debug builds of ArgumentParser refuse a command with two lists of arguments, even though `--` separates them.
+    #if DEBUG
+        @Option(parsing: .upToNextOption, help: "Queues of lower priority.") var moreQueues: [String] = []
+    #else
         @Argument(help: "Queues of lower priority.") var moreQueues: [String] = []
-        @Argument(parsing: .postTerminator, help: "The program and its arguments.") var command: [String] = []
-    }
-
-    @OptionGroup var operands: Operands
+    #endif
     @Option(help: "Commands that run at a time, up to 256.") var concurrency = 1
     @Option(help: "Stop a command after this time, as in 2m, and count the attempt as failed.") var timeLimit: String?
     @Option(help: "Exit after this many messages, whatever their outcome.") var count: Int?
     @OptionGroup var flags: ClientFlags
     @OptionGroup var format: OutputOptions
+    @Argument(parsing: .postTerminator, help: "The program and its arguments.") var command: [String] = []
 
     func validate() throws {
-        guard !operands.command.isEmpty else {
+        guard !command.isEmpty else {
             throw ValidationError("name the command after '--': stormo queue work jobs -- ./job.sh")
         }
         guard count ?? 1 >= 1 else { throw ValidationError("--count is at least 1") }
@@ -57,15 +57,15 @@ struct QueueWorkCommand: AsyncParsableCommand {
         guard limitMs.map(QueueLimits.runMs.contains) ?? true else {
             throw ValidationError("--time-limit is 100ms to 7d")
         }
-        let names = [operands.queue] + operands.moreQueues
+        let names = [queue] + moreQueues
         do {
-            let tally = try await QueueCommand.connect(flags) { [operands, count, concurrency] client in
+            let tally = try await QueueCommand.connect(flags) { [command, count, concurrency] client in
                 var queues: [QueueInfo] = []
                 for name in names {
                     guard let found = try await client.queue(name) else { throw QueueError.unknownQueue(name) }
                     queues.append(found)
                 }
-                let worker = QueueWorker(client: client, queues: queues, command: operands.command, limitMs: limitMs)
+                let worker = QueueWorker(client: client, queues: queues, command: command, limitMs: limitMs)
                 try await Self.runUntilSignal(worker, count: count ?? .max, concurrency: concurrency)
                 return worker.tally
             }
