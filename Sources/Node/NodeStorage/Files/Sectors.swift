@@ -63,7 +63,9 @@ enum Sectors {
         let others = [folder, journal].flatMap { folder in
             ((try? PosixDirectory.names(folder)) ?? []).map { folder + "/" + $0 }
         }
-        let witnesses = ([path] + others.filter { $0 != path }).filter { path in witnessSuffixes.contains { path.hasSuffix($0) } }
+        let witnesses = ([path] + others.filter { $0 != path }).filter { path in
+            witnessSuffixes.contains { path.hasSuffix($0) }
+        }
         return witnesses.prefix(witnessFilesMax).contains { path in
             var status = stat()
             guard stat(path, &status) == 0, status.st_dev == failing.st_dev else { return false }
