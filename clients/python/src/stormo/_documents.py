@@ -32,6 +32,10 @@ def encode(document: object) -> bytes:
     return _ENCODER.encode(document).encode()
 
 
+def encode_text(text: str) -> bytes:
+    return encode_basestring(text).encode()
+
+
 def present(**members: object) -> Document:
     """Returns the members that are not None."""
     return {name: value for name, value in members.items() if value is not None}
@@ -92,10 +96,12 @@ def parse(body: bytes) -> Document:
 
     The gateway embeds stored bytes that are valid JSON verbatim, so only the source text restores them exactly.
     """
-    text, count = _quote_values(body.decode())
-    document = _DECODER.decode(text)
-    if not isinstance(document, dict):
-        raise ValueError("expected a JSON object")  # noqa: TRY004 (the bytes are wrong, not their type)
+    text, count = body.decode().strip(_SPACES), 0
+    if '"value"' in text:
+        text, count = _quote_values(text)
+    document, end = _DECODER.raw_decode(text)
+    if end < len(text) or not isinstance(document, dict):
+        raise ValueError("expected one JSON object")
     if count > ("value" in document):
         holders = _value_holders(document)
         if count > len(holders):

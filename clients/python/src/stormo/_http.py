@@ -6,6 +6,7 @@ import ssl
 import time
 from collections.abc import Callable, Generator
 from dataclasses import dataclass
+from functools import partial
 from typing import Any, TypeAlias, TypeVar
 
 from ._effects import Effect, Emit
@@ -21,9 +22,8 @@ class Done:
     result: Any
 
 
-def now() -> float:
-    """Returns monotonic seconds. Where the system can, they include suspension, during which leases run out too."""
-    return time.clock_gettime(time.CLOCK_BOOTTIME) if hasattr(time, "CLOCK_BOOTTIME") else time.monotonic()
+# Returns monotonic seconds. Where the system can, they include suspension, during which leases run out too.
+now: Callable[[], float] = partial(time.clock_gettime, time.CLOCK_BOOTTIME) if hasattr(time, "CLOCK_BOOTTIME") else time.monotonic
 
 
 def tls_context(ca: Authority) -> ssl.SSLContext:

@@ -9,7 +9,7 @@ from functools import cached_property
 from typing import Any, Literal
 
 from . import _sharing
-from ._documents import Document, decode_value, encode, optional_time, present, segment, stored_bytes, value_member
+from ._documents import Document, decode_value, encode, encode_text, optional_time, present, segment, stored_bytes, value_member
 from ._effects import Plan, Source, Wait
 from ._errors import Conflict, NotFound, StormoError, error_of
 from ._session import IdempotencyKey, Request, Safety, Session, check_header, pause
@@ -88,7 +88,7 @@ def get(session: Session, key: str, *, consistency: Literal["quorum", "one"] = "
 
     is_shared = consistency == "quorum" and isinstance(key, str)
     try:
-        document = yield from (_sharing.read_key(session, encode(key), alone) if is_shared else session.call(alone()))
+        document = yield from (_sharing.read_key(session, encode_text(key), alone) if is_shared else session.call(alone()))
     except NotFound as error:
         if error.code != "key_not_found":
             raise
@@ -104,7 +104,7 @@ def _write(session: Session, key: str, body: bytes | None, condition: dict[str, 
 
     if condition or not isinstance(key, str):
         return session.call(alone())
-    entry = b'{"key":%b,%b' % (encode(key), body[1:] if body else b'"delete":true}')
+    entry = b'{"key":%b,%b' % (encode_text(key), body[1:] if body else b'"delete":true}')
     return _sharing.write_key(session, key, entry, given, alone)
 
 

@@ -6,14 +6,14 @@ That attempt is made once. A call that it does not settle continues alone on its
 from collections import Counter
 from collections.abc import Callable
 from dataclasses import replace
-from functools import partial
+from functools import lru_cache, partial
 from typing import Any, NamedTuple, TypeAlias
 
 from ._batching import BATCH_BYTES_MAX, Batcher, Call
-from ._documents import Document
+from ._documents import Document, segment
 from ._effects import Await, Plan
 from ._errors import StormoError
-from ._session import ATTEMPT_MAX, CONNECT_MAX, IdempotencyKey, Request, Safety, Session, Unsettled
+from ._session import ATTEMPT_MAX, BATCHERS_MAX, CONNECT_MAX, IdempotencyKey, Request, Safety, Session, Unsettled
 from ._write_ids import is_write_id, refuses_parameter
 
 # The calls of a shared read continue alone after this many seconds, so that a slow key does not hold up the others.
@@ -52,17 +52,19 @@ def write_key(session: Session, key: str, entry: bytes, given: IdempotencyKey, a
     return _perform(session, _WRITES if given is None else _WRITES_WITHOUT_ID, entry, key, alone)
 
 
-def append_record(session: Session, path: str, key: bytes | None, entry: bytes, given: IdempotencyKey) -> Plan[Document]:
-    """Returns the record's place."""
-    route = Route(path, b"records", given is None)
+@lru_cache(maxsize=BATCHERS_MAX)
+def _records_route(topic: str, has_write_id: bool) -> Route:
+    return Route(f"/topics/{segment(topic)}/records", b"records", has_write_id)
+
+
+def append_record(session: Session, topic: str, key: bytes | None, entry: bytes, given: IdempotencyKey) -> Plan[Document]:
+    """Returns either the record's place, or a response whose `offsets` has it."""
+    route = _records_route(topic, given is None)
 
     def alone() -> Request:
-        return Request("POST", path, Safety.KEYED, route.body([entry]), idempotency_key=given)
+        return Request("POST", route.path, Safety.KEYED, route.body([entry]), idempotency_key=given)
 
-    is_shared = given is None or given is False
-    document = yield from (_perform(session, route, entry, key, alone) if is_shared else _send_alone(session, alone()))
-    place: Document = document["offsets"][0] if "offsets" in document else document
-    return place
+    return _perform(session, route, entry, key, alone) if given is None or given is False else _send_alone(session, alone())
 
 
 def append_records(session: Session, path: str, body: bytes, given: IdempotencyKey) -> Plan[Document]:

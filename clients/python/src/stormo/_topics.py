@@ -166,7 +166,8 @@ def publish(
     """Durably appends one record to an existing topic. Records of one key go to one partition, in order."""
     is_plain = key is None and headers is None
     entry = encode(value_member(value) if is_plain else record_document(NewRecord(value, key=key, headers=headers)))
-    place = yield from _sharing.append_record(session, f"{topic_path(topic)}/records", _key_bytes(key), entry, idempotency_key)
+    document = yield from _sharing.append_record(session, topic, None if is_plain else _key_bytes(key), entry, idempotency_key)
+    place = document["offsets"][0] if "offsets" in document else document
     return Published(place["partition"], place["offset"])
 
 
