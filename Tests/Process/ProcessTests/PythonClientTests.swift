@@ -13,7 +13,7 @@ extension ProcessTests {
 
         @Test(
             .enabled(if: hasPython, "no Python environment: run `make http-clients`"),
-            arguments: [shared, model, "not (\(shared) or \(model))"])
+            arguments: [shared, model, "test_sharing", "not (\(shared) or \(model) or test_sharing)"])
         func `the Python and TypeScript packages, the guide's snippets and the queues page work`(selection: String)
             async throws
         {

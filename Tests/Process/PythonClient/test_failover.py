@@ -1,5 +1,6 @@
 """Gateways that die, hang, lose responses or refuse."""
 
+import contextlib
 import signal
 
 import kit
@@ -67,6 +68,16 @@ def test_https_with_a_private_authority_and_a_rate_limit(connect, guarded, name)
     assert client.get(name).value == "secret"
     with pytest.raises(stormo.Unavailable, match="CERTIFICATE_VERIFY_FAILED.*ca="):
         connect(guarded.url).put(name, 1)
+
+
+def test_large_records_pass_through_https_and_a_stream_that_is_read_late(connect, guarded, other, topic):
+    client, values = connect(guarded.url, ca=guarded.ca), [str(digit) * 300_000 for digit in range(4)]
+    client.publish(topic, values[0])
+    with contextlib.closing(client.follow(topic, start="earliest")) as records:
+        assert next(records).value == values[0]
+        for value in values[1:]:
+            other.publish(topic, value)
+        assert [next(records).value for _ in values[1:]] == values[1:]
 
 
 @pytest.mark.parametrize("token", [None, "wrong"])

@@ -167,14 +167,14 @@ function split(route: Route, calls: Call[], whole: Outcome, writeId?: string): O
   });
 }
 
-/** A write is named by its index, and a record by its index among those with the same key. */
+/** A write is named by its index. A record is named by its rank among those of its key, and its index makes that unique. */
 function retryIds(calls: Call[], writeId: string, hasRecords: boolean): string[] {
   if (hasRecords && calls.length === 1) return [writeId];
   const counts = new Map<unknown, number>();
-  return calls.map(({ key }) => {
+  return calls.map(({ key }, index) => {
     const group = hasRecords ? key : undefined;
-    const index = counts.get(group) ?? 0;
-    counts.set(group, index + 1);
-    return `${writeId}.${index}`;
+    const rank = counts.get(group) ?? 0;
+    counts.set(group, rank + 1);
+    return rank === index ? `${writeId}.${index}` : `${writeId}.${rank}.${index}`;
   });
 }

@@ -6,7 +6,7 @@ import type { Document } from "./json.ts";
 const TIME_AGE_MAX = 300;
 
 export function isWriteId(key: unknown): key is string {
-  return typeof key === "string" && /^w1\.[\da-fA-F]{16}\.\d+\.[\da-f]{32}(\.\d+)?$/.test(key);
+  return typeof key === "string" && /^w1\.[\da-fA-F]{16}\.\d+\.[\da-f]{32}(\.\d+){0,2}$/.test(key);
 }
 
 /** Whether the problem is that of a gateway before 0.4.0, which knows neither `first` nor `retry`. */

@@ -30,6 +30,7 @@ class Connection(asyncio.BufferedProtocol):
         self._reader = ResponseReader()
         self._waiter: asyncio.Future[None] | None = None
         self._failure: OSError | None = None
+        self._is_lost = False
         self._timeout = 0.0
         self._active_at = 0.0
         self._unsent = 0
@@ -38,6 +39,8 @@ class Connection(asyncio.BufferedProtocol):
         self._timer_due = 0.0
 
     async def exchange(self, request: bytes, timeout: float, may_stream: bool) -> Response:
+        if self._failure:
+            raise self._failure
         reader, self._timeout = self._reader, timeout
         reader.expect(may_stream)
         self._transport.write(request)
@@ -70,7 +73,8 @@ class Connection(asyncio.BufferedProtocol):
         # The event loop may have ended before its client is closed.
         with suppress(RuntimeError):
             wake(self._waiter)
-            self._transport.abort()
+            if not self._is_lost:
+                self._transport.abort()
 
     def _arrival(self) -> "asyncio.Future[None]":
         if self._failure:
@@ -115,11 +119,12 @@ class Connection(asyncio.BufferedProtocol):
         except ConnectionError as error:
             self.close(error)
             return
-        if self._reader.is_stream and self._reader.buffered >= _network.CHUNK_BYTES:
+        if nbytes and self._reader.is_stream and self._reader.buffered >= _network.CHUNK_BYTES:
             self._transport.pause_reading()
         wake(self._waiter)
 
     def connection_lost(self, exc: Exception | None) -> None:
+        self._is_lost = True
         if not (exc or self._failure):
             self.buffer_updated(0)
         self.close(exc if isinstance(exc, OSError) else None)

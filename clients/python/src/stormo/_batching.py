@@ -3,6 +3,7 @@
 import threading
 from collections import deque
 from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
 
@@ -143,7 +144,9 @@ class Batcher:
     def _start_gathering(self) -> None:
         batch: list[Call] = []
         self._gathering = batch
-        self._runtime.spawn(self._gather_and_send(batch), partial(self._finish, batch))
+        # If the process can start no further thread, `_finish` lets the calls continue alone.
+        with suppress(RuntimeError):
+            self._runtime.spawn(self._gather_and_send(batch), partial(self._finish, batch))
 
     def _gather_and_send(self, batch: list[Call]) -> Plan[None]:
         held_until = self._runtime.now() + HOLD_MAX

@@ -196,13 +196,13 @@ def _split(route: Route, calls: list[Call], whole: Outcome, write_id: str | None
 
 
 def _retry_ids(calls: list[Call], write_id: str, has_records: bool) -> list[str]:
-    """A write is named by its index, and a record by its index among those with the same key."""
+    """A write is named by its index. A record is named by its rank among those of its key, and its index makes that unique."""
     if has_records and len(calls) == 1:
         return [write_id]
     counts: Counter[object] = Counter()
     ids = []
-    for call in calls:
+    for index, call in enumerate(calls):
         group = call.key if has_records else None
-        ids.append(f"{write_id}.{counts[group]}")
+        ids.append(f"{write_id}.{index}" if counts[group] == index else f"{write_id}.{counts[group]}.{index}")
         counts[group] += 1
     return ids

@@ -10,7 +10,7 @@ from ._documents import Document
 TIME_AGE_MAX = 300.0
 
 _TIME = re.compile(r"[0-9a-fA-F]{16}")
-_WRITE_ID = re.compile(r"w1\.[0-9a-fA-F]{16}\.[0-9]+\.[0-9a-f]{32}(\.[0-9]+)?")
+_WRITE_ID = re.compile(r"w1\.[0-9a-fA-F]{16}\.[0-9]+\.[0-9a-f]{32}(\.[0-9]+){0,2}")
 
 
 def is_write_id(key: object) -> bool:

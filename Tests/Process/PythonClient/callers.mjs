@@ -1,0 +1,19 @@
+// Makes the concurrent calls of callers.py: a line of input is a list of calls, and a line of output is one call's outcome.
+
+import process from "node:process";
+import { createInterface } from "node:readline";
+import * as stormo from "stormo";
+
+const client = new stormo.Client(...JSON.parse(process.argv[2]));
+const report = (id, outcome) => console.log(JSON.stringify([id, outcome]));
+
+for await (const line of createInterface({ input: process.stdin })) {
+  for (const [id, method, args, options] of JSON.parse(line)) {
+    const given = Object.keys(options).length > 0 ? [...args, options] : args;
+    Promise.resolve().then(() => client[method](...given)).then(
+      (result) => report(id, { gives: result?.data ? result.value : result }),
+      ({ name, message, problem, idempotencyKey: key }) => report(id, { raises: name, message, problem, key }),
+    );
+  }
+}
+await client.close();
