@@ -113,7 +113,7 @@ extension ProcessTests {
                     try await records(client) == ["first", "soon"]
                 }
                 try await cluster.expect(putSchedule)
-                let nextMs = try #require(try await client.schedule("hourly")?.nextMs)
+                let nextMs = try #require(try await client.schedule("hourly")?.nextMs.first)
                 #expect(nextMs <= SystemClock.wallMs + Self.hourMs + 1_000)
                 withExtendedLifetime(directory) {}
             }
