@@ -12,6 +12,7 @@ package struct NodeTime: Sendable, Hashable {
         /// The node has found neither a running node nor a majority since its start.
         case unavailable
 
+        /// Whether the time is the cluster's. That never changes back.
         package var isKnown: Bool { self == .agreed || self == .behindOwnFloor }
     }
 

@@ -9,6 +9,7 @@ package struct AgreedTime: Sendable {
     /// Nil in a directory of an earlier release.
     package private(set) var storedMs: UInt64?
 
+    /// A fact of an unknown version counts as absent.
     package init(stored bytes: [UInt8]?) {
         storedMs = bytes?.withUnsafeBytes { bytes -> UInt64? in
             var reader = ByteReader(bytes)

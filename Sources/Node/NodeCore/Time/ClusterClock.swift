@@ -2,13 +2,17 @@ package import Wire
 
 /// The clocks of a node's host at one moment, in milliseconds.
 package struct HostClocks: Sendable {
+    /// Since 1970. It may leap either way.
     package let wallMs: UInt64
+    /// Since an arbitrary moment. It never goes back.
     package let monotonicMs: UInt64
     /// How long the host has been suspended since it booted. The monotonic clock leaves that time out.
     package let suspendedMs: UInt64
 
     package init(wallMs: UInt64, monotonicMs: UInt64, suspendedMs: UInt64) {
-        (self.wallMs, self.monotonicMs, self.suspendedMs) = (wallMs, monotonicMs, suspendedMs)
+        self.wallMs = wallMs
+        self.monotonicMs = monotonicMs
+        self.suspendedMs = suspendedMs
     }
 
     var offsetMs: Int64 { Int64(wallMs) - Int64(monotonicMs) }
@@ -201,7 +205,8 @@ package struct ClusterClock: Sendable {
             return leaps.reset()
         }
         let targetMs = (gapMs > 0 ? reached : notPassed).nearest(to: host.offsetMs)
-        if leaps.record(leapTo: targetMs, from: dayMs, nowMs: host.monotonicMs) || isConfirmed {
+        let ageMs = nowMs - min(nowMs, decision?.timeMs ?? 0)
+        if leaps.record(leapTo: targetMs, from: dayMs, ageMs: ageMs, nowMs: host.monotonicMs) || isConfirmed {
             decide(dayMs: targetMs, atLeastMs: 0)
         }
     }

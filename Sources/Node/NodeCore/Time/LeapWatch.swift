@@ -7,8 +7,10 @@ struct LeapWatch {
         let dueMs: UInt64
     }
 
-    /// The wait for a leap back, which deletes and fires nothing, and for an expected leap.
+    /// The wait for an expected leap.
     private static let shortWaitMs: UInt64 = 8_000
+    /// For so long after the cluster took its time from the hosts, a leap back is expected: they had not asked a time server yet.
+    private static let probationMs: UInt64 = 60_000
     /// Two measurements of one clock may differ by two round trips.
     private static let errorMsMax = 2 * Int64(ClusterClock.roundTripMsMax)
 
@@ -23,13 +25,14 @@ struct LeapWatch {
         expected = (max(dayMs + Self.errorMsMax, expectedMs(nowMs: nowMs)), nowMs + waitMs)
     }
 
-    /// Records that the hosts' clocks are at `dayMs`, far from the cluster's. Returns whether the cluster follows now.
-    mutating func record(leapTo dayMs: Int64, from presentMs: Int64, nowMs: UInt64) -> Bool {
+    /// Records that the hosts' clocks are at `dayMs`, far from the time of day that was decided `ageMs` ago.
+    /// Returns whether the cluster follows now.
+    mutating func record(leapTo dayMs: Int64, from presentMs: Int64, ageMs: UInt64, nowMs: UInt64) -> Bool {
         if let pending, abs(pending.dayMs - dayMs) <= Self.errorMsMax {
             return nowMs >= pending.dueMs && !Mutation.leapNeverFollowed.isOn
         }
-        let isHarmless = dayMs <= max(presentMs, expectedMs(nowMs: nowMs))
-        pending = Leap(dayMs: dayMs, dueMs: nowMs + (isHarmless ? min(Self.shortWaitMs, waitMs) : waitMs))
+        let isExpected = dayMs < presentMs ? ageMs < Self.probationMs : dayMs <= expectedMs(nowMs: nowMs)
+        pending = Leap(dayMs: dayMs, dueMs: nowMs + (isExpected ? min(Self.shortWaitMs, waitMs) : waitMs))
         return Mutation.leapFollowedAtOnce.isOn
     }
 

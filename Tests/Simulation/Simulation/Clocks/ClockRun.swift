@@ -69,12 +69,14 @@ final class ClockRun {
 
     /// All nodes but one may restart meanwhile.
     private func leapBriefly() {
+        let isEstablished = dice.chance(0.5)
+        if isEstablished { cluster.run(forMs: 60_000) }
         for _ in 0..<3 {
             let isAhead = dice.chance(0.7)
             cluster.setClocks(of: most, aheadByMs: isAhead ? leapMs() : -leapMs())
             if dice.chance(0.5) { cluster.start(all.dropLast()) }
             cluster.run(forMs: dice.pick(500...waitMs - 3_000), "brief leap", aheadMs: Self.right)
-            if isAhead { cluster.requireTimeOfDay(aheadByMs: 0, "brief leap") }
+            if isAhead || isEstablished { cluster.requireTimeOfDay(aheadByMs: 0, "brief leap") }
             cluster.setClocks(of: most, aheadByMs: 0)
             cluster.run(forMs: 12_000, "brief leap", aheadMs: Self.right)
             cluster.requireTimeOfDay(aheadByMs: 0, "brief leap")
@@ -99,9 +101,10 @@ final class ClockRun {
             cluster.setClocks(of: most, aheadByMs: aheadMs)
         }
         cluster.start(all)
-        cluster.run(forMs: 3_000)
+        let isEstablished = dice.chance(0.3)
+        cluster.run(forMs: isEstablished ? 65_000 : 3_000)
         cluster.setClocks(of: all, aheadByMs: 0)
-        cluster.run(forMs: 12_000)
+        cluster.run(forMs: 4_000 + (isEstablished ? waitMs : 8_000))
         for _ in 0..<4 {
             cluster.requireTimeOfDay(aheadByMs: 0, "time of day")
             let stopped = dice.chance(0.5) ? Array(all) : all.filter { _ in dice.chance(0.5) }
