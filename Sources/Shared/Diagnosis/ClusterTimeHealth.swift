@@ -7,6 +7,7 @@ package struct ClusterTimeHealth {
     package private(set) var problems: [Problem] = []
     package private(set) var notes: [String] = []
 
+    /// Nodes of earlier releases report none of these statistics.
     package init(_ answers: ClusterAnswers) {
         let labels = NodeLabels(answers.cluster.ringMembers)
         let nodes = answers.statistics.compactMap { report in

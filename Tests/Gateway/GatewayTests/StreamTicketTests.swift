@@ -69,9 +69,8 @@ import Wire
 
     @Test func `a ticket holds only a few streams at a time`() async throws {
         try await withReader { gateway, reader in
-            let (greedy, other) = (
-                try await url("/watch?key=a", for: reader), try await url("/watch?key=ab", for: reader)
-            )
+            let greedy = try await url("/watch?key=a", for: reader)
+            let other = try await url("/watch?key=ab", for: reader)
             var streams = try (0..<GatewayLimits().ticketStreamsMax).map { _ in try open(greedy, at: gateway) }
             for stream in streams { #expect(await stream.receive(until: "\r\n\r\n").contains(" 200 ")) }
             let refusal = try await HTTPExchange(gateway.port, "GET \(greedy)")

@@ -1,14 +1,20 @@
 extension Statistic {
+    /// Without a sign, as all statistics.
     package static let clockCorrection = Statistic(
         "clock_correction_ms", "By how much the cluster's time of day differs from the clock of the node's host.")
+    /// Zero without a leap.
     package static let clockLeap = Statistic(
         "clock_leap_ms", "By how much most hosts' clocks have leapt, while the cluster does not follow them.")
+    /// Meaningful only beside `clockLeap`.
     package static let clockLeapWait = Statistic(
         "clock_leap_wait_ms", "Time until the cluster follows the leap of the hosts' clocks.")
+    /// The same on all nodes.
     package static let clockLead = Statistic(
         "clock_lead_ms", "By how much versions are ahead of the time of day, because the clocks once were.")
+    /// Zero during the first seconds of a start.
     package static let clockUnknown = Statistic(
         "clock_unknown", "1 while the node has not heard enough others to know the cluster's time.")
+    /// Zero within the allowed drift.
     package static let clockAheadAlone = Statistic(
         "clock_ahead_alone_ms", "By how much the node or its data directory is ahead of the other nodes' time.")
 

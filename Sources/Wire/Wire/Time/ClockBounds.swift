@@ -3,7 +3,10 @@ package struct ClockBounds: Hashable, Sendable {
     package var lower: Int64
     package var upper: Int64
 
-    package init(lower: Int64, upper: Int64) { (self.lower, self.upper) = (lower, upper) }
+    package init(lower: Int64, upper: Int64) {
+        self.lower = lower
+        self.upper = upper
+    }
 
     /// The other clock showed `timeMs` between the two local times. Each bound allows a millisecond for rounding.
     package init(_ timeMs: UInt64, sentMs: UInt64, receivedMs: UInt64) {
