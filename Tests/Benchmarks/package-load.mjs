@@ -27,7 +27,7 @@ async function repeat(step, atOnce, seconds) {
 
 async function fill(queue, count) {
   await client.createTopic(queue);
-  await client.createQueue(queue, { topic: queue });
+  await client.createQueue(queue, queue);
   for (let first = 0; first < count; first += JOBS_PER_PUBLISH) {
     await client.publishMany(queue, Array.from({ length: JOBS_PER_PUBLISH }, (_, n) => ({ value: value(first + n) })));
   }
