@@ -57,16 +57,16 @@ extension ProcessTests {
             defer { proxy.signal(SIGKILL) }
             try await http.call("PUT", "/topics/jobs", #"{"partitions":1}"#)
             try await http.call("PUT", "/queues/jobs", #"{"topic":"jobs"}"#)
-            let lock = try await http.call("POST", "/lock/acquire", #"{"name":"a","ttl_sec":300}"#)
+            let lock = try await http.call("POST", "/lock/acquire", #"{"name":"a","owner":"o","ttl_sec":300}"#)
 
             try await abandon("/queues/jobs/receive", #"{"wait_ms":60000}"#, at: http)
-            try await abandon("/lock/acquire", #"{"name":"a","wait_ms":60000}"#, at: http)
+            try await abandon("/lock/acquire", #"{"name":"a","owner":"p","wait_ms":60000}"#, at: http)
 
             try await http.call("POST", "/topics/jobs/records", #"{"records":[{"value":1}]}"#)
             let received = try await http.call("POST", "/queues/jobs/receive", #"{"wait_ms":8000}"#)
             #expect(received.text.contains(#""attempt":1"#), "\(received)")
             try await http.call("POST", "/lock/release", #"{"name":"a","token":"\#(lock.json["token"].text ?? "")"}"#)
-            #expect(try await http.call("POST", "/lock/acquire", #"{"name":"a"}"#).status == 200)
+            #expect(try await http.call("POST", "/lock/acquire", #"{"name":"a","owner":"q"}"#).status == 200)
             up.signal(SIGTERM)
             _ = try await up.waitForExit(within: 30)
         }
