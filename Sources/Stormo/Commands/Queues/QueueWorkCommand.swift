@@ -33,16 +33,22 @@ struct QueueWorkCommand: AsyncParsableCommand {
     @Argument(help: "The queue.") var queue: String
     // Debug builds of ArgumentParser refuse a command with two lists of arguments, even though `--` separates them.
     #if DEBUG
-        @Option(parsing: .upToNextOption, help: "Queues of lower priority.") var moreQueues: [String] = []
+        @Argument(help: "Queues of lower priority, and after -- the program and its arguments.")
+        var rest: [String] = []
+        private var moreQueues: [String] { Array(rest.dropLast(command.count)) }
+        private var command: [String] {
+            let count = CommandLine.arguments.drop(while: { $0 != "--" }).dropFirst().count
+            return count > rest.count ? [] : Array(rest.suffix(count))
+        }
     #else
         @Argument(help: "Queues of lower priority.") var moreQueues: [String] = []
+        @Argument(parsing: .postTerminator, help: "The program and its arguments.") var command: [String] = []
     #endif
     @Option(help: "Commands that run at a time, up to 256.") var concurrency = 1
     @Option(help: "Stop a command after this time, as in 2m, and count the attempt as failed.") var timeLimit: String?
     @Option(help: "Exit after this many messages, whatever their outcome.") var count: Int?
     @OptionGroup var flags: ClientFlags
     @OptionGroup var format: OutputOptions
-    @Argument(parsing: .postTerminator, help: "The program and its arguments.") var command: [String] = []
 
     func validate() throws {
         guard !command.isEmpty else {
