@@ -141,7 +141,8 @@ def test_a_deadly_job_spares_its_batch(scene):
         assert scene.start(3).wait(kit.PATIENCE_SECONDS) == -signal.SIGKILL
     scene.start(3)
     scene.await_counts(settled=3, dead=1)
-    assert sorted(event.job for event in scene.events("end")) == ["hold1", "hold2"]
+    assert [letter.record.value for letter in scene.client.peek(scene.queue, "dead")] == ["die"]
+    assert max(scene.attempts("hold1") + scene.attempts("hold2")) <= 3
     assert scene.ran_alone("die")
 
 
