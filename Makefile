@@ -216,6 +216,7 @@ sim: stormo-sim-with-mutants
 	$(SIMULATOR) run --backups --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --timers --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --clocks --seeds $(SEEDS) $(ARGS)
+	$(SIMULATOR) run --retries --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --groups --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --queues --seeds $(SEEDS) $(ARGS)
 
