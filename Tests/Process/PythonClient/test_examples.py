@@ -16,7 +16,7 @@ STATUSES = {
     "locks.md": "200 409 200 200 200 200",
     "queues.md": "201 201" + " 200" * 13,
     "schedules.md": "201 200 200 204 201 204",
-    "streams.md": "201 200 200 200 200",
+    "streams.md": "201 200 200 200 200 200",
     "transactions.md": "201 200 200 200 409 201 200 200 409",
     "unknown-outcomes.md": "201 200 200 200",
     "python.md": "",
