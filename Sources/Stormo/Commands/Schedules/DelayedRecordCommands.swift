@@ -65,6 +65,8 @@ extension TopicCommand {
             abstract: "Cancel waiting records, and print their ids.",
             discussion: "Exits with 1 when a named record does not wait. On a terminal --all asks for --yes.")
 
+        private static let bytesInFlightMax = 128 << 10
+
         @Argument(help: "The topic.") var topic: String
         @Argument(help: "The ids of the records.") var ids: [String] = []
         @Flag(help: "Cancel all waiting records of the topic.") var all = false
@@ -80,16 +82,20 @@ extension TopicCommand {
             try await ClientSession(flags, name: "topic").run { client in
                 var list = PrintedList(format)
                 defer { list.end() }
-                func cancel(_ ids: [String]) async throws -> [String] {
-                    let done = try await pipelined(ids, inFlightMax: 32) {
-                        try await client.cancelScheduled(name, id: $0, storesOutcome: !all) ? $0 : nil
+                func cancel(_ ids: [String], inFlightMax: Int = 32) async throws -> [String] {
+                    let done = try await pipelined(ids, inFlightMax: inFlightMax) {
+                        try await (all ? client.dropScheduled(name, id: $0) : client.cancelScheduled(name, id: $0))
+                            ? $0 : nil
                     }.compactMap(\.self)
                     _ = list.add(done.map { ["id": $0] }, lines: done.map { PrintedBytes.line(Array($0.utf8)) })
                     return done
                 }
                 if all {
                     return try await TopicCommand.forEachWaitingPage(of: name, limit: .max, by: client) {
-                        _ = try await cancel($0.map(\.id))
+                        // A hold journals the record once more, and a full disk has only its reserve for that.
+                        let largest = $0.map(\.record.value.count).max() ?? 0
+                        let fitting = Self.bytesInFlightMax / max(1, largest)
+                        _ = try await cancel($0.map(\.id), inFlightMax: min(32, max(1, fitting)))
                         return true
                     }
                 }

@@ -1,3 +1,4 @@
+import NIOCore
 import QueueCore
 import Wire
 
@@ -66,8 +67,23 @@ extension StormoClient {
         try await cancelScheduled(topic, id: id, storesOutcome: true)
     }
 
-    /// Without a stored outcome a cancellation takes no disk space, but may return false after a lost response.
-    package func cancelScheduled(_ topic: String, id: String, storesOutcome: Bool) async throws(ClientError) -> Bool {
+    /// Cancels a record without storing an outcome, so it takes no disk space, but may return false after a lost response. It retries
+    /// for half a minute, because a full disk pauses deletions until it has flushed the previous ones.
+    package func dropScheduled(_ topic: String, id: String) async throws(ClientError) -> Bool {
+        var pause = RetryPause(deadline: .now() + .seconds(30))
+        while true {
+            do throws(ClientError) { return try await cancelScheduled(topic, id: id, storesOutcome: false) } catch {
+                switch error {
+                case .outcomeUnknown, .noQuorum, .unreachable, .overloaded, .refused(.readOnly, _),
+                    .refused(.contended, _), .refused(.overloaded, _):
+                    try await pause.wait(orThrow: error)
+                default: throw error
+                }
+            }
+        }
+    }
+
+    private func cancelScheduled(_ topic: String, id: String, storesOutcome: Bool) async throws(ClientError) -> Bool {
         if let fault = DelayedRecord.fault(ofID: id) { throw .refused(.invalid, fault) }
         let id = TimerID(topic: try Self.checked(name: topic, of: "topic"), id)
         return try await changeTimers(storesOutcome: storesOutcome) { () async throws(ClientError) in
@@ -106,20 +122,13 @@ extension StormoClient {
     func changeTimers(storesOutcome: Bool = true, _ plan: () async throws(ClientError) -> Transact?)
         async throws(ClientError) -> Bool
     {
-        var failure = ClientError.refused(.contended, "other clients keep changing the same record or schedule")
         for _ in 0..<16 {
             guard var request = try await plan() else { return false }
             let key = Key(Transact.outcomePrefix + "/\(Self.randomIdempotencyKey())".utf8)
             if storesOutcome { request.idempotency = .init(key: key, digest: 0) }
-            do throws(ClientError) {
-                if try await send(request, inTurnOf: nil).failures.isEmpty { return true }
-            } catch {
-                // The next plan's reads and checks settle the doubt.
-                guard case .outcomeUnknown = error, !storesOutcome else { throw error }
-                failure = error
-            }
+            if try await send(request, inTurnOf: nil).failures.isEmpty { return true }
         }
-        throw failure
+        throw .refused(.contended, "other clients keep changing the same record or schedule")
     }
 
     func values(ofSystemKeys keys: [Key]) async throws(ClientError) -> [Key: [UInt8]] {
