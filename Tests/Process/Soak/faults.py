@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import random
 import shutil
+import time
 from dataclasses import dataclass
 
 from cluster import GATEWAYS, NODES, CommandFailed
@@ -11,6 +12,8 @@ from evidence import OUTAGES, PATIENCE_SECONDS
 from loads.fragile import FRAGILE_TOPIC
 
 DAY = 86_400
+# For so long after all nodes have started, they take a leap back for the correction of clocks that booted ahead.
+CLOCK_SETTLING_SECONDS = 60
 
 
 class Fault:
@@ -155,6 +158,10 @@ class ClockLeap(WrongClock):
     def __init__(self, draw, victim):
         self._names = draw.choice((draw.sample(NODES, 2), (*NODES, *GATEWAYS)))
         self._seconds = draw.choice((120, 7_200, 30 * DAY, -7_200))
+
+    async def prepare(self, run):
+        if self._seconds < 0:
+            await asyncio.sleep(run.cold_start + CLOCK_SETTLING_SECONDS - time.monotonic())
 
 
 class Replace(Fault):

@@ -9,6 +9,7 @@ import sys
 import time
 
 import stormo
+
 from cluster import FOLDER, NODES, TOKEN, Cluster, Process
 from evidence import PATIENCE_SECONDS, Verdict, say
 from faults import draw_rounds
@@ -32,7 +33,7 @@ FAULT_SECONDS_MIN = 8
 # Work counts as going on only if it began after a fault had this long to do its harm.
 ONSET_SECONDS = 3
 # Problems of `status` that a busy machine causes, and that say nothing about recovery.
-SIGNS_OF_LOAD = {"node_paused", "in_sync_flapping", "slow_requests"}
+SIGNS_OF_LOAD = {"node_paused", "in_sync_flapping", "slow_requests", "slow_disk"}
 
 
 class Aborted(Exception):
@@ -49,6 +50,8 @@ class Run:
         # The times of day from the start of each round's faults until `status` was in order again.
         self.disturbances = []
         self.is_disturbed = False
+        # The monotonic time at which the cluster was in order after all of its nodes had been down.
+        self.cold_start = 0
         # While it is set the loads do not pause, so that a fault meets requests in flight.
         self.burst = asyncio.Event()
         self._loads = {name: load(self) for name, load in LOADS.items() if name in options.loads}
@@ -96,6 +99,7 @@ class Run:
         cluster.start_nodes()
         cluster.start_gateways()
         await self._require_or_abort("start", self._status_problems)
+        self.cold_start = time.monotonic()
         await self.patient_client.create_topic(FRAGILE_TOPIC, partitions=1, replication_factor=2)
         for load in self._loads.values():
             await load.start(self.patient_client)
@@ -126,6 +130,8 @@ class Run:
         for fault in faults.faults:
             await fault.finish(self.cluster)
         await self._require_or_abort(f"after {title}", self._status_problems)
+        if faults.impaired >= set(NODES):
+            self.cold_start = time.monotonic()
         self.disturbances.append((began, time.time()))
         self.is_disturbed = False
         await self._require_or_abort(f"after {title}", functools.partial(self._stalled_work, healed))
@@ -158,6 +164,9 @@ class Run:
         status = await self.cluster.status()
         if status.get("change"):
             yield f"the ring is still changing: {status['change']}"
+        for node in status["nodes"]:
+            if node.get("statistics", {}).get("withdrawn"):
+                yield f"{node['name']} has withdrawn"
         for problem in status["problems"]:
             if problem["kind"] not in SIGNS_OF_LOAD:
                 yield f"status reports {problem['kind']}: {problem['text']}"

@@ -6,6 +6,7 @@ import sys
 from pathlib import Path
 
 import stormo
+
 from cluster import TOKEN
 from evidence import OUTAGES
 from loads import ordered, transfers

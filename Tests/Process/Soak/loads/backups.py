@@ -7,6 +7,7 @@ import shutil
 import time
 
 import stormo
+
 from cluster import TOKEN
 from evidence import PATIENCE_SECONDS
 

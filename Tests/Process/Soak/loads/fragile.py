@@ -4,6 +4,7 @@ import collections
 import time
 
 import stormo
+
 from evidence import Ledger
 
 from .load import (

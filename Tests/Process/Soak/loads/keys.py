@@ -4,6 +4,7 @@ import collections
 import time
 
 import stormo
+
 from evidence import Ledger, Outcome
 
 from .load import Load, read_counters, together
@@ -27,8 +28,7 @@ class Keys(Load):
 
     async def _write_and_read(self, key):
         [number], began = self._puts.open(), time.monotonic()
-        # A proxy may repeat a PUT that has no idempotency key.
-        if await self.write(self._puts, [number], self.client.put, key, {"number": number, "sent": began}, may_omit_key=False):
+        if await self.write(self._puts, [number], self.client.put, key, {"number": number, "sent": began}):
             self._current[key] = number
         elif self._puts.outcome(number) is Outcome.UNKNOWN:
             self._undecided[key].add(number)

@@ -7,6 +7,7 @@ import time
 import uuid
 
 import stormo
+
 from evidence import OUTAGES, Outcome, Progress
 
 PARTITIONS = 3
@@ -85,12 +86,12 @@ class Load:
         self.last_error = error
         self.run.log.warning("%s: %r", self.name, error)
 
-    async def write(self, ledger, numbers, method, *arguments, may_omit_key=True, **keywords):
+    async def write(self, ledger, numbers, method, *arguments, **keywords):
         """Calls a method of the client, records its outcome, and returns its result or None.
 
         The idempotency key is the package's, or none, or the program's own, with which an unknown outcome is repeated.
         """
-        key = self.random.choice((None, None, uuid.uuid4().hex, False if may_omit_key else None))
+        key = self.random.choice((None, None, uuid.uuid4().hex, False))
         outcome = Outcome.NOTHING_CHANGED
         for _ in range(2):
             try:

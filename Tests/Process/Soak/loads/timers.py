@@ -5,6 +5,7 @@ import time
 from datetime import UTC, datetime
 
 import stormo
+
 from evidence import Ledger, Outcome
 
 from .load import (

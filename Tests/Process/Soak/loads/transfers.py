@@ -5,6 +5,7 @@ import contextlib
 import time
 
 import stormo
+
 from evidence import Ledger
 
 from .load import (
