@@ -159,8 +159,9 @@ test: $(if $(filter debug,$(CONFIGURATION)),debug-tests,tests)
 tests: test-packages static-libraries
 	$(BUILD) --build-tests
 
-debug-tests: test-packages cxx-headers
-	$(BUILD_DEBUG) --build-tests
+# --build-tests would also compile the packages' examples.
+debug-tests: test-packages debug
+	$(BUILD_DEBUG) --product stormoPackageTests
 
 test-all: lint test-tools
 	$(MAKE) test OPTIMISED=1
