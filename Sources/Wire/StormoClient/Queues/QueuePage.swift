@@ -63,7 +63,10 @@ public struct QueuePage: Sendable {
                 wanted == .delayed
                 ? state.delayedMessages(cache.shelves, nowMs: nowMs)
                 : state.messagesInFlight(queue.definition.policy, nowMs: nowMs)
-            for message in messages where index > start.partition || message.offset >= start.offset {
+            let rest = messages.filter { index > start.partition || $0.offset >= start.offset }
+            let explained = Array(rest.prefix(wanted == .delayed ? limit - items.count : 0))
+            let reasons = try await partition.reasons(of: explained)
+            for (place, message) in rest.enumerated() {
                 let position = RecordPosition(partition: index, offset: message.offset)
                 guard !isFull else {
                     next = position
@@ -72,7 +75,7 @@ public struct QueuePage: Sendable {
                 let record = try await partition.record(
                     at: message.offset, copyExpiryMs: message.copyExpiryMs, cache: &cache)
                 let ageMs = message.deliveredMs.map { nowMs - min(nowMs, $0) }
-                let reason = wanted == .delayed ? try await partition.reason(of: message) : nil
+                let reason = place < reasons.count ? reasons[place] : nil
                 add(
                     Item(
                         position: position, record: record, attempt: message.attempt,

@@ -71,10 +71,11 @@ struct QueuePartition: Sendable {
         QueueAttachment.Address(queue: name, id: definition.id, partition: index, attachment: attachment).key
     }
 
-    /// The reason of the nack that delayed a message, if it was kept.
-    func reason(of message: QueueSighting) async throws(ClientError) -> String? {
-        let found = try await client.get(key(of: .reason(offset: message.offset, dueMs: message.dueMs)))
-        return found.map { String(decoding: $0.value, as: UTF8.self) }
+    /// The reason of the nack that delayed each message, if it was kept. A page's reasons fit into one `load`.
+    func reasons(of messages: [QueueSighting]) async throws(ClientError) -> [String?] {
+        let names = messages.map { QueueAttachment.reason(offset: $0.offset, dueMs: $0.dueMs) }
+        let loaded = try await load(names)
+        return loaded.map { item in item.1.map { String(decoding: $0, as: UTF8.self) } }
     }
 
     /// Reads the first attachments, and no further ones after the bytes of one batch of messages.
