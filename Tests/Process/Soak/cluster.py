@@ -10,6 +10,7 @@ import signal
 import socket
 import struct
 import subprocess
+import urllib.request
 from pathlib import Path
 
 FOLDER = Path(__file__).resolve().parent
@@ -19,6 +20,10 @@ NODES, GATEWAYS = ("n1", "n2", "n3"), ("g1", "g2")
 COMMAND_SECONDS_MAX = 120
 # With small buffers, a light load flushes and merges, and reaches its level of memory early.
 NODE_FLAGS = ("--journal-segment-bytes", "1MiB", "--memtable-bytes", "1MiB", "--cache-bytes", "2MiB", "--traces-max", "1000")
+# A replacement moves a limited number of partitions in each interval.
+NODE_FLAGS += ("--balance-interval", "3s")
+# It also copies the ring's ranges one after another, which takes long on a busy machine.
+NODE_FLAGS += ("--virtual-nodes", "16")
 
 
 class CommandFailed(Exception):
@@ -184,6 +189,15 @@ class Cluster:
         if "problems" not in (report := json.loads(await self.command("status", "-o", "json", exit_codes=(0, 1, 2)) or "{}")):
             raise CommandFailed("stormo status reached no node")
         return report
+
+    async def node_statistics(self):
+        """Unlike `status`, this request causes no scans that the statistics would count."""
+        request = urllib.request.Request(f"{self.url}/stats", headers={"Authorization": f"Bearer {TOKEN}"})
+        try:
+            with await asyncio.to_thread(urllib.request.urlopen, request, timeout=COMMAND_SECONDS_MAX) as response:
+                return json.load(response)["nodes"]
+        except OSError as error:
+            raise CommandFailed(f"GET /stats: {error}") from error
 
 
 def proxy_configuration(front, gateways):

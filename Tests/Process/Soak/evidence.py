@@ -23,26 +23,28 @@ def say(text):
 class Verdict:
     """Counts the findings of each subject, and prints the first ones."""
 
-    def __init__(self):
-        self.findings = collections.Counter()
+    def __init__(self, tempo):
+        self.findings, self._tempo = collections.Counter(), tempo
 
     def fail(self, subject, finding):
         self.findings[subject] += 1
         if self.findings[subject] <= FINDINGS_SHOWN_MAX:
             say(f"FAILED: {subject}: {finding}")
 
-    async def require(self, subject, problems, seconds=PATIENCE_SECONDS):
+    async def require(self, subject, problems):
         """Waits until the asynchronous generator `problems` yields nothing, and returns whether that happened."""
-        began = time.monotonic()
+        began, slowdown = time.monotonic(), 1
         while True:
             try:
                 found = [problem async for problem in problems()]
             except OUTAGES as error:
                 found = [error]
-            waited = time.monotonic() - began
-            if not found or waited > seconds:
+            waited, slowdown = time.monotonic() - began, max(slowdown, self._tempo.slowdown)
+            if not found or waited > PATIENCE_SECONDS * slowdown:
                 break
-            await asyncio.sleep(0.5 + waited / 5)
+            if waited > PATIENCE_SECONDS / 2:
+                say(f"  {subject}: after {waited:.0f} s, {found[0]}")
+            await asyncio.sleep(min(0.5 + waited / 5, 10))
         for problem in found:
             self.fail(subject, problem)
         return not found

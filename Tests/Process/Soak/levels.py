@@ -53,9 +53,9 @@ class Levels:
                 remains = REMAINS_BYTES_PER_SECOND * load_seconds if folder == "runs" else 0
                 if (used := disk.used_bytes(folder)) > limit + remains:
                     yield f"{name} keeps {used / MEBIBYTE:.1f} MiB in {folder}"
-        for node in (await self._cluster.status())["nodes"]:
+        for node in await self._cluster.node_statistics():
             for gauge in GAUGES:
-                if (value := node.get("statistics", {}).get(gauge)) != 0:
+                if (value := node.get("stats", {}).get(gauge)) != 0:
                     yield f"{node['name']} has {gauge} {value}"
 
     def summary(self):

@@ -24,6 +24,7 @@ from loads.redrives import Redrives
 from loads.timers import Timers
 from loads.topics import Topics
 from loads.transfers import Transfers
+from tempo import Tempo
 from worker import REQUEST_SECONDS, WORK
 
 LOADS = {load.name: load for load in (Keys, Counters, Locks, Lifetimes, Topics, Ordered, Transfers, Redrives, Fragile, Timers, Backups)}
@@ -43,7 +44,8 @@ class Aborted(Exception):
 class Run:
     def __init__(self, options, folder):
         self.options, self._folder = options, folder
-        self.verdict, self.log = Verdict(), logging.getLogger("soak")
+        self.tempo = Tempo()
+        self.verdict, self.log = Verdict(self.tempo), logging.getLogger("soak")
         self.cluster = self._make_cluster("cluster", 1, NODES)
         self.client = stormo.AsyncClient(self.cluster.url, token=TOKEN, timeout=REQUEST_SECONDS)
         self.patient_client = stormo.AsyncClient(self.cluster.url, token=TOKEN, timeout=PATIENCE_SECONDS)
@@ -61,7 +63,7 @@ class Run:
         return Cluster(self.options.program, self._folder / name, subnet, nodes, mebibytes)
 
     async def perform(self):
-        tasks = [asyncio.create_task(self._perform_steps()), asyncio.create_task(self._watch_processes())]
+        tasks = [asyncio.create_task(work) for work in (self._perform_steps(), self._watch_processes(), self.tempo.measure())]
         done, _ = await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
         with contextlib.suppress(Aborted):
             done.pop().result()
@@ -113,7 +115,7 @@ class Run:
     async def _perform_round(self, title, faults):
         for fault in faults.faults:
             await fault.prepare(self)
-        say(f"{title}: {faults}")
+        say(f"{title}: {faults} (at {1 / self.tempo.slowdown:.0%} of the pace)")
         began, self.is_disturbed = time.time(), True
         async with contextlib.AsyncExitStack() as stack:
             for position, fault in enumerate(faults.faults):
@@ -168,7 +170,8 @@ class Run:
             if node.get("statistics", {}).get("withdrawn"):
                 yield f"{node['name']} has withdrawn"
         for problem in status["problems"]:
-            if problem["kind"] not in SIGNS_OF_LOAD:
+            # A restore may be running; its load checks that each one ends.
+            if problem["kind"] not in (*SIGNS_OF_LOAD, "unfinished_restore"):
                 yield f"status reports {problem['kind']}: {problem['text']}"
 
     async def _unreported_clock(self):

@@ -56,6 +56,9 @@ class Backups(Load):
         await self.run.cluster.command("backup", "restore", self._newest, "--topic", "events", "--as", self._copy)
 
     async def _compare(self):
+        for problem in (await self.run.cluster.status())["problems"]:
+            if problem["kind"] == "unfinished_restore":
+                self.fail(f"after a successful restore, {problem['text']}")
         copy = contents(await read_topic(self.client, self._copy))
         missing, foreign = self._events_before - copy, copy - contents(await read_topic(self.client, "events"))
         if missing or foreign:

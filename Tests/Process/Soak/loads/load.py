@@ -69,7 +69,7 @@ class Load:
 
     async def _repeat(self, seconds, step, goes_on):
         while goes_on():
-            next_at = time.monotonic() + seconds * self.random.uniform(0.5, 1.5)
+            next_at = time.monotonic() + seconds * self.run.tempo.slowdown * self.random.uniform(0.5, 1.5)
             try:
                 await step()
             except OUTAGES as error:
