@@ -89,7 +89,7 @@ struct PlanCompletion {
 
     /// Time ends only retries, so a slow cluster still gets through all stages.
     mutating func tick(_ primaries: PrimaryCalls, _ context: inout NodeContext) -> End? {
-        if stages.first == .publishing, context.nowMs >= deferralMs, context.mayDeferBatches {
+        if stages.first == .publishing, isDeferralDue(primaries, context), context.mayDeferBatches {
             (deferred, failed) = (open.map { plan.publishes[$0] }, [])
             stages = [.deferring, .raisingBarriers] + stages.dropFirst()
             deadlineMs = context.nowMs + context.limits.operationTimeoutMs
@@ -100,6 +100,13 @@ struct PlanCompletion {
         guard context.nowMs < deadlineMs || awaitsDeferral else { return .timedOut }
         for item in exchange(&failed, with: []) { send(item, primaries, &context) }
         return nil
+    }
+
+    /// A partition that is only busy gets more time: deferring would add to its load, and its barrier would refuse other transactions.
+    private func isDeferralDue(_ primaries: PrimaryCalls, _ context: NodeContext) -> Bool {
+        guard context.nowMs >= deferralMs else { return false }
+        return context.nowMs - deferralMs >= 2 * context.limits.operationTimeoutMs
+            || !unpublished.allSatisfy { primaries.isAdvancing($0, context) }
     }
 
     private var outcomeKeys: [Key] { plan.releases.map(\.key).filter { SystemKeys($0) == .outcome } }

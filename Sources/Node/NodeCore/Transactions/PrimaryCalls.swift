@@ -12,6 +12,13 @@ struct PrimaryCalls {
     private static let partitionsMax = 16_384
 
     private var primaries: [PartitionID: (node: NodeID, key: Key)] = [:]
+    /// When each partition last took a batch from this node, by the monotonic clock.
+    private var publishedMs: [PartitionID: UInt64] = [:]
+
+    /// Whether a partition takes batches, however long each of them waits.
+    func isAdvancing(_ partition: PartitionID, _ context: NodeContext) -> Bool {
+        publishedMs[partition].map { context.nowMs < $0 + context.limits.transactions.overdueMs } ?? false
+    }
 
     func send(_ call: Call, _ context: inout NodeContext) {
         guard let primary = primaries[call.partition], context.peers.isAvailable(primary.node) else {
@@ -45,6 +52,10 @@ struct PrimaryCalls {
 
     mutating func finish(_ call: Call, _ result: OperationResult, _ context: inout NodeContext) {
         if result.response == nil { primaries[call.partition] = nil }
+        if result.response != nil, call.message.type == .publishTagged {
+            if publishedMs.count >= Self.partitionsMax { publishedMs = [:] }
+            publishedMs[call.partition] = context.nowMs
+        }
         context.post(.result(result, call.requester, stampMs: 0))
     }
 }
