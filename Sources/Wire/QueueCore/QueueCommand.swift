@@ -26,8 +26,8 @@ package enum QueueVerdict: Hashable, Sendable {
     case release
     /// The message's dead letter is durable.
     case letterPublished
-    /// The log no longer has the record from which to make the dead letter.
-    case recordGone
+    /// Neither the log nor this copy has the record from which to make the dead letter.
+    case recordGone(copyExpiryMs: UInt64)
 }
 
 /// A change of one partition's state.

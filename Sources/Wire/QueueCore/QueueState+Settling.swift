@@ -131,6 +131,8 @@ extension QueueState {
             entry.dueMs = min(nowMs + ackWaitMs, endMs)
         case .reject(let reason): return condemn(&entry, reason: reason, policy, nowMs: nowMs)
         case .release: Self.release(&entry)
+        // The record was copied after that letter was planned, so the next takeover finds it.
+        case .recordGone(let copyExpiryMs) where copyExpiryMs != entry.copyExpiryMs: break
         case .letterPublished, .recordGone:
             if verdict == .letterPublished { dead += 1 } else if entry.offset < firstOffset { lost += 1 }
             setReason(nil, at: entry.offset)

@@ -102,6 +102,18 @@ import Wire
         #expect(try partition.receive() == ["0#4"])
     }
 
+    @Test func `a record is not gone while it has a copy that the publisher did not know`() throws {
+        var partition = Partition("-")
+        _ = try partition.receive()
+        try partition.settle(.reject(reason: "no"), 0, token: 1)
+        let round = partition.plan([.markCopied([QueueCopy(offsets: 0..<1, previousExpiryMs: 0, expiryMs: 9_000)])])
+        try partition.confirm(round)
+        try partition.settle(.recordGone(copyExpiryMs: 0), 0, token: 1)
+        #expect(partition.register.state.window.count == 1)
+        try partition.settle(.recordGone(copyExpiryMs: 9_000), 0, token: 1)
+        #expect(partition.register.state.window.isEmpty)
+    }
+
     @Test func `a made-up token settles nothing`() throws {
         var partition = Partition("aab", isOrdered: true)
         #expect(try partition.receive(2) == ["0#1", "2#1"])

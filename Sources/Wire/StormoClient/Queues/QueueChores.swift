@@ -51,14 +51,14 @@ struct QueueChores {
 
     private mutating func publish(_ letters: ArraySlice<QueueLetter>) async throws(ClientError) -> [QueueCommand] {
         var found: [(delivery: QueueDelivery, record: Record)] = []
-        var gone: [QueueDelivery] = []
+        var gone: [UInt64: [QueueDelivery]] = [:]
         for letter in letters {
             let original = try await partition.record(
                 at: letter.delivery.offset, copyExpiryMs: letter.copyExpiryMs, cache: &cache)
             if let original {
                 found.append((letter.delivery, record(of: letter, original)))
             } else {
-                gone.append(letter.delivery)
+                gone[letter.copyExpiryMs, default: []].append(letter.delivery)
             }
         }
         let (partition, topic) = (partition, partition.definition.deadLetterTopic)
@@ -74,7 +74,8 @@ struct QueueChores {
                 throw error
             }
         }
-        return [.settle(.recordGone, gone), .settle(.letterPublished, found.map(\.delivery))]
+        let losses = gone.map { QueueCommand.settle(.recordGone(copyExpiryMs: $0.key), $0.value) }
+        return losses + [QueueCommand.settle(.letterPublished, found.map(\.delivery))]
     }
 
     /// A record near the size limit loses the reason, and then the other headers of a dead letter, but none of its content.

@@ -211,7 +211,9 @@ extension Simulator {
 
     private func publish(_ letter: QueueLetter, _ plan: QueuePlan) -> QueueVerdict {
         let offset = letter.delivery.offset
-        guard exists(offset, copyExpiryMs: letter.copyExpiryMs) else { return .recordGone }
+        guard exists(offset, copyExpiryMs: letter.copyExpiryMs) else {
+            return .recordGone(copyExpiryMs: letter.copyExpiryMs)
+        }
         queues.history.published.insert(letter.delivery)
         if let first = queues.history.letters[offset]?.letter {
             if first.delivery != letter.delivery || first.reason != letter.reason,
