@@ -6,7 +6,6 @@ import enum
 import time
 
 import stormo
-
 from cluster import CommandFailed
 
 # How long a condition may take. A fault lasts until its conditions hold, so a generous bound hides no blockage.

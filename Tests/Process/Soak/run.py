@@ -9,7 +9,6 @@ import sys
 import time
 
 import stormo
-
 from cluster import FOLDER, NODES, TOKEN, Cluster, Process
 from evidence import PATIENCE_SECONDS, Verdict, say
 from faults import draw_rounds

@@ -6,7 +6,6 @@ import sys
 from pathlib import Path
 
 import stormo
-
 from cluster import TOKEN
 from evidence import OUTAGES
 from loads import ordered, transfers

@@ -7,7 +7,6 @@ import shutil
 import time
 
 import stormo
-
 from cluster import TOKEN
 from evidence import PATIENCE_SECONDS
 

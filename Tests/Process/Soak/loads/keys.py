@@ -4,7 +4,6 @@ import collections
 import time
 
 import stormo
-
 from evidence import Ledger, Outcome
 
 from .load import Load, read_counters, together

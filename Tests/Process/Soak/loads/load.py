@@ -7,7 +7,6 @@ import time
 import uuid
 
 import stormo
-
 from evidence import OUTAGES, Outcome, Progress
 
 PARTITIONS = 3

@@ -1,7 +1,6 @@
 """Jobs that are rejected and redriven until a transaction pays them."""
 
 import stormo
-
 from evidence import Ledger
 
 from .load import (

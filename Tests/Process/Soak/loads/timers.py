@@ -5,7 +5,6 @@ import time
 from datetime import UTC, datetime
 
 import stormo
-
 from evidence import Ledger, Outcome
 
 from .load import (

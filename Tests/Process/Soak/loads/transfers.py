@@ -5,7 +5,6 @@ import contextlib
 import time
 
 import stormo
-
 from evidence import Ledger
 
 from .load import (
@@ -83,7 +82,7 @@ class Transfers(Load):
 
     async def _check_total(self):
         began = time.monotonic()
-        if (total := sum((await read_balances(self.client)).values())) != OPENING_BALANCE * len(ACCOUNTS):
+        if (total := sum((await read_balances(self.run.patient_client)).values())) != OPENING_BALANCE * len(ACCOUNTS):
             self.fail(f"a consistent read found the total {total}")
         self._totals += 1
         self.progress.mark("consistent read", began)
