@@ -53,7 +53,7 @@ struct PageRoutes {
         guard let file else {
             throw .notFound(
                 "file",
-                "this gateway has no such file; if it has no pages at all, run the program of the package (make deb): it has them within"
+                "this gateway has no such file; if it has no pages at all, check gateway.web, or run the program of 'make release'"
             )
         }
         let headers: HTTPFields = [

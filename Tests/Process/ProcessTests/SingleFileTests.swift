@@ -13,7 +13,8 @@ extension ProcessTests {
                 let folder = try TestDirectory()
                 let copy = "\(cluster.directory.path)/stormo"
                 try FileManager.default.copyItem(atPath: StormoProcess.binary, toPath: copy)
-                _ = try folder.file("cluster.html", "a page of one's own")
+                try "a page of one's own".write(
+                    toFile: "\(folder.path)/cluster.html", atomically: false, encoding: .utf8)
                 var place = try NodePlace.loopback(1)[0]
                 // The launcher's first argument is the original program.
                 place.launcher = ["/bin/sh", "-c", "exec \(copy) \"$@\""]
