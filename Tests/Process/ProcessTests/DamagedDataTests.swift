@@ -208,10 +208,10 @@ extension ProcessTests {
 
         /// Waits until a node's database has the keys: what is written later pushes them there.
         private func flushed(_ index: Int, _ scene: KeyScene) async throws {
-            let later = [UInt8](repeating: 0x4C, count: 8 << 10)
+            let later = [UInt8](repeating: 0x4C, count: 2 << 10)
             try await eventually("the database of n\(index + 1) has the keys", scene.cluster.running) {
                 try await withThrowingTaskGroup(of: Void.self) { group in
-                    for number in 0..<20 {
+                    for number in 0..<120 {
                         group.addTask { try await scene.client.put(Key("later/\(number)"), later) }
                     }
                     try await group.waitForAll()
