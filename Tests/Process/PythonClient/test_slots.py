@@ -33,6 +33,6 @@ def test_isolated_jobs_run_alone_and_do_not_starve(seed):
             (finished if ending is running else isolated).append(one)
         elif asked:
             jobs = [isolated.pop()] if isolated and chance.random() < 0.3 else [job(False) for _ in range(asked)]
-            slots.add(jobs)
+            slots.add(jobs, 0)
             held, asked = held + jobs, 0
     assert sum(one.alone for one in finished) == 5

@@ -44,7 +44,7 @@ class Scene:
 
     def start(self, concurrency, *more_queues):
         queues = [self.queue, *more_queues]
-        arguments = [self.cluster.urls[0], self.folder, str(concurrency), *queues]
+        arguments = [self.cluster.urls[len(self.workers) % 2], self.folder, str(concurrency), *queues]
         flags = ["--seeds", self.cluster.seeds, "--concurrency", str(concurrency)]
         command = {
             "node": ["node", self.project / "worker.mjs", *arguments],

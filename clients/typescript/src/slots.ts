@@ -2,6 +2,10 @@
 
 import type { Delivery } from "./jobs.ts";
 
+/** After this time without an ordinary job, other workers may be idle too, and are offered the isolated jobs. */
+const OFFER_AFTER = 2;
+/** No receive begins during an offer: it would share the release's write, and take the jobs back unseen. */
+const OFFER_DURATION = 0.5;
 /** The most isolated jobs that wait in one worker. */
 const ISOLATED_MAX = 256;
 
@@ -15,7 +19,8 @@ export class Slots {
   readonly #taken = new Set<Delivery>();
   /** The jobs that have had a slot since an isolated one arrived. The free slots work until these end. */
   #predecessors?: Set<Delivery>;
-  /** Whether the last receive was empty. Other workers may then be idle, and are offered the isolated jobs. */
+  /** When the last ordinary job arrived, or the last offer began. */
+  #activeAt = 0;
   #isOffering = false;
 
   constructor(concurrency: number, limit: number) {
@@ -42,7 +47,7 @@ export class Slots {
 
   /** Returns how many jobs to receive with a request that settles `leaving` others. */
   room(leaving: number): number {
-    if (this.#isDraining || this.#isolated.length >= ISOLATED_MAX) return 0;
+    if (this.#isDraining || this.#isOffering || this.#isolated.length >= ISOLATED_MAX) return 0;
     return Math.min(this.#concurrency - this.#taken.size + leaving, this.#remaining) - this.#waiting.length;
   }
 
@@ -52,9 +57,10 @@ export class Slots {
   }
 
   /** Takes the result of a receive. An empty one shows that another worker has any isolated job that was offered. */
-  add(deliveries: Delivery[]): void {
-    this.#isOffering = deliveries.length === 0;
+  add(deliveries: Delivery[], now: number): void {
     for (const delivery of deliveries) (delivery.job.alone ? this.#isolated : this.#waiting).push(delivery);
+    if (this.hasWaiting) this.#activeAt = now;
+    else if (this.#isolated.length > 0 && now >= this.#activeAt + OFFER_AFTER) [this.#activeAt, this.#isOffering] = [now, true];
     if (this.#isolated.length + this.#waiting.length === 0) this.#predecessors = undefined;
   }
 
@@ -67,6 +73,7 @@ export class Slots {
 
   /** Returns the next job to begin, and the jobs to release. */
   advance(now: number, isReceiving: boolean, isStopping: boolean): { begun?: Delivery; released: Delivery[] } {
+    if (!this.isOccupied || now >= this.#activeAt + OFFER_DURATION) this.#isOffering = false;
     if (!this.isOccupied) this.#predecessors = undefined;
     if (this.#isolated.length > 0) this.#predecessors ??= new Set(this.#taken);
     const released = this.#releaseOverdue(now, isStopping);

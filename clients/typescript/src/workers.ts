@@ -105,7 +105,7 @@ class Pool {
     this.#slots.free(done);
     try {
       const taken = await this.#holdings.take(count, done);
-      this.#slots.add(taken);
+      this.#slots.add(taken, now());
       this.#hasBacklog = taken.length === count;
     } catch (error) {
       this.stop(error);

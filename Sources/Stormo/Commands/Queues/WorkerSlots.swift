@@ -2,6 +2,10 @@ import StormoClient
 
 /// Decides when a worker receives, and which of its jobs begin, wait or go back to their queue (docs/workers.md).
 struct WorkerSlots {
+    /// After this time without an ordinary job, other workers may be idle too, and are offered the isolated jobs.
+    private static let offerAfterMs: UInt64 = 2_000
+    /// No receive begins during an offer: it would share the release's write, and take the jobs back unseen.
+    private static let offerDurationMs: UInt64 = 500
     /// Isolated jobs that wait in one worker.
     private static let isolatedMax = 256
 
@@ -15,12 +19,13 @@ struct WorkerSlots {
     /// The jobs that have been running since an isolated one arrived. The free slots work until these end.
     private var predecessors: Set<QueueReceipt>?
     private var isReceiving = false
-    /// Whether the last receive was empty. Other workers may then be idle, and are offered the isolated jobs.
+    /// When the last ordinary job arrived, or the last offer began.
+    private var activeMs: UInt64 = 0
     private var isOffering = false
 
     init(concurrency: Int, count: Int) { (self.concurrency, remaining) = (concurrency, count) }
 
-    var needsTicks: Bool { !waiting.isEmpty }
+    var needsTicks: Bool { !waiting.isEmpty || isOffering }
     var isFinished: Bool { remaining == 0 && waiting.isEmpty && isQuiet }
 
     /// Whether a crash would cost only waiting jobs an attempt.
@@ -46,25 +51,31 @@ struct WorkerSlots {
     }
 
     mutating func handle(_ input: Input, nowMs: UInt64) -> [Output] {
-        var outputs = apply(input)
+        var outputs = apply(input, nowMs: nowMs)
+        if running.isEmpty || nowMs >= activeMs + Self.offerDurationMs { isOffering = false }
         if running.isEmpty { predecessors = nil }
         if predecessors == nil, waiting.contains(where: \.message.isAlone) { predecessors = running }
         outputs += releaseOverdue(nowMs: nowMs)
         outputs += startWaiting(nowMs: nowMs)
         let shared = waiting.filter { !$0.message.isAlone }.count
         let room = min(concurrency - running.count, remaining) - shared
-        if room > 0, !isReceiving, !isDraining, waiting.count < Self.isolatedMax {
+        if room > 0, !isReceiving, !isDraining, !isOffering, waiting.count < Self.isolatedMax {
             isReceiving = true
             outputs.append(.receive(max: room))
         }
         return outputs
     }
 
-    private mutating func apply(_ input: Input) -> [Output] {
+    private mutating func apply(_ input: Input, nowMs: UInt64) -> [Output] {
         switch input {
         case .received(let jobs):
-            (isReceiving, isOffering) = (false, jobs.isEmpty)
+            isReceiving = false
             waiting += jobs
+            if jobs.contains(where: { !$0.message.isAlone }) {
+                activeMs = nowMs
+            } else if !waiting.isEmpty, nowMs >= activeMs + Self.offerAfterMs {
+                (activeMs, isOffering) = (nowMs, true)
+            }
             // Another worker has any isolated job that was offered.
             if waiting.isEmpty { predecessors = nil }
         case .extended(let receipt, let sentMs):

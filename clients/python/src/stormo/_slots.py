@@ -2,6 +2,10 @@
 
 from ._jobs import Job
 
+# After this time without an ordinary job, other workers may be idle too, and are offered the isolated jobs.
+OFFER_AFTER = 2.0
+# No receive begins during an offer: it would share the release's write, and take the jobs back unseen.
+OFFER_DURATION = 0.5
 # The most isolated jobs that wait in one worker.
 ISOLATED_MAX = 256
 
@@ -17,7 +21,8 @@ class Slots:
         self._taken: set[str] = set()
         # The jobs that have had a slot since an isolated one arrived. The free slots work until these end.
         self._predecessors: set[str] | None = None
-        # Whether the last receive was empty. Other workers may then be idle, and are offered the isolated jobs.
+        # When the last ordinary job arrived, or the last offer began.
+        self._active_at = 0.0
         self._is_offering = False
 
     @property
@@ -36,7 +41,7 @@ class Slots:
     def room(self, leaving: int) -> int:
         """Returns how many jobs to receive with a request that settles `leaving` others."""
         isolated = sum(job.alone for job in self._waiting)
-        if self._is_draining or isolated >= ISOLATED_MAX:
+        if self._is_draining or self._is_offering or isolated >= ISOLATED_MAX:
             return 0
         return int(min(self._concurrency - len(self._taken) + leaving, self._remaining)) - (len(self._waiting) - isolated)
 
@@ -44,10 +49,13 @@ class Slots:
         """Whether an isolated job waits for this one, whose slot must then be freed before the next receive is decided."""
         return self._predecessors is not None and job.receipt in self._predecessors
 
-    def add(self, jobs: list[Job]) -> None:
+    def add(self, jobs: list[Job], now: float) -> None:
         """Takes the result of a receive. An empty one shows that another worker has any isolated job that was offered."""
         self._waiting += jobs
-        self._is_offering = not jobs
+        if any(not job.alone for job in jobs):
+            self._active_at = now
+        elif self._waiting and now >= self._active_at + OFFER_AFTER:
+            self._active_at, self._is_offering = now, True
         if not self._waiting:
             self._predecessors = None
 
@@ -65,6 +73,8 @@ class Slots:
     def advance(self, now: float, *, is_receiving: bool, is_stopping: bool) -> tuple[list[Job], list[Job]]:
         """Returns the jobs to begin and the jobs to release."""
         isolated = next((job for job in self._waiting if job.alone), None)
+        if not self._taken or now >= self._active_at + OFFER_DURATION:
+            self._is_offering = False
         if not self._taken:
             self._predecessors = None
         if isolated and self._predecessors is None:

@@ -223,7 +223,7 @@ class _Worker:
         for job in done:
             self._held.pop(job.receipt, None)
         self._held.update({job.receipt: job for job in jobs})
-        self._slots.add(jobs)
+        self._slots.add(jobs, self._now())
         if not self._held and self._busy_at <= sent_at and self._now() >= self._busy_at + self._options.idle:
             self._stop()
 
