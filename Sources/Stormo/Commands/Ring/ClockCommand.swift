@@ -8,6 +8,12 @@ struct ClockCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "clock", abstract: "Set the cluster's time from the hosts' clocks.", subcommands: [Confirm.self])
 
+    private struct PrintedNode: Encodable, Sendable {
+        let name: String
+        /// Absent if the node has not responded.
+        let timeOfDay: String?
+    }
+
     struct Confirm: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Follow the clocks of most hosts now, without waiting for node.clock-leap-wait.",
@@ -17,21 +23,22 @@ struct ClockCommand: AsyncParsableCommand {
                 """)
 
         @OptionGroup var flags: ClientFlags
+        @OptionGroup var format: OutputOptions
 
         func run() async throws {
-            let lines = try await ClientSession(flags, name: "clock").run { client in
+            let nodes = try await ClientSession(flags, name: "clock").run { client in
                 let readings = await client.fromNodes { client, node throws(ClientError) in
                     try await client.confirmClocks(at: node)
                 }
                 guard !readings.isEmpty else {
                     throw ClientError.unreachable("no node of version 0.4.0 or later has responded")
                 }
-                return (client.cluster?.ringMembers ?? []).map { member in
+                return (client.cluster?.ringMembers ?? []).sorted { $0.name < $1.name }.map { member in
                     let timeMs = readings[member.id].flatMap { reading in reading.timeMs.map { $0 - reading.leadMs } }
-                    return "\(member.name)  \(timeMs.map { Timestamp.rfc3339(milliseconds: $0) } ?? "unknown")"
+                    return PrintedNode(name: member.name, timeOfDay: timeMs.map { Timestamp.rfc3339(milliseconds: $0) })
                 }
             }
-            for line in lines.sorted() { Console.line(line) }
+            format.print(nodes, lines: nodes.map { "\($0.name)  \($0.timeOfDay ?? "unknown")" })
         }
     }
 }
