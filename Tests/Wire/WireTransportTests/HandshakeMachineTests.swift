@@ -7,9 +7,9 @@ import WireTransport
 @Suite struct HandshakeMachineTests {
     typealias Terms = HandshakeMachine.Terms
 
-    // Both bodies carry `ProtocolFeatures.known`, here 0xFD97: a new feature changes the codes.
-    static let connectorMAC = "a38f646ad97ef38fbd52d369ce93b3717fe40bb8e5df0e2e59dc75ab250436b4"
-    static let listenerMAC = "4a0f3a11e2b4c84e090352cc5ec75de818449e1a5dad7aec4d3d6f30486811c1"
+    // Both bodies carry `ProtocolFeatures.known`, here 0x1FD97: a new feature changes the codes.
+    static let connectorMAC = "5abdec84f4977cbe0ca6702c0a248693471d603496cd724a442fdd7a38966f4d"
+    static let listenerMAC = "c0480c5725333062a36631f319df0203320b8df0ebc447554a4780a283b64213"
 
     func terms(_ name: String, id: UInt64, incarnation: UInt64, nonce: UInt8) -> Terms {
         Terms(
