@@ -1,6 +1,6 @@
 import Wire
 
-/// Requests of equal records that are retried whole and record by record, all at once. Each record must get one offset of its own.
+/// Requests of equal or different records that are retried whole and record by record, all at once. Each record must get one offset of its own.
 final class RetriedPublishes {
     private unowned let run: RetryRun
     private let partition: PartitionID
@@ -22,8 +22,9 @@ final class RetriedPublishes {
 
     func publish() {
         let (first, producerID) = (calls.count, UInt64(calls.count + 1))
-        let records = (0...run.pick(0...3)).map { _ in
-            Record(key: run.pick(0...2) == 0 ? [1] : nil, value: Array("\(first)".utf8), timestampMs: 1)
+        let step = run.pick(0...1)
+        let records = (0...run.pick(0...3)).map { index in
+            Record(key: run.pick(0...2) == 0 ? [1] : nil, value: Array("\(first).\(index * step)".utf8), timestampMs: 1)
         }
         calls += records.map { ($0, []) }
         guard let batch = try? RecordBatch(records: records, producerID: producerID) else { return }

@@ -65,9 +65,11 @@ package final class TransactionCluster {
     /// For a while, keeps back or loses the rounds on the keys with a prefix: those between one node and the others, or all.
     func stallRounds(on prefix: [UInt8], at node: Int?, forMs: UInt64, losing: Bool = false) {
         let endMs = cluster.nowMs + forMs
+        // Barriers lie under the slots' prefix, and an attempt that cannot read them never reaches its commit.
+        let barriers = TransactionSlot.keyPrefix + Array("deferred/".utf8)
         cluster.stall = { [unowned cluster] from, to, _, message in
             guard cluster.nowMs < endMs, node == nil || node == from || node == to,
-                message.roundKey?.bytes.starts(with: prefix) == true
+                let key = message.roundKey?.bytes, key.starts(with: prefix), !key.starts(with: barriers)
             else { return 0 }
             return losing ? nil : endMs - cluster.nowMs
         }
