@@ -10,6 +10,7 @@ final class Router: Sendable {
     let engine: RouterEngine
     let topicDirectory: TopicDirectory
     let queues = QueueEngines()
+    let detours = TransactionDetours()
     let permits = FormatPermits()
     let executor: LoopExecutor
     let publisher: Publisher

@@ -1,6 +1,7 @@
 import NIOCore
 import QueueCore
 import Wire
+import WireTransport
 
 extension StoredFormat {
     /// Cells with intents, which only nodes read. `require(.transactions)` costs nothing once it has succeeded.
@@ -131,12 +132,18 @@ extension StormoClient {
     func sendOnce(_ request: Transact) async throws(ClientError) -> Transacted {
         // Of the written keys, a queue's register is the one that most other transactions want too.
         let key = request.acks.first?.key ?? request.writes.first?.key ?? request.reads.first
-        // As `repeatable`, a node that waits for a held key would be taken for hung, and a second one be asked.
-        let response = try await router.engine.send(
-            .transact(request), to: key.map(Route.key) ?? .anyNode, safety: .once,
-            timeoutMs: configuration.operationTimeoutMs + ClientLimits.transactionMarginMs)
-        guard case .transacted(let outcome) = response else { throw Router.unexpectedAnswer }
-        return outcome
+        let takesDetour = router.detours.includes(anyOf: request.batches, nowMs: SystemClock.monotonicMs)
+        do throws(ClientError) {
+            // As `repeatable`, a node that waits for a held key would be taken for hung, and a second one be asked.
+            let response = try await router.engine.send(
+                .transact(request), to: takesDetour ? .anyNode : key.map(Route.key) ?? .anyNode, safety: .once,
+                timeoutMs: configuration.operationTimeoutMs + ClientLimits.transactionMarginMs)
+            guard case .transacted(let outcome) = response else { throw Router.unexpectedAnswer }
+            return outcome
+        } catch {
+            if case .noQuorum = error { router.detours.begin(for: request.batches, nowMs: SystemClock.monotonicMs) }
+            throw error
+        }
     }
 
     private func resolve(_ acks: [Transaction.Ack]) async throws(TransactionError) -> [Transact.Ack] {
