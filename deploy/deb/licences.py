@@ -69,7 +69,7 @@ def embedded_terms(checkout: Path) -> Iterator[Section]:
 def swift_packages(project: Path, checkouts: Path) -> Iterator[Section]:
     """Every resolved package, since the manifest does not say which indirect dependencies are linked."""
     manifest = (project / "Package.swift").read_text(encoding="utf-8")
-    declared = re.findall(r'\.package\(\s*url: "[^"]*/([^"/]+?)(?:\.git)?"', manifest)
+    declared = re.findall(r'dependency\(\s*"[\w-]+/([\w-]+)"', manifest)
     for name in sorted({*declared, *(path.name for path in checkouts.glob("*/"))}):
         files = sorted((checkouts / name).glob("*"))
         licences = [path for path in files if LICENCE_NAME.fullmatch(path.name)]
