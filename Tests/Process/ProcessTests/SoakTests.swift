@@ -13,7 +13,10 @@ extension ProcessTests {
             .enabled(if: Namespaces.obstacle == nil, "this machine gives no namespaces"))
         func `all kinds of work keep their promises under pairs of faults`() async throws {
             let script = "\(Self.project)/Tests/Process/Soak/soak.py"
-            let command = [Self.python, "-B", script, StormoProcess.binary, "--seed", "119", "--seconds", "120"]
+            // Python finds its environment by its first argument, which `env` sets to the whole path.
+            let command = [
+                "/usr/bin/env", Self.python, "-B", script, StormoProcess.binary, "--seed", "119", "--seconds", "120",
+            ]
             let output = try await runCommand(command, in: TestDirectory(), within: 590)
             #expect(output.contains("verdict: PASSED"), "\(output)")
         }
