@@ -31,12 +31,12 @@ extension StormoClient {
 
     /// Returns all queues with their backlogs, in the order of their names.
     public func queues() async throws(QueueError) -> [QueueInfo] {
-        try await QueueDirectory(client: self).describe(nil)
+        try await QueueListing(client: self).describe(nil)
     }
 
     /// Returns a queue's settings and backlog; nil when it does not exist.
     public func queue(_ name: String) async throws(QueueError) -> QueueInfo? {
-        try await QueueDirectory(client: self).describe(name).first
+        try await QueueListing(client: self).describe(name).first
     }
 
     /// Changes a queue's settings, and pauses or resumes it. Settled messages stay settled. The call takes a second, in which the
