@@ -14,6 +14,8 @@ struct TimeLayout {
     private(set) var order = DateText.Order.dayFirst
     /// The zone of times without an offset.
     private(set) var zone: CivilZone
+    /// Whether the file names its zone, or gives each time an offset.
+    private(set) var isZoneInFile = false
     private(set) var isNewestFirst = false
     /// Whether an end date is the last day of its interval, and not the day after it.
     private var includesEndDate = false
@@ -42,8 +44,9 @@ struct TimeLayout {
         // A date alone is a day of the building.
         let isDaily =
             start.clock == nil && slots == nil && start.date[0].holdsTimes && !start.date[0].dates.hasTimeOfDay
-        let stated = isDaily ? nil : Self.statedZone(of: start, in: table)
+        let stated = isDaily ? nil : Self.statedZone(of: start, in: table, given: zone)
         zone = stated ?? zone
+        isZoneInFile = stated != nil || Self.isAbsolute(start)
         let clock =
             Self.isAbsolute(start) && stated == nil
             ? "with their own offset from UTC" : "in \(zone.name)\(stated == nil ? "" : ", as the file says")"
@@ -129,7 +132,7 @@ struct TimeLayout {
     }
 
     /// A zone that the header of the time, a line above the table or a column names.
-    private static func statedZone(of stamp: StampColumns, in table: Table) -> CivilZone? {
+    private static func statedZone(of stamp: StampColumns, in table: Table, given: CivilZone) -> CivilZone? {
         let lines =
             table.preamble.map { $0.joined(separator: " ") }
             + table.columns.filter { $0.values.count == 1 }.map { "\($0.name) \($0.values[0])" }
@@ -139,6 +142,7 @@ struct TimeLayout {
             {
                 return named
             }
+            if let abbreviated = ZoneAbbreviation.zone(in: text, given: given) { return abbreviated }
             // `(UTC+01:00) Amsterdam` names a zone with summer time.
             guard Words(text).has("utc gmt zulu"), !text.contains(":00) ") else { continue }
             let offset = pieces.lazy.compactMap { DateText("00:00 " + $0)?.start.offsetSeconds }.first { $0 != 0 }
