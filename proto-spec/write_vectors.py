@@ -202,6 +202,8 @@ FRAMES = [
     ("held", "held", {"accepted": {"ballot": LATER, "cell": HELD_CELL}, "stamp_ms": 8}, {"flags": 1, "request_id": 10}),
     ("release of a held key", "release", {"key": "61", "attempt": LATER, "planned": CAS_CELL}, {"request_id": 10}),
     ("publishTagged", "publishTagged", {"partition": PARTITION, "from": 9, "batch": SENT_BATCH}, {"request_id": 10}),
+    ("extentsRequest", "extentsRequest", {"partitions": [{"topic": 7, "index": 5}]}, {"request_id": 10}),
+    ("extents", "extents", {"logs": [{"partition": {"topic": 7, "index": 5}, "epoch": 2, "extent": {"first_offset": 3, "high_watermark": 9, "bytes": 640}}]}, {"request_id": 10}),
     ("produce", "produce", {"partition": PARTITION, "batch": SENT_BATCH}, {"request_id": 10}),
     ("produced", "produced", {"base_offset": 1_000}, {"flags": 1, "request_id": 10}),
     ("fetch", "fetch", {"partition": PARTITION, "offset": MAX64, "bytes_max": 1 << 20, "wait_ms": 30_000}, {"request_id": 11}),

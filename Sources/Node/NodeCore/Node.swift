@@ -470,6 +470,7 @@ package struct Node {
         case .alterTopic(let order): topics.alterTopic(order, for: channel, request, &context)
         case .deleteTopic(let order): topics.deleteTopic(order.name, for: channel, request, &context)
         case .describeTopics(let order): topics.describeTopics(order.name, for: channel, request, &context)
+        case .extentsRequest(let ask): context.reply(channel, request, .extents(partitions.extents(of: ask.partitions)))
         case .electPrimary(let order): topics.electPrimary(order, for: channel, request, &context)
         case .produce(let produce): partitions.produce(produce, for: channel, request, &context)
         case .fetch(let fetch): partitions.fetch(fetch, for: channel, request, &context)

@@ -76,6 +76,16 @@ struct FrameVector: Decodable {
                 "stats",
                 .stats(NodeStatistics(items: [.init(name: "reads", value: 0), .init(name: "writes", value: .max)]))
             ),
+            ("extentsRequest", .extentsRequest(ExtentsRequest(partitions: [PartitionID(topic: TopicID(7), index: 5)]))),
+            (
+                "extents",
+                .extents(
+                    Extents(logs: [
+                        ServedLog(
+                            partition: PartitionID(topic: TopicID(7), index: 5), epoch: 2,
+                            extent: LogExtent(firstOffset: 3, highWatermark: 9, bytes: 640))
+                    ]))
+            ),
             ("featuresRequest", .featuresRequest),
             ("compactRequest", .compactRequest),
             ("pin", .pin(PinRequest(id: .max))),

@@ -212,6 +212,13 @@ enum Samples {
                     ElectPrimary(topic: text255, partition: .max, node: NodeID(.max), unclean: unclean)))
             messages.append(.elected(Elected(unclean: unclean, epoch: .max, firstOffset: 0, endOffset: .max)))
         }
+        messages.append(.extentsRequest(ExtentsRequest(partitions: [partition])))
+        messages.append(
+            .extents(
+                Extents(logs: [
+                    ServedLog(
+                        partition: partition, epoch: 2, extent: LogExtent(firstOffset: 3, highWatermark: 9, bytes: 640))
+                ])))
         messages.append(.forward(Forward(.describeTopics(DescribeTopics(name: "t")), to: NodeID(2))))
         messages.append(.reconfigured(Reconfigured(partition: partition)))
         messages.append(.logQuery(LogQuery(partition: partition, round: .max)))

@@ -88,9 +88,9 @@ extension Message {
             .none
         case .produce(let produce): .one(produce.partition)
         case .publishTagged(let tagged): .one(tagged.partition)
-        case .offsetRequest(let ask) where ask.query == .latest: .one(ask.partition)
+        case .offsetRequest(let ask): .one(ask.partition)
         case .fetch(let fetch): .one(fetch.partition)
-        case .pin, .keepPin, .unpin, .scanPin, .fetchPin: .none
+        case .pin, .keepPin, .unpin, .scanPin, .fetchPin, .extentsRequest: .none
         case .append(let append): .one(append.partition)
         case .appended(let appended): .one(appended.partition)
         case .reconfigured(let reconfigured): .one(reconfigured.partition)

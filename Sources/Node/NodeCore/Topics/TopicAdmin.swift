@@ -338,11 +338,7 @@ struct TopicAdmin {
     private func describe(_ topic: TopicRegister, _ entries: [(id: PartitionID, configuration: PartitionConfiguration)])
         -> TopicInfo
     {
-        let infos = entries.map { entry in
-            PartitionInfo(
-                index: entry.id.index, epoch: entry.configuration.epoch, primary: entry.configuration.primary,
-                replicas: entry.configuration.replicas, inSync: entry.configuration.inSync.map(\.node), extent: nil)
-        }
+        let infos = entries.map { $0.configuration.info(index: $0.id.index) }
         return TopicInfo(
             name: topic.name, id: topic.id, configuration: topic.configuration,
             partitions: infos.sorted { $0.index < $1.index })

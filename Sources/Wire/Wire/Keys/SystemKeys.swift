@@ -15,6 +15,7 @@ package enum SystemKeys: String, CaseIterable, Sendable {
     case timerID = "timer-id/"
     case timer = "timer/"
     case timerPause = "timer-pause/"
+    case scheduleRoom = "schedule-room"
     case restore = "restore"
     case topic = "topic/"
     case partition = "partition/"
@@ -68,7 +69,7 @@ package enum SystemKeys: String, CaseIterable, Sendable {
         case .lock, .term, .queue, .queueData, .queueLease, .group, .groupMember, .timerPause, .restore:
             .withinAllowance
         case .slot, .outcome, .pendingOutcome: .forTransactions
-        case .response, .timer, .timerID, .gateway: .deletionsOnly
+        case .response, .timer, .timerID, .scheduleRoom, .gateway: .deletionsOnly
         }
     }
 
@@ -78,7 +79,7 @@ package enum SystemKeys: String, CaseIterable, Sendable {
         case .outcome, .queueData, .timerID, .timer: .copied
         case .slot, .queue, .group, .topic, .gateway: .rebuilt
         case .pendingOutcome, .transactionsEnabled, .response, .lock, .term, .queueLease, .groupMember, .timerPause,
-            .restore, .partition:
+            .scheduleRoom, .restore, .partition:
             .omitted
         }
     }
@@ -86,7 +87,7 @@ package enum SystemKeys: String, CaseIterable, Sendable {
     package var account: Account {
         switch self {
         case .outcome, .pendingOutcome, .response: .outcomes
-        case .timer, .timerID: .timers
+        case .timer, .timerID, .scheduleRoom: .timers
         case .queue, .queueData, .queueLease: .queues
         case .slot, .transactionsEnabled, .lock, .term, .group, .groupMember, .timerPause, .restore, .topic, .partition,
             .gateway:

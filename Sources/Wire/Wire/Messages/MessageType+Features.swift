@@ -17,6 +17,7 @@ extension MessageType {
         case .diskProbe, .diskProbed: .diskProbes
         case .featuresRequest, .featureReport: .featureReports
         case .clockRequest, .clockReading, .confirmClocks: .fourthRelease
+        case .extentsRequest, .extents: .fourthRelease
         case .compactRequest: .storageCompaction
         case .transact, .transacted, .hold, .held, .release, .publishTagged: .transactions
         case .pin, .pinned, .keepPin, .unpin, .scanPin, .fetchPin, .pinnedLog: .backupPins

@@ -119,6 +119,10 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
     case repairStatus = 119
     case marks = 120
 
+    // Listings.
+    case extentsRequest = 121
+    case extents = 122
+
     // Observation.
     case ping = 128
     case pong = 129
@@ -156,7 +160,7 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
             1_048_576
         case .readRequest, .scanRequest, .held, .release, .createTopic, .describeTopics, .deleteTopic, .deleted,
             .produced, .fetch, .alterTopic, .prepare, .promise, .refused, .replicaRead, .replicaScan, .appended,
-            .bootstrapVote:
+            .bootstrapVote, .extentsRequest, .extents:
             1_052_672
         case .clusterState, .stats, .peers, .featureReport, .pinned, .pinnedLog, .readAnswer, .writeRequest,
             .writeAnswer, .scanAnswer, .watchAnswer, .transact, .transacted, .publishTagged, .topics, .produce,

@@ -103,8 +103,8 @@ public enum Message: Hashable, Sendable {
     indirect case electPrimary(ElectPrimary)
     /// The node will be the primary.
     indirect case elected(Elected)
-    /// Asks a node to pass a `produce`, `fetch`, `offsetRequest` or `describeTopics` to another node, which the
-    /// client cannot reach, and to return its answer.
+    /// Asks a node to pass a `produce`, `fetch`, `offsetRequest`, `describeTopics` or `extentsRequest` to another
+    /// node, which the client cannot reach, and to return its answer.
     indirect case forward(Forward)
     /// Phase 1 of Paxos: asks a replica to refuse accepts below a ballot.
     indirect case prepare(Prepare)
@@ -197,6 +197,10 @@ public enum Message: Hashable, Sendable {
     /// The first request on a bulk connection with the feature `rollback`; sent one-way when the sender has a new
     /// mark.
     indirect case marks(Marks)
+    /// Asks which of these partitions the node serves as their primary.
+    indirect case extentsRequest(ExtentsRequest)
+    /// The requested partitions that the node serves.
+    indirect case extents(Extents)
     /// Is answered at once.
     case ping
     /// Answers a `ping`.
@@ -327,6 +331,8 @@ public enum Message: Hashable, Sendable {
         case .repairRequest: .repairRequest
         case .repairStatus: .repairStatus
         case .marks: .marks
+        case .extentsRequest: .extentsRequest
+        case .extents: .extents
         case .ping: .ping
         case .pong: .pong
         case .reachRequest: .reachRequest
@@ -442,6 +448,8 @@ public enum Message: Hashable, Sendable {
         case .repairRequest(let body): body.encode(into: &writer)
         case .repairStatus(let body): body.encode(into: &writer)
         case .marks(let body): body.encode(into: &writer)
+        case .extentsRequest(let body): body.encode(into: &writer)
+        case .extents(let body): body.encode(into: &writer)
         case .ping: break
         case .pong: break
         case .reachRequest(let body): body.encode(into: &writer)
@@ -557,6 +565,8 @@ public enum Message: Hashable, Sendable {
         case .repairRequest: self = .repairRequest(try RepairRequest(from: &reader))
         case .repairStatus: self = .repairStatus(try RepairStatus(from: &reader))
         case .marks: self = .marks(try Marks(from: &reader))
+        case .extentsRequest: self = .extentsRequest(try ExtentsRequest(from: &reader))
+        case .extents: self = .extents(try Extents(from: &reader))
         case .ping: self = .ping
         case .pong: self = .pong
         case .reachRequest: self = .reachRequest(try ReachRequest(from: &reader))

@@ -1,5 +1,3 @@
-package import Wire
-
 /// A member of an in-sync set: a node's present copy of the log.
 package struct LogMember: Hashable, Sendable {
     /// The node.
@@ -108,7 +106,7 @@ package struct PartitionConfiguration: Hashable, Sendable {
     }
 
     /// Reads the cell of a register; nil when it is absent, a tombstone or not a configuration.
-    init?(in cell: Cell?) {
+    package init?(in cell: Cell?) {
         guard case .value(let bytes)? = cell?.content else { return nil }
         self.init(bytes)
     }
@@ -128,38 +126,17 @@ package struct PartitionConfiguration: Hashable, Sendable {
         if reader.remaining > 0 { uncleanEpoch = try reader.integer("unclean epoch") }
     }
 
-    /// With `Mutation.setComparesEpoch`: a cell with the epoch that a change keeps passes for the one it compares with.
-    static func passed(_ found: Cell?, for change: RegisterChange) -> Cell? {
-        guard case .put(let value, _, .version(let version)) = change, let cell = found,
-            let present = PartitionConfiguration(in: cell), present.epoch == PartitionConfiguration(value)?.epoch
-        else { return found }
-        return Cell(version: version, base: cell.base, content: cell.content, expiryMs: cell.expiryMs)
-    }
-
     /// Where the replicas should be, the preferred primary first.
     package var wanted: [NodeID] { target.isEmpty ? replicas : target }
 
+    /// The partition as clients see it, without the extent that only its primary knows.
+    package func info(index: UInt32) -> PartitionInfo {
+        PartitionInfo(
+            index: index, epoch: epoch, primary: primary, replicas: replicas, inSync: inSync.map(\.node), extent: nil)
+    }
+
     /// All replicas in the order in which the leadership goes on: those that stay first.
-    var order: [NodeID] { wanted + replicas.filter { !wanted.contains($0) } }
-}
-
-extension NodeContext {
-    mutating func readConfiguration(of id: PartitionID, for requester: Requester) {
-        start(.read(.quorum), key: PartitionConfiguration.key(id), for: requester)
-    }
-
-    /// Makes these nodes read a partition's configuration again.
-    mutating func announceConfiguration(of id: PartitionID, to nodes: [NodeID]) {
-        for node in nodes { send(.reconfigured(Reconfigured(partition: id)), to: node) }
-    }
-
-    /// Starts a compare-and-set, which applies only while the register has `version`.
-    mutating func write(
-        _ new: PartitionConfiguration, of id: PartitionID, over version: Ballot, for requester: Requester
-    ) {
-        let change = RegisterChange.put(value: new.encoded, ttlMs: nil, condition: .version(version))
-        start(.write(change, .serial), key: PartitionConfiguration.key(id), for: requester)
-    }
+    package var order: [NodeID] { wanted + replicas.filter { !wanted.contains($0) } }
 }
 
 extension ByteReader {

@@ -1,5 +1,3 @@
-package import Wire
-
 /// A topic's own register: its life and how it is kept.
 package struct TopicRegister: Hashable, Sendable {
     /// Its name.
