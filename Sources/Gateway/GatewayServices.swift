@@ -1,3 +1,4 @@
+import Diagnosis
 import Logging
 import StormoClient
 import Synchronization
@@ -9,6 +10,8 @@ final class GatewayServices: Sendable {
     /// The keys that applications compute.
     let computedKeys: [any ComputedKeys]
     let health: HealthMonitor
+    /// The view behind `/cluster` and `/metrics`. Concurrent requests share it, so a gateway surveys the cluster once at a time.
+    let clusterView: SharedAnswer<ClusterAnswers>
     let accounts: AccountDirectory
     let passwords: PasswordChecker
     let tokens: TokenService
@@ -48,6 +51,7 @@ final class GatewayServices: Sendable {
             "streams by ticket", capacity: limits.connectionsMax, clientPercent: 100, clientMax: limits.ticketStreamsMax
         ) { context.metrics.count(.streamsRefused) }
         writeIDs = WriteIDOffer(client: client)
+        clusterView = SharedAnswer(maxAgeMs: 0) { try await ClusterAnswers(from: client, includesGroups: true) }
         health = HealthMonitor(client: client, maxAgeMs: limits.healthMs)
         self.accounts = AccountDirectory(
             configured: configuration.users, maxAgeMs: limits.accountsMs, nowMs: { client.timeOfDayMs }, load: accounts)

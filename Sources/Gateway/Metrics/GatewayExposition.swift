@@ -8,7 +8,7 @@ enum GatewayExposition {
     /// The text of `/metrics`. A node that did not answer has `stormo_node_up` 0 and nothing else.
     static func text(
         metrics: GatewayMetrics, streams: [StreamFeed] = [], client: [NodeStatistics.Item], nodes: [NodeReport],
-        problems: [Diagnosis.Problem]? = nil, groups: [GroupState] = [], queues: [QueueInfo] = [],
+        problems: [Diagnosis.Problem]? = nil, groups: [GroupState]? = [], queues: [QueueInfo]? = [],
         applications: [@Sendable (inout PrometheusText) -> Void] = []
     ) -> String {
         var out = PrometheusText()
@@ -30,8 +30,9 @@ enum GatewayExposition {
         ClientMetrics.metrics.write([([], client)], to: &out)
         for write in applications { write(&out) }
         if let problems { write(problems, &out) }
-        write(groups, &out)
-        write(queues, &out)
+        write(groups ?? [], &out)
+        write(queues ?? [], &out)
+        writeCompleteness(groups, queues, &out)
         nodeStatistics(distinct(nodes), &out)
         return out.text
     }
@@ -45,6 +46,17 @@ enum GatewayExposition {
                 name, [("kind", kind.rawValue), ("severity", kind.severity.rawValue)],
                 problems.count { $0.kind == kind })
         }
+    }
+
+    /// An unknown number has no sample, so no alert on it can fire. This gauge shows that some are missing.
+    private static func writeCompleteness(_ groups: [GroupState]?, _ queues: [QueueInfo]?, _ out: inout PrometheusText)
+    {
+        let name = "stormo_listing_complete"
+        out.begin(name, .gauge, "1 if this scrape has all numbers of all groups or queues, 0 if some are unknown.")
+        let hasGroups = groups?.allSatisfy { $0.unknownPartitions == 0 }
+        let hasQueues = queues?.allSatisfy { $0.partitions.allSatisfy { $0.ready == 0 || $0.oldestReadyAgeMs != nil } }
+        out.sample(name, [("list", "groups")], hasGroups == true ? 1 : 0)
+        out.sample(name, [("list", "queues")], hasQueues == true ? 1 : 0)
     }
 
     private static func write(_ groups: [GroupState], _ out: inout PrometheusText) {

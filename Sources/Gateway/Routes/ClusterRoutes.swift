@@ -18,8 +18,8 @@ struct ClusterRoutes {
     private let events: SharedAnswer<[UInt8]>
 
     init(services: GatewayServices) {
-        let client = services.client
-        overview = SharedAnswer(maxAgeMs: Self.overviewMs) { try await Self.overview(client) }
+        let (client, view) = (services.client, services.clusterView)
+        overview = SharedAnswer(maxAgeMs: Self.overviewMs) { try await Self.overview(client, view) }
         let histories = NodeHistories()
         history = SharedAnswer(maxAgeMs: Self.historyMs) { await Self.history(client, histories) }
         events = SharedAnswer(maxAgeMs: Self.overviewMs) { await Self.events(client) }
@@ -41,18 +41,15 @@ struct ClusterRoutes {
 
     // MARK: The cluster now
 
-    private static func overview(_ client: StormoClient) async throws -> [UInt8] {
-        async let groups = ClusterGroups.states(client)
+    private static func overview(_ client: StormoClient, _ view: SharedAnswer<ClusterAnswers>) async throws -> [UInt8] {
         async let reached = client.fromNodes { client, node throws(ClientError) in
             try await client.reach(from: node, waitMs: 500)
         }
-        let answers = try await ClusterAnswers.settled(from: client, retries: 1)
-        return document(answers, await reached, await groups)
+        let answers = try await ClusterAnswers.settled(retries: 1) { try await view.value() }
+        return document(answers, await reached)
     }
 
-    private static func document(
-        _ answers: ClusterAnswers, _ reached: [NodeID: Reach], _ groups: [GroupState]?
-    ) -> [UInt8] {
+    private static func document(_ answers: ClusterAnswers, _ reached: [NodeID: Reach]) -> [UInt8] {
         let cluster = answers.cluster
         let diagnosis = ClusterDiagnosis(answers)
         let problems = diagnosis.problems
@@ -103,7 +100,7 @@ struct ClusterRoutes {
             writer.name("topics")
             writer.topics(answers, labels)
             writer.name("groups")
-            if let groups { writer.groups(groups) } else { writer.null() }
+            if let groups = answers.groups { writer.groups(groups) } else { writer.null() }
             writer.name("queues")
             if let queues = answers.queues { writer.queues(queues) } else { writer.null() }
             writer.strings(
@@ -254,6 +251,7 @@ extension JSONWriter {
                             writer.object {
                                 $0.member("index", partition.index)
                                 $0.member("primary", partition.extent == nil ? nil : labels[partition.primary])
+                                if answers.isUnknown(partition) { $0.member("unknown", true) }
                                 $0.member("replicas", partition.replicas.count)
                                 $0.strings("missing", missing.map { labels[$0] })
                             }

@@ -20,7 +20,7 @@ struct GroupRoutes {
         let limits = services.configuration.limits
         let limit = try call.query.integer("limit", in: 1...limits.pageMax) ?? limits.pageDefault
         let after = try PageCursor.place(.groups, in: call.query).map { String(decoding: $0, as: UTF8.self) }
-        let rest = try await services.client.groups().filter { group in after.map { group.name > $0 } ?? true }
+        let rest = try await services.client.groups(after: after ?? "", limit: limit + 1)
         let page = rest.prefix(limit)
         return Response.object(capacity: 256 + page.count * 256) {
             $0.name("items")

@@ -29,9 +29,9 @@ struct QueueRoutes {
 
     private func list(_ call: Call) async throws -> Response {
         let limit = try call.query.integer("limit", in: 1...limits.pageMax) ?? limits.pageDefault
-        let after = try PageCursor.place(.queues, in: call.query) ?? []
-        let rest = try await services.client.queues().filter {
-            after.lexicographicallyPrecedes($0.name.utf8) && call.identity.may(.read, .queue, $0.name)
+        let after = String(decoding: try PageCursor.place(.queues, in: call.query) ?? [], as: UTF8.self)
+        let rest = try await services.client.queues(after: after, limit: limit + 1) {
+            call.identity.may(.read, .queue, $0)
         }
         let last = rest.count > limit ? rest[limit - 1] : nil
         return Response.object {

@@ -98,15 +98,14 @@ struct ServiceRoutes {
 
     private func metrics(_ call: Call) async -> Response {
         let client = services.client
-        async let groups = ClusterGroups.states(client)
-        let answers = try? await ClusterAnswers(from: client)
+        let answers = try? await services.clusterView.value()
         let credentials = [client.configuration.credentials] + [services.configuration.https].compactMap(\.self)
         let text = GatewayExposition.text(
             metrics: services.metrics, streams: services.streams,
             client: client.statistics + Credentials.statistics(of: credentials) + ProcessStatistics.items,
             nodes: answers?.statistics ?? [],
-            problems: answers.map { ClusterDiagnosis($0).problems }, groups: await groups ?? [],
-            queues: answers?.queues ?? [],
+            problems: answers.map { ClusterDiagnosis($0).problems }, groups: answers?.groups,
+            queues: answers?.queues,
             applications: services.extensions.compactMap(\.metrics))
         return .text(text, type: "text/plain; version=0.0.4; charset=utf-8")
     }

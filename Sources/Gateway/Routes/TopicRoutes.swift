@@ -21,8 +21,8 @@ struct TopicRoutes {
         let limits = services.configuration.limits
         let limit = try call.query.integer("limit", in: 1...limits.pageMax) ?? limits.pageDefault
         let after = try PageCursor.place(.topics, in: call.query).map { String(decoding: $0, as: UTF8.self) }
-        let rest = try await services.client.topics().filter { topic in
-            call.identity.may(.read, .topic, topic.name) && (after.map { topic.name > $0 } ?? true)
+        let rest = try await services.client.topics(after: after ?? "", limit: limit + 1) {
+            call.identity.may(.read, .topic, $0)
         }
         let page = rest.prefix(limit)
         let labels = NodeLabels(of: Array(page), in: services.client.cluster)

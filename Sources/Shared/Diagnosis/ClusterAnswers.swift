@@ -19,6 +19,10 @@ package struct ClusterAnswers: Sendable {
     package var topics: Result<[TopicInfo], ClientError> = .success([])
     /// All work queues; nil when they are not known.
     package var queues: [QueueInfo]? = []
+    /// All consumer groups, if they were asked for; nil when they are not known.
+    package var groups: [GroupState]? = []
+    /// The nodes that did not report on their partitions in time.
+    package var lateNodes: Set<NodeID> = []
     /// The backup whose restore has not ended; nil when there is none, or when that is not known.
     package var unfinishedRestore: String?
     /// The topics whose own restore has not ended, as far as that is known.
@@ -28,15 +32,14 @@ package struct ClusterAnswers: Sendable {
     package init(cluster: ClusterState) { self.cluster = cluster }
 
     /// Asks all nodes at the same time.
-    package init(from client: StormoClient) async throws(ClientError) {
+    package init(from client: StormoClient, includesGroups: Bool = false) async throws(ClientError) {
         guard let cluster = client.cluster else { throw .unreachable("no node has answered yet") }
         self.cluster = cluster
         // Without a ring nobody has anything to say of keys and topics.
         guard cluster.ring != nil else { return }
         async let statistics = client.statisticsOfNodes()
         async let peers = Self.peers(client, cluster)
-        async let topics = Self.topics(client)
-        async let queues = try? client.queues()
+        async let listed = ClusterContents(from: client, includesGroups: includesGroups)
         async let restore = try? UnfinishedRestore.backup(in: client)
         async let restoredTopics = try? client.topicsBeingRestored()
         async let about = client.fromNodes { client, node throws(ClientError) in try await client.about(node) }
@@ -48,8 +51,8 @@ package struct ClusterAnswers: Sendable {
             if heard.contains(cluster.members[index].identity.id) { self.cluster.members[index].state = .alive }
         }
         self.peers = await peers
-        self.topics = await topics
-        self.queues = await queues
+        let contents = await listed
+        (topics, queues, groups, lateNodes) = (contents.topics, contents.queues, contents.groups, contents.lateNodes)
         unfinishedRestore = await restore
         topicsBeingRestored = await restoredTopics ?? []
         self.about = await about
@@ -62,14 +65,35 @@ package struct ClusterAnswers: Sendable {
     /// Asks all nodes, and once more after a second, at most so often, while all that is wrong ends by itself: a moment in which a node
     /// was slow is nothing to wake anybody for.
     package static func settled(from client: StormoClient, retries: Int) async throws(ClientError) -> ClusterAnswers {
-        var answers = try await ClusterAnswers(from: client)
+        try await settled(retries: retries) { () throws(ClientError) in try await ClusterAnswers(from: client) }
+    }
+
+    /// The same with answers from `ask`.
+    package static func settled<Failure>(retries: Int, _ ask: () async throws(Failure) -> ClusterAnswers)
+        async throws(Failure) -> ClusterAnswers
+    {
+        var answers = try await ask()
         for _ in 0..<retries {
             let problems = ClusterDiagnosis(answers).problems
             guard !problems.isEmpty, problems.allSatisfy(\.isPassing) else { break }
             try? await Task.sleep(for: .seconds(1))
-            answers = try await ClusterAnswers(from: client)
+            answers = try await ask()
         }
         return answers
+    }
+
+    /// Whether the partition's primary may be serving it, but did not say so in time.
+    package func isUnknown(_ partition: PartitionInfo) -> Bool {
+        partition.extent == nil && lateNodes.contains(partition.primary)
+            && [.alive, .suspect].contains(cluster.state(of: partition.primary))
+    }
+
+    /// The nodes that returned their statistics, in the order of their labels.
+    var reportingNodes: [(name: String, statistics: NodeStatistics)] {
+        let labels = NodeLabels(cluster.ringMembers)
+        return statistics.compactMap { report in
+            (try? report.statistics.get()).map { (name: labels[report.member.id], statistics: $0) }
+        }.sorted { $0.name < $1.name }
     }
 
     /// What a node counts under a name; 0 when it does not say.
@@ -89,9 +113,5 @@ package struct ClusterAnswers: Sendable {
             for await (node, report) in group { found[node] = report }
             return found
         }
-    }
-
-    private static func topics(_ client: StormoClient) async -> Result<[TopicInfo], ClientError> {
-        do throws(ClientError) { return .success(try await client.topics()) } catch { return .failure(error) }
     }
 }

@@ -9,10 +9,7 @@ package struct ClusterTimeHealth {
 
     /// Nodes of earlier releases report none of these statistics.
     package init(_ answers: ClusterAnswers) {
-        let labels = NodeLabels(answers.cluster.ringMembers)
-        let nodes = answers.statistics.compactMap { report in
-            (try? report.statistics.get()).map { (name: labels[report.member.id], statistics: $0) }
-        }.sorted { $0.name < $1.name }
+        let nodes = answers.reportingNodes
         func reports(_ statistic: Statistic) -> [(name: String, ms: UInt64)] {
             nodes.compactMap { node in node.statistics[statistic].flatMap { $0 > 0 ? (node.name, $0) : nil } }
         }

@@ -28,10 +28,7 @@ package struct Delays {
 
     /// Nodes of older versions report no delays.
     package init(_ answers: ClusterAnswers) {
-        let labels = NodeLabels(answers.cluster.ringMembers)
-        let nodes = answers.statistics.compactMap { report in
-            (try? report.statistics.get()).map { (name: labels[report.member.id], statistics: $0) }
-        }.sorted { $0.name < $1.name }
+        let nodes = answers.reportingNodes
         // Causes come before their symptoms.
         problems = nodes.compactMap { Self.slowedWrites(at: $0.name, $0.statistics) }
         for (find, age) in [

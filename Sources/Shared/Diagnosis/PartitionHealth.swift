@@ -58,6 +58,7 @@ package struct PartitionHealth {
         }
         let silent = Set(answers.statistics.filter { (try? $0.statistics.get()) == nil }.map(\.member.id))
         var (lost, electing, notWritable, behind) = (Affected(), Affected(), Affected(), Affected())
+        var unknown = Affected()
         for topic in topics {
             for partition in topic.partitions {
                 let missing = missing(of: partition)
@@ -65,7 +66,9 @@ package struct PartitionHealth {
                 if partition.extent == nil {
                     // One that lives and does not answer may well serve it: that is a problem of its own.
                     if isAlive(partition.primary), silent.contains(partition.primary) { continue }
-                    if inSync.isEmpty {
+                    if answers.isUnknown(partition) {
+                        unknown.add(partition, of: topic, [partition.primary])
+                    } else if inSync.isEmpty {
                         lost.add(partition, of: topic, partition.inSync)
                     } else {
                         electing.add(partition, of: topic, inSync)
@@ -106,6 +109,14 @@ package struct PartitionHealth {
                     "\(notWritable.words) \(notWritable.areMany ? "take" : "takes") no records, too few replicas are in sync",
                     fix: "start \(names(notWritable, "or"))"
                 ))
+        }
+        if !unknown.isEmpty {
+            problems.append(
+                Problem(
+                    .topicsUnknown,
+                    "the state of \(unknown.words) is unknown, \(names(unknown, "and")) did not answer in time",
+                    fix: "ask again; if that lasts, check the CPU and the network of \(names(unknown, "and"))",
+                    isPassing: true))
         }
         if !behind.isEmpty {
             let down = behind.nodes.filter { !isAlive($0) }

@@ -8,9 +8,13 @@ package struct QueueHealth {
     private static let behindMs: UInt64 = 60_000
 
     private let queues: [QueueInfo]
+    private let isUnknown: Bool
 
-    /// Finds nothing if the queues could not be read.
-    package init(_ answers: ClusterAnswers) { queues = answers.queues ?? [] }
+    /// Queues that could not be read get a note, unless the topics are unknown too, which is reported as a problem.
+    package init(_ answers: ClusterAnswers) {
+        queues = answers.queues ?? []
+        isUnknown = answers.queues == nil && (try? answers.topics.get()) != nil
+    }
 
     var problems: [Problem] {
         queues.compactMap { queue in
@@ -28,6 +32,7 @@ package struct QueueHealth {
 
     /// Pauses, stalls, open dead letters, and losses of queues that have caught up.
     package var notes: [String] {
+        if isUnknown { return ["the queues could not be read: 'stormo queue list' names the cause"] }
         let losses = queues.filter { $0.lost > 0 && !Self.isLosing($0) }.map(Self.loss)
         let pauses = queues.filter(\.isPaused).map { "queue '\($0.name)' is paused" }
         return pauses + queues.compactMap(Self.stall) + losses

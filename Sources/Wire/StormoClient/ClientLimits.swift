@@ -85,8 +85,6 @@ enum ClientLimits {
     static let leaseMarginMs: UInt64 = 500
     /// Partitions whose primaries are asked at once how far a group is behind: more would only wait in their queues.
     static let lagQuestionsMax = 64
-    /// Positions of groups that a scan looks at: ten thousand groups with ten partitions each.
-    static let groupRegistersMax = 100_000
     /// Tries of setting or deleting a group's positions while its members commit.
     static let seekAttemptsMax = 16
 

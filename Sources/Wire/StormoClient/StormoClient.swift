@@ -141,7 +141,9 @@ public final class StormoClient: Sendable {
     }
 
     /// All topics, with the offsets of their partitions, as their primaries report them.
-    public func topics() async throws(ClientError) -> [TopicInfo] { try await router.topics() }
+    public func topics() async throws(ClientError) -> [TopicInfo] {
+        await LogSurvey(try await TopicListing(client: self).all(), client: self).topics
+    }
 
     /// Changes how a topic is kept. Partitions can be added, never taken away: every publish that begins after this
     /// call has returned routes records with a key by the new number. That makes adding partitions take a second.

@@ -506,6 +506,18 @@ import Wire
             ])
     }
 
+    @Test func `a late primary leaves only its own partitions unknown`() {
+        var scene = Scene()
+        let unserved = partition(1, inSync: [2, 1, 3], records: nil)
+        scene.topics = [topic("t", [partition(0), unserved])]
+        var answers = scene.answers
+        answers.lateNodes = [unserved.primary]
+        #expect(StatusReport(answers).problems.map(\.kind) == [.topicsUnknown])
+        #expect(StatusReport(answers).topics?.first?.state == "1 unknown")
+        answers.lateNodes = [NodeID(3)]
+        #expect(StatusReport(answers).problems.map(\.kind) == [.noPrimary])
+    }
+
     @Test func `a partition whose in-sync replicas are all down names them`() {
         var scene = Scene()
         scene.states[3] = .dead

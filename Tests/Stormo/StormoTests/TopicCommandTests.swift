@@ -287,7 +287,7 @@ import Wire
         #expect(group.lagRecords == nil && group.lagMs == nil)
         #expect(
             GroupReport(group).lines == [
-                "group g: 0 members, lag unknown: 1 of 2 partitions have no active primary", "",
+                "group g: 0 members, lag unknown: 1 of 2 partitions have no primary that answers", "",
                 "TOPIC  PARTITION  COMMITTED  END  LAG  BEHIND  MEMBER",
                 "t              0          3    3    0      0s",
                 "t              1          9    ?    ?       ?",

@@ -124,6 +124,24 @@ final class FakeStore: Sendable {
         var doubted: [NodeID] = []
         /// Nodes that have left: id, name, address.
         var gone: [(NodeID, String, String)] = []
+
+        /// The registers in which real nodes keep the topics, for a scan of them.
+        func topicRegisters(under prefix: [UInt8]) -> [Key: Cell] {
+            guard [.topic, .partition].contains(SystemKeys(Key(prefix))) else { return [:] }
+            var values: [Key: [UInt8]] = [:]
+            for topic in topics.values {
+                values[TopicRegister.key(topic.name)] =
+                    TopicRegister(name: topic.name, id: topic.id, configuration: topic.configuration).encoded
+                for partition in topic.partitions {
+                    let id = PartitionID(topic: topic.id, index: partition.index)
+                    let configuration = PartitionConfiguration(
+                        topic: topic.name, epoch: partition.epoch, primary: partition.primary,
+                        replicas: partition.replicas, inSync: partition.inSync.map { .first($0, of: id) }, minInSync: 1)
+                    values[PartitionConfiguration.key(id)] = configuration.encoded
+                }
+            }
+            return values.mapValues { Cell(version: .zero, base: .zero, content: .value($0), expiryMs: nil) }
+        }
     }
 
     let state = Mutex(State())
@@ -325,7 +343,7 @@ final class FakeNode: ConnectionDelegate {
         case .writeRequest(let request): return write(request)
         case .scanRequest(let request):
             return store.state.withLock { state in
-                let items = state.cells.filter {
+                let items = state.cells.merging(state.topicRegisters(under: request.prefix)) { $1 }.filter {
                     $0.key.bytes.starts(with: request.prefix) && $0.key > Key(request.after)
                 }
                 .map { ScanItem(key: $0.key, cell: $0.value) }.sorted { $0.key < $1.key }
@@ -343,6 +361,15 @@ final class FakeNode: ConnectionDelegate {
                 }
                 return .topics(Topics(topics: topics.map { described($0, state) }))
             }
+        case .extentsRequest(let request):
+            let topics = store.state.withLock { state in state.topics.values.map { described($0, state) } }
+            let logs = request.partitions.compactMap { id -> ServedLog? in
+                guard let partition = topics.first(where: { $0.id == id.topic })?.partitions[Int(id.index)] else {
+                    return nil
+                }
+                return partition.extent.map { ServedLog(partition: id, epoch: partition.epoch, extent: $0) }
+            }
+            return .extents(Extents(logs: logs))
         case .deleteTopic(let request):
             let had = store.state.withLock { $0.topics.removeValue(forKey: request.name) }
             return had == nil ? refusal(.unknownTopic) : .deleted

@@ -36,6 +36,8 @@ struct StatusReport: Encodable, Sendable, Hashable {
         var underReplicated: Int
         /// Partitions that no node serves.
         var withoutPrimary: Int
+        /// Partitions whose primary did not answer in time; absent when there are none.
+        var unknown: Int?
         /// Records that may be read; absent while a partition has no active primary.
         var records: UInt64?
         /// Bytes on one replica of each partition; absent like the records.
@@ -45,6 +47,7 @@ struct StatusReport: Encodable, Sendable, Hashable {
         var state: String {
             let parts = [
                 withoutPrimary > 0 ? "\(withoutPrimary) without primary" : nil,
+                unknown.map { "\($0) unknown" },
                 underReplicated > 0 ? "\(underReplicated) under-replicated" : nil,
             ].compactMap { $0 }
             return parts.isEmpty ? "ok" : parts.joined(separator: ", ")
@@ -97,10 +100,12 @@ struct StatusReport: Encodable, Sendable, Hashable {
         }.map(\.identity.name).sorted()
         let partitions = PartitionHealth(cluster)
         topics = try? answers.topics.get().map { topic in
-            Topic(
+            let unknown = topic.partitions.count(where: answers.isUnknown)
+            return Topic(
                 name: topic.name, partitions: topic.partitions.count,
                 underReplicated: topic.partitions.count { !partitions.missing(of: $0).isEmpty },
-                withoutPrimary: topic.partitions.count { $0.extent == nil }, records: topic.records, bytes: topic.bytes)
+                withoutPrimary: topic.partitions.count { $0.extent == nil } - unknown,
+                unknown: unknown > 0 ? unknown : nil, records: topic.records, bytes: topic.bytes)
         }.sorted { $0.name < $1.name }
         queues = answers.queues?.map(QueueReport.init)
         let diagnosis = ClusterDiagnosis(answers)

@@ -91,7 +91,7 @@ struct GroupReport: Encodable, Sendable, Hashable {
     private var behind: String {
         guard let lag, let lagSeconds else {
             let silent = partitions.count { $0.nextOffset == nil }
-            return "lag unknown: \(silent) of \(partitions.count) partitions have no active primary"
+            return "lag unknown: \(silent) of \(partitions.count) partitions have no primary that answers"
         }
         return lag == 0 ? "nothing unread" : "\(lag) records unread, for \(Self.duration(lagSeconds))"
     }

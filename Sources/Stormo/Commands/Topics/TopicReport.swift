@@ -25,7 +25,7 @@ struct TopicReport: Encodable, Sendable, Hashable {
         /// The primary, with a note when it does not serve the partition.
         var primaryText: String {
             guard let primary else { return "none" }
-            return nextOffset == nil ? "\(primary), inactive" : primary
+            return nextOffset == nil ? "\(primary), inactive or late" : primary
         }
     }
 

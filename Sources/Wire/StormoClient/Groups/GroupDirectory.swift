@@ -2,112 +2,10 @@ import Logging
 import Wire
 import WireTransport
 
-/// Looks at the registers of consumer groups, and changes them from outside: what members do themselves is
+/// Changes the registers of consumer groups from outside: what members do themselves is
 /// `PartitionLease`.
 struct GroupDirectory: Sendable {
     let client: StormoClient
-
-    /// A register that was found.
-    private struct Found: Sendable {
-        var key: Key
-        var version: Ballot
-        var group: String
-        var partition: PartitionID
-        var register: GroupRegister
-    }
-
-    // MARK: Looking
-
-    /// See `StormoClient.groups`.
-    func groups() async throws(ClientError) -> [GroupSummary] {
-        // Registers first: a topic that is made in between has none of them.
-        let registers = try await registers(ofGroup: nil)
-        let lives = Set(try await client.topics().map(\.id))
-        let nowMs = client.router.nowMs
-        let byGroup = Dictionary(grouping: registers.filter { lives.contains($0.partition.topic) }, by: \.group)
-        return byGroup.map { name, registers in
-            GroupSummary(
-                name: name, topics: Set(registers.map(\.register.topic)).sorted(),
-                members: Set(registers.filter { $0.register.isHeld(atMs: nowMs) }.map(\.register.owner)).sorted())
-        }.sorted { $0.name < $1.name }
-    }
-
-    /// See `StormoClient.group`.
-    func group(_ name: String) async throws(ClientError) -> GroupState? {
-        try Self.check(name)
-        let registers = try await registers(ofGroup: name)
-        guard !registers.isEmpty else { return nil }
-        let byPartition = Dictionary(registers.map { ($0.partition, $0.register) }) { first, _ in first }
-        let lives = Set(registers.map(\.partition.topic))
-        let topics = try await client.topics().filter { lives.contains($0.id) }
-        guard !topics.isEmpty else { return nil }
-        let places = topics.flatMap { topic in
-            topic.partitions.indices.map { (topic, PartitionID(topic: topic.id, index: UInt32($0))) }
-        }
-        var partitions: [GroupPartition] = []
-        for start in stride(from: 0, to: places.count, by: ClientLimits.lagQuestionsMax) {
-            let part = places[start..<min(start + ClientLimits.lagQuestionsMax, places.count)]
-            partitions += await withTaskGroup(of: (Int, GroupPartition).self) { group in
-                for (index, (topic, id)) in part.enumerated() {
-                    let register = byPartition[id]
-                    group.addTask {
-                        let state = await state(of: id, topic.name, register)
-                        return (index, state)
-                    }
-                }
-                var states: [(Int, GroupPartition)] = []
-                for await state in group { states.append(state) }
-                return states.sorted { $0.0 < $1.0 }.map(\.1)
-            }
-        }
-        var living: [String] = []
-        for topic in topics { living += try await GroupMembers.living(in: name, of: topic.id, client) }
-        return GroupState(name: name, partitions: partitions, living: living)
-    }
-
-    private func state(of id: PartitionID, _ topic: String, _ register: GroupRegister?) async -> GroupPartition {
-        let found: OffsetAnswer?
-        do throws(ClientError) {
-            found = try await client.router.find(
-                topic, partition: id.index, register?.offset.map { .offset($0) } ?? .latest, incarnation: id.topic)
-        } catch { found = nil }
-        let nowMs = client.router.nowMs
-        var lag: GroupPartition.Lag?
-        var lost: UInt64?
-        if let found, let committed = register?.offset {
-            // What retention has taken is not waited for any more.
-            let next = max(committed, found.firstOffset)
-            let records = found.highWatermark - min(next, found.highWatermark)
-            lost = next - committed
-            lag = .init(records: records, ms: records > 0 ? nowMs - min(nowMs, found.appendedMs) : 0)
-        }
-        let isHeld = register?.isHeld(atMs: nowMs) ?? false
-        return GroupPartition(
-            topic: topic, partition: id.index,
-            holder: isHeld
-                ? register.map { .init(member: $0.owner, leaseEndMs: client.timeOfDayMs(ofClusterMs: $0.leaseEndMs)) }
-                : nil,
-            token: register?.token ?? 0, committed: register?.offset, end: found?.highWatermark, lag: lag,
-            lost: lost)
-    }
-
-    /// The registers of a group, or of all groups. Skips those that cannot be read: they are of another version.
-    private func registers(ofGroup name: String?) async throws(ClientError) -> [Found] {
-        let prefix = GroupRegister.keyPrefix.description + (name.map { "\($0)/" } ?? "")
-        var found: [Found] = []
-        for item in try await client.scanAll(prefix: prefix, max: ClientLimits.groupRegistersMax) {
-            guard let place = GroupRegister.parse(item.key), name == nil || place.group == name,
-                let value = VersionedValue(item.cell), let register = try? GroupRegister(value.value)
-            else { continue }
-            found.append(
-                Found(
-                    key: item.key, version: value.version, group: place.group, partition: place.partition,
-                    register: register))
-        }
-        return found
-    }
-
-    // MARK: Changing
 
     /// See `StormoClient.seek`.
     func seek(
@@ -168,7 +66,7 @@ struct GroupDirectory: Sendable {
         try Self.check(name)
         var deleted: Set<Key> = []
         for _ in 0..<ClientLimits.seekAttemptsMax {
-            let registers = try await registers(ofGroup: name)
+            let registers = try await GroupListing(client: client).positions(of: name)
             guard !registers.isEmpty else { return .deleted(partitions: deleted.count) }
             let nowMs = client.router.nowMs
             let members = Set(registers.filter { $0.register.isHeld(atMs: nowMs) }.map(\.register.owner))
@@ -193,7 +91,9 @@ struct GroupDirectory: Sendable {
     /// topic is deleted again.
     func forgetPreviousIncarnations(of topic: String) async {
         do throws(ClientError) {
-            let registers = try await registers(ofGroup: nil).filter { $0.register.topic == topic }
+            let registers = try await GroupListing(client: client).positions(of: nil).filter {
+                $0.register.topic == topic
+            }
             guard !registers.isEmpty else { return }
             let present = try await client.router.topicDirectory.askedNow(topic)?.id
             for found in registers where found.partition.topic != present { try await client.delete(found.key) }
@@ -202,7 +102,7 @@ struct GroupDirectory: Sendable {
         }
     }
 
-    private static func check(_ name: String) throws(ClientError) {
+    static func check(_ name: String) throws(ClientError) {
         guard (1...WireLimits.nameBytesMax).contains(name.utf8.count) else {
             throw .refused(
                 .invalid, "a group has a name of 1 to \(WireLimits.nameBytesMax) bytes, found \(name.utf8.count)")

@@ -26,7 +26,7 @@ struct GroupMembers: Sendable {
     }
 
     /// What the keys of a group's members begin with; their values are the names.
-    private static func keyPrefix(_ group: String, _ topic: TopicID) -> Key {
+    static func keyPrefix(_ group: String, _ topic: TopicID) -> Key {
         SystemKeys.groupMember.key("\(group)/\(topic)/")
     }
 
@@ -53,6 +53,21 @@ struct GroupMembers: Sendable {
             guard case .value(let name) = item.cell.content else { return nil }
             return String(decoding: name, as: UTF8.self)
         }
+    }
+
+    /// The living members of one group or of all, by the `keyPrefix` of their group and topic.
+    static func living(in group: String?, _ client: StormoClient) async throws(ClientError) -> [Key: [String]] {
+        var members: [Key: [String]] = [:]
+        let prefix = SystemKeys.groupMember.key(group.map { "\($0)/" } ?? "")
+        try await client.forEachPage(prefix: prefix.description) { items in
+            for item in items {
+                guard case .value(let name) = item.cell.content,
+                    let end = item.key.bytes.lastIndex(of: UInt8(ascii: "/"))
+                else { continue }
+                members[Key(Array(item.key.bytes[...end])), default: []].append(String(decoding: name, as: UTF8.self))
+            }
+        }
+        return members
     }
 
     /// Who holds which partition at this moment.

@@ -3,12 +3,12 @@ public import Wire
 /// What operators ask about consumer groups. A group exists by the positions that it keeps.
 extension StormoClient {
     /// All groups, in the order of their names. Positions in topics that exist no more are skipped.
-    public func groups() async throws(ClientError) -> [GroupSummary] { try await GroupDirectory(client: self).groups() }
+    public func groups() async throws(ClientError) -> [GroupSummary] { try await groups(after: "", limit: .max) }
 
     /// How far a group is in all partitions of the topics that it reads; nil when there is no such group. Throws
     /// `refused(.invalid)` for a name that none can have.
     public func group(_ name: String) async throws(ClientError) -> GroupState? {
-        try await GroupDirectory(client: self).group(name)
+        try await GroupListing(client: self).state(of: name)
     }
 
     /// Sets where a group goes on in a topic, in one partition or in all of them, and gives the places that were set.

@@ -46,9 +46,11 @@ extension StormoClient {
     }
 
     /// The first keys that begin with `prefix`, up to `count`. Keys of the system begin with a byte that is 0.
-    func scanFirst(_ count: Int, prefix: [UInt8], keysOnly: Bool = false) async throws(ClientError) -> [ScanItem] {
+    func scanFirst(_ count: Int, prefix: [UInt8], after: [UInt8] = [], keysOnly: Bool = false) async throws(ClientError)
+        -> [ScanItem]
+    {
         var items: [ScanItem] = []
-        var after: [UInt8]? = []
+        var after: [UInt8]? = after
         while let from = after, items.count < count {
             let page = try await scan(
                 prefix: prefix, after: from, limit: count - items.count, keysOnly: keysOnly)

@@ -32,8 +32,6 @@ public enum QueueLimits {
     static let conflictsMax = 16
     /// Partitions that are queried or written at once to describe, seek or delete a queue, and dead letters published at once.
     static let requestsAtOnceMax = 64
-    /// Registers that a listing reads: ten thousand queues with nine partitions each.
-    static let registersMax = 100_000
 
     static func check<Number: BinaryInteger>(
         _ argument: QueueError.Argument, _ found: Number, in range: ClosedRange<Number>, _ unit: StaticString

@@ -12,6 +12,11 @@ struct QueueListing: Sendable {
         let states: [UInt32: QueueState]
         let letters: ClosedLetters?
 
+        /// The topics that its description needs.
+        var topics: [String] {
+            [definition.topic] + (states.values.contains { $0.dead > 0 } ? [definition.deadLetterTopic] : [])
+        }
+
         /// The records that the dead-letter topic still has and the queue has not closed; nil if a primary did not answer.
         func lettersMax(in topic: TopicInfo?) -> UInt64? {
             var closed = letters ?? ClosedLetters()
@@ -26,86 +31,132 @@ struct QueueListing: Sendable {
         }
     }
 
+    // MARK: Describing
+
     /// Describes one queue, or all of them.
     func describe(_ name: String?) async throws(QueueError) -> [QueueInfo] {
         if let name { try QueueLimits.check(name: name) }
-        // Registers first, so that no position lies beyond the end of its log.
         let queues = try await scan(name)
-        guard let first = queues.first else { return [] }
-        var topics: [TopicInfo] = []
-        let letterTopics = first.states.values.contains { $0.dead > 0 } ? [first.definition.deadLetterTopic] : []
-        for topic in name == nil ? [""] : [first.definition.topic] + letterTopics {
-            topics += try await inCluster { () throws(ClientError) in
-                try await client.router.topicDirectory.topics(named: topic)
-            }
+        return try await inCluster { () throws(ClientError) in try await describe(queues) }
+    }
+
+    /// See `StormoClient.queues(after:limit:where:)`.
+    func page(after: String, limit: Int, where isIncluded: (String) -> Bool) async throws(ClientError) -> [QueueInfo] {
+        try await registers(keysOnly: false).page(after: after, limit: limit, where: isIncluded) {
+            entries throws(ClientError) in
+            try await describe(Self.decode(entries.flatMap(\.items)))
         }
+    }
+
+    private func describe(_ queues: [Found]) async throws(ClientError) -> [QueueInfo] {
+        let topics = try await TopicListing(client: client).named(queues.flatMap(\.topics))
+        return await describe(queues, in: LogSurvey(topics, client: client))
+    }
+
+    /// The survey must be younger than the queues, so that no position lies beyond the end of its log.
+    func describe(_ queues: [Found], in survey: LogSurvey) async -> [QueueInfo] {
         var described: [QueueInfo] = []
+        var oldest: [(queue: Int, partition: Int, place: LogSurvey.Place)] = []
+        let nowMs = client.router.nowMs
         for queue in queues {
-            let topic = topics.first { $0.id == queue.definition.topicID }
-            let partitions = try await (topic?.partitions ?? []).mapConcurrently { await describe($0, of: queue) }
             var info = QueueInfo(
-                name: queue.name, configuration: QueueConfiguration(queue.definition), isTopicDeleted: topic == nil,
-                partitions: partitions)
-            (info.isPaused, info.deadClosed) = (queue.definition.policy.isPaused, queue.letters?.count ?? 0)
-            if info.deadOpen > 0 {
-                info.deadOpenMax = queue.lettersMax(in: topics.first { $0.name == queue.definition.deadLetterTopic })
+                name: queue.name, configuration: QueueConfiguration(queue.definition), isTopicDeleted: true,
+                partitions: [])
+            if let topic = survey[queue.definition.topic], topic.id == queue.definition.topicID {
+                info.isTopicDeleted = false
+                for (index, partition) in topic.partitions.enumerated() {
+                    let (backlog, firstReady) = Self.backlog(in: partition, of: queue, nowMs: nowMs)
+                    info.partitions.append(backlog)
+                    guard let firstReady else { continue }
+                    let id = PartitionID(topic: topic.id, index: partition.index)
+                    oldest.append((described.count, index, LogSurvey.Place(partition: id, offset: firstReady)))
+                }
             }
+            (info.isPaused, info.deadClosed) = (queue.definition.policy.isPaused, queue.letters?.count ?? 0)
+            if info.deadOpen > 0 { info.deadOpenMax = queue.lettersMax(in: survey[queue.definition.deadLetterTopic]) }
             described.append(info)
+        }
+        let found = await survey.find(oldest.map(\.place))
+        for (queue, partition, place) in oldest {
+            guard let appendedMs = found[place]?.appendedMs, appendedMs > 0 else { continue }
+            described[queue].partitions[partition].oldestReadyAgeMs = nowMs - min(nowMs, appendedMs)
         }
         return described
     }
 
-    private func describe(_ partition: PartitionInfo, of queue: Found) async -> QueueInfo.Partition {
+    private static func backlog(
+        in partition: PartitionInfo, of queue: Found, nowMs: UInt64
+    ) -> (backlog: QueueInfo.Partition, firstReady: Offset?) {
         let definition = queue.definition
         let state = queue.states[partition.index] ?? definition.initialState(of: partition.index)
-        let nowMs = client.router.nowMs
         let log = partition.extent.map { $0.firstOffset..<max($0.firstOffset, $0.highWatermark) }
         let backlog = QueueBacklog(state, definition.policy, log: log ?? 0..<0, nowMs: nowMs)
-        var ageMs: UInt64?
-        if log != nil, let offset = backlog.firstReady,
-            let found = try? await client.router.find(
-                definition.topic, partition: partition.index, .offset(offset), incarnation: definition.topicID),
-            found.appendedMs > 0
-        {
-            ageMs = nowMs - min(nowMs, found.appendedMs)
-        }
         var info = QueueInfo.Partition(
             index: partition.index, ready: log == nil ? nil : backlog.ready, inFlight: backlog.inFlight,
-            delayed: backlog.delayed, dead: state.dead, lost: backlog.lost, oldestReadyAgeMs: ageMs,
+            delayed: backlog.delayed, dead: state.dead, lost: backlog.lost, oldestReadyAgeMs: nil,
             isStalled: backlog.isStalled)
         let open = definition.initialState(of: partition.index).next + backlog.unsettled
         info.settled = state.next - min(state.next, open)
-        return info
+        return (info, log == nil ? nil : backlog.firstReady)
     }
 
-    func scan(_ name: String?, max: Int = QueueLimits.registersMax) async throws(QueueError) -> [Found] {
+    // MARK: Reading registers
+
+    /// See `StormoClient.queueConfigurations`.
+    func definitions(
+        prefix: String, after: String, limit: Int, where isIncluded: (String) -> Bool
+    ) async throws(ClientError) -> [(name: String, definition: QueueDefinition)] {
+        try await registers(keysOnly: true).page(prefix: prefix, after: after, limit: limit, where: isIncluded) {
+            entries throws(ClientError) in
+            let names = entries.map(\.name)
+            let stored = try await pipelined(names, inFlightMax: ListingLimits.inFlightMax) {
+                name throws(ClientError) in
+                try await client.get(QueueKey.definition(queue: name).key)
+            }
+            var found: [(name: String, definition: QueueDefinition)] = []
+            for case (let name, let register?) in zip(names, stored) {
+                do throws(WireError) { found.append((name, try QueueDefinition(register.value))) } catch {
+                    throw QueueDirectory.unreadable(name, error)
+                }
+            }
+            return found
+        }
+    }
+
+    /// Reads one queue, or all of them in the order of their names. More than `max` registers are an error.
+    func scan(_ name: String?, max: Int = .max) async throws(QueueError) -> [Found] {
+        let prefix = name.map(QueueKey.prefix(of:)) ?? QueueKey.prefix
+        return try await inCluster { () throws(ClientError) in
+            try Self.decode(await client.scanAll(prefix: prefix.description, max: max))
+        }
+    }
+
+    private func registers(keysOnly: Bool) -> NamedRegisters {
+        NamedRegisters(client: client, base: QueueKey.prefix.bytes, keysOnly: keysOnly, name: Self.queue(of:))
+    }
+
+    private static func queue(of key: Key) -> String {
+        let name = key.bytes.dropFirst(QueueKey.prefix.bytes.count).prefix { $0 != UInt8(ascii: "/") }
+        return String(decoding: name, as: UTF8.self)
+    }
+
+    private static func decode(_ items: [ScanItem]) throws(ClientError) -> [Found] {
         var definitions: [(name: String, value: QueueDefinition)] = []
         var states: [UInt64: [UInt32: QueueState]] = [:]
         var letters: [UInt64: ClosedLetters] = [:]
-        for item in try await registers(of: name, max: max) {
+        for item in items {
             guard let bytes = VersionedValue(item.cell)?.value, let key = QueueKey(item.key) else { continue }
-            switch key {
-            case .definition(let queue):
-                definitions.append(
-                    (queue, try QueueDirectory.decode(queue) { () throws(WireError) in try .init(bytes) }))
-            case .letters(let queue, let id):
-                letters[id] = try QueueDirectory.decode(queue) { () throws(WireError) in try ClosedLetters(bytes) }
-            case .state(let queue, let id, let partition):
-                states[id, default: [:]][partition] = try QueueDirectory.decode(queue) { () throws(WireError) in
-                    try QueueState(bytes)
+            do throws(WireError) {
+                switch key {
+                case .definition(let queue): definitions.append((queue, try QueueDefinition(bytes)))
+                case .letters(_, let id): letters[id] = try ClosedLetters(bytes)
+                case .state(_, let id, let partition): states[id, default: [:]][partition] = try QueueState(bytes)
                 }
-            }
+            } catch { throw QueueDirectory.unreadable(queue(of: item.key), error) }
         }
         return definitions.sorted { $0.name < $1.name }.map {
             Found(
                 name: $0.name, definition: $0.value, states: states[$0.value.id] ?? [:], letters: letters[$0.value.id])
-        }
-    }
-
-    private func registers(of name: String?, max: Int) async throws(QueueError) -> [ScanItem] {
-        let prefix = name.map(QueueKey.prefix(of:)) ?? QueueKey.prefix
-        return try await inCluster { () throws(ClientError) in
-            try await client.scanAll(prefix: prefix.description, max: max)
         }
     }
 }

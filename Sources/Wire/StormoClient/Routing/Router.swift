@@ -76,8 +76,6 @@ final class Router: Sendable {
         try await topicDirectory.topic(name, creating: configuration)
     }
 
-    func topics() async throws(ClientError) -> [TopicInfo] { try await topicDirectory.topics(named: "") }
-
     func alterTopic(_ name: String, _ configuration: TopicConfiguration) async throws(ClientError) -> TopicInfo {
         try await topicDirectory.alter(name, configuration)
     }

@@ -27,7 +27,7 @@ extension StormoClient {
                     if stored.hasDefinition(of: present) { return nil }
                 }
             } else {
-                try await requireRoomForSchedule()
+                try await ScheduleRoom(client: self).reserve()
             }
             return Transact(
                 checks: [.init(key: key, kind: isNew ? .absent : .version, version: found?.version ?? .zero)],
@@ -52,13 +52,14 @@ extension StormoClient {
     {
         var found: [CronScheduleInfo] = []
         var position: [UInt8]? = after.isEmpty ? [] : try Self.key(ofSchedule: after).bytes
+        var count = min(limit, 100)
         while let from = position, found.count < limit {
-            let page = try await scan(prefix: TimerKey.schedulePrefix, after: from)
+            let page = try await scan(prefix: TimerKey.schedulePrefix, after: from, limit: count)
             for item in page.items where found.count < limit {
                 guard case .schedule(let name)? = TimerKey(item.key), isIncluded(name) else { continue }
                 found.append(CronScheduleInfo(name: name, try Self.decode(item.cell.value(atMs: 0) ?? [])))
             }
-            position = page.resumeAfter
+            (position, count) = (page.resumeAfter, min(2 * count, WireLimits.scanItemsMax))
         }
         return found
     }
@@ -69,13 +70,6 @@ extension StormoClient {
         let key = try Self.key(ofSchedule: name)
         return try await changeTimers { () async throws(ClientError) in
             try await get(key).map { _ in Transact(writes: [.init(key: key, kind: .delete)]) }
-        }
-    }
-
-    private func requireRoomForSchedule() async throws(ClientError) {
-        let max = ScheduleLimits.schedulesMax
-        guard try await scanFirst(max, prefix: TimerKey.schedulePrefix, keysOnly: true).count < max else {
-            throw .refused(.invalid, "the cluster has \(max) schedules, which is the limit: delete one first")
         }
     }
 

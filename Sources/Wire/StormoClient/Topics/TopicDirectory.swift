@@ -112,7 +112,7 @@ final class TopicDirectory: Sendable {
         return topic
     }
 
-    /// All topics, or that of a name, in the order of their names: what every node says, put together.
+    /// The topic of a name, if it exists: what every node says, put together.
     func topics(named name: String) async throws(ClientError) -> [TopicInfo] {
         // Nodes beside the ring too: one that was removed leads its partitions until they have moved.
         let members = engine.cluster.withLock { $0?.dataNodes } ?? []
@@ -226,7 +226,8 @@ final class TopicDirectory: Sendable {
         }
     }
 
-    private static func describe(_ name: String, at route: Route, _ engine: RouterEngine) async throws(ClientError)
+    /// One node's description of a topic; empty when the topic does not exist.
+    static func describe(_ name: String, at route: Route, _ engine: RouterEngine) async throws(ClientError)
         -> [TopicInfo]
     {
         do throws(ClientError) {

@@ -1,0 +1,42 @@
+import QueueCore
+package import Wire
+
+/// All topics, queues and consumer groups. Each register is read once, and they share one survey of the primaries.
+package struct ClusterContents: Sendable {
+    package private(set) var topics: Result<[TopicInfo], ClientError>
+    /// The nodes that did not report on their partitions in time.
+    package private(set) var lateNodes: Set<NodeID> = []
+    /// Nil when they could not be read.
+    package private(set) var queues: [QueueInfo]?
+    /// Nil when they could not be read, and empty when they were not asked for.
+    package private(set) var groups: [GroupState]?
+
+    /// Reads the positions before the logs, so that none lies beyond the end of its log.
+    package init(from client: StormoClient, includesGroups: Bool) async {
+        let (queueListing, groupListing) = (QueueListing(client: client), GroupListing(client: client))
+        async let readQueues = try? queueListing.scan(nil)
+        async let readPositions = includesGroups ? try? groupListing.positions(of: nil) : []
+        let survey: LogSurvey
+        do throws(ClientError) {
+            let listing = TopicListing(client: client)
+            var listed = try await listing.all()
+            // A topic that was created during the scans must not look deleted.
+            let ids = Set(listed.map(\.id))
+            let missing = await (readQueues ?? []).map(\.definition).filter { $0.topicID.map(ids.contains) == false }
+            for topic in try await listing.named(missing.map(\.topic)) where !ids.contains(topic.id) {
+                listed = (listed.filter { $0.name != topic.name } + [topic]).sorted { $0.name < $1.name }
+            }
+            _ = await readPositions
+            survey = await LogSurvey(listed, client: client)
+        } catch {
+            topics = .failure(error)
+            return
+        }
+        topics = .success(survey.topics)
+        lateNodes = survey.lateNodes
+        let found = await readQueues
+        async let described = queueListing.describe(found ?? [], in: survey)
+        if let positions = await readPositions { groups = try? await groupListing.states(positions, in: survey) }
+        if found != nil { queues = await described }
+    }
+}
