@@ -4,6 +4,11 @@ import { byId, el, timeElement } from "./dom.js";
 import { bytes, work } from "./cluster-statistics.js";
 import { age, fixed, nothing, number } from "./format.js";
 import { nodeColor } from "./cluster-ring.js";
+import { ShortList } from "./short-list.js";
+
+const topicList = new ShortList("topic-rows", "topics");
+const groupList = new ShortList("group-rows", "groups");
+const queueList = new ShortList("queue-rows", "queues");
 
 const stateLevels = { alive: "good", suspect: "warn", dead: "bad", left: "bad", unknown: "" };
 
@@ -88,20 +93,20 @@ function breakable(name) {
 
 /** How a topic is: the worse, the lower its rank. */
 function condition(topic) {
-    const lost = topic.partitions.filter((partition) => partition.primary === null).length;
+    const lost = topic.partitions.filter((partition) => partition.primary === null && !partition.unknown).length;
     if (lost > 0) return { rank: 0, level: "bad", state: `${lost} without primary` };
     const behind = topic.partitions.filter((partition) => partition.missing.length > 0).length;
     if (behind > 0) return { rank: 1, level: "warn", state: `${behind} under-replicated` };
-    return { rank: 2, level: "good", state: "in sync" };
+    const unknown = topic.partitions.filter((partition) => partition.unknown).length;
+    if (unknown > 0) return { rank: 2, level: "", state: `${unknown} unknown` };
+    return { rank: 3, level: "good", state: "in sync" };
 }
 
 /** A row for each topic, those in trouble first, since a long list is not all in sight; null when no node reported them. */
 export function showTopics(topics, nodes) {
     const places = new Map(nodes.map((node, place) => [node.name, place]));
-    const empty = (text) => [el("tr", {}, el("td", { colspan: 5, class: "muted" }, text))];
-    if (!topics) return byId("topic-rows").replaceChildren(...empty("The topics are not known at present."));
-    const judged = topics.map((topic) => ({ topic, ...condition(topic) })).sort((a, b) => a.rank - b.rank);
-    const rows = judged.map(({ topic, level, state }) => {
+    const judged = (topics ?? []).map((topic) => ({ name: topic.name, topic, ...condition(topic) })).sort((a, b) => a.rank - b.rank);
+    topicList.show(judged, ({ topic, level, state }) => {
         return el(
             "tr", { data: { topic: topic.name } },
             el("th", { scope: "row" }, ...breakable(topic.name)),
@@ -109,16 +114,16 @@ export function showTopics(topics, nodes) {
             el("td", { class: "n" }, number(topic.records)),
             el("td", { class: "n" }, bytes(topic.bytes)),
             el("td", {}, el("span", { class: `chip ${level}` }, state)));
-    });
-    byId("topic-rows").replaceChildren(...(rows.length > 0 ? rows : empty("There are no topics.")));
+    }, topics ? "There are no topics." : "The topics are not known at present.");
 }
 
 function square(partition, places) {
     const missing = partition.missing.length > 0 ? `, without ${partition.missing.join(", ")}` : "";
     const node = el("i", {
         class: missing ? "behind" : "",
-        title: `${partition.index}: ${partition.primary ? `primary ${partition.primary}` : "no primary"}${missing}`,
+        title: `${partition.index}: ${partition.primary ? `primary ${partition.primary}` : partition.unknown ? "unknown" : "no primary"}${missing}`,
     });
+    if (partition.unknown) node.style.setProperty("--node-color", "var(--line-strong)");
     if (partition.primary !== null) node.style.setProperty("--node-color", nodeColor(places.get(partition.primary) ?? -1));
     return node;
 }
@@ -126,14 +131,13 @@ function square(partition, places) {
 /** A row for each group, the one that is most behind first; null when they are not known. */
 export function showGroups(groups) {
     const sorted = [...groups ?? []].sort((a, b) => (b.lag_seconds ?? Infinity) - (a.lag_seconds ?? Infinity) || a.name.localeCompare(b.name));
-    const rows = sorted.map((group) => el(
+    groupList.show(sorted, (group) => el(
         "tr", { data: { group: group.name } },
         el("th", { scope: "row", title: `reads ${group.topics.join(", ")}` }, group.name),
         el("td", { class: "n" }, number(group.members)),
         el("td", { class: "n" }, group.lag === null ? "?" : number(group.lag)),
-        el("td", { class: "n" }, group.lag_seconds === null ? "?" : age(group.lag_seconds * 1_000))));
-    byId("group-rows").replaceChildren(...(rows.length > 0
-        ? rows : [el("tr", {}, el("td", { colspan: 4, class: "muted" }, groups ? "There are no consumer groups." : "The groups are not known at present."))]));
+        el("td", { class: "n" }, group.lag_seconds === null ? "?" : age(group.lag_seconds * 1_000))),
+    groups ? "There are no consumer groups." : "The groups are not known at present.");
 }
 
 /** A queue's state; the worse it is, the lower its rank. */
@@ -146,22 +150,21 @@ function queueState(queue) {
 
 /** A row for each queue, those in trouble first; null when they are not known. A cluster without queues has no panel for them. */
 export function showQueues(queues) {
-    if (!queues) {
-        return byId("queue-rows").replaceChildren(el("tr", {}, el("td", { colspan: 8, class: "muted" }, "The queues are not known at present.")));
-    }
-    byId("queues").hidden = queues.length === 0;
+    if (queues) byId("queues").hidden = queues.length === 0;
     const oldest = (queue) => queue.oldest_ready_age_sec !== null ? age(queue.oldest_ready_age_sec * 1_000) : queue.ready === 0 ? nothing : "?";
-    const judged = queues.map((queue) => ({ queue, ...queueState(queue) })).sort((a, b) => a.rank - b.rank);
-    byId("queue-rows").replaceChildren(...judged.map(({ queue, level, state }) => el(
+    const judged = (queues ?? []).map((queue) => ({ name: queue.name, queue, ...queueState(queue) }))
+        .sort((a, b) => a.rank - b.rank || b.queue.oldest_ready_age_sec - a.queue.oldest_ready_age_sec);
+    queueList.show(judged, ({ queue, level, state }) => el(
         "tr", { data: { queue: queue.name } },
-        el("th", { scope: "row" }, ...breakable(queue.name)),
+        el("th", { scope: "row" }, el("a", { href: `/dashboard/queues?queue=${encodeURIComponent(queue.name)}` }, ...breakable(queue.name))),
         el("td", {}, queue.topic),
         el("td", { class: "n" }, queue.ready === null ? "?" : number(queue.ready)),
         el("td", { class: "n" }, oldest(queue)),
         el("td", { class: "n" }, number(queue.in_flight)),
         el("td", { class: "n" }, number(queue.delayed)),
         el("td", { class: "n", title: `in topic ${queue.dead_letter_topic}` }, number(queue.dead)),
-        el("td", {}, el("span", { class: `chip ${level}` }, state)))));
+        el("td", {}, el("span", { class: `chip ${level}` }, state))),
+    queues ? "There are no queues." : "The queues are not known at present.");
 }
 
 /** What has happened, the latest first. */
