@@ -59,7 +59,7 @@ def main():
     parser.add_argument("--topics", type=positive, nargs="+", default=[100, 1000])
     arguments = parser.parse_args()
     rows, counts = [["topics", "groups in `/metrics`", *(f"`{path}`" for path in PATHS)]], sorted(arguments.topics)
-    with local_cluster(arguments.program, STORMO_GATEWAY_ADMIN_TOKEN=TOKEN) as cluster:
+    with local_cluster(arguments.program, "--apps", "none", STORMO_GATEWAY_ADMIN_TOKEN=TOKEN) as cluster:
         for present, count in zip([0, *counts], counts, strict=False):
             with concurrent.futures.ThreadPoolExecutor(4) as pool:
                 list(pool.map(lambda index: add_topic(cluster, index), range(present, count)))
