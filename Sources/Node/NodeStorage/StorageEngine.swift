@@ -32,6 +32,7 @@ package final class StorageEngine: NodeStore {
     var reader: StorageReader
     let loader: DiskLoader
     var cache: LRUCache
+    var flushedMemtables = FlushedMemtables()
     var logs: LogTable
     var assumedValues = AssumedValues()
     // The highest ballot of this run's memtables before the active one.
@@ -179,10 +180,12 @@ package final class StorageEngine: NodeStore {
         guard !isClosed else { return }
         collect()
         measureSpace()
-        checkAssumedValues(keyWorker)
-        if let isIdle = activity.measure(appliedBytes: keyLane.appliedBytes, nowMs: nowMs) {
+        trimFlushedMemtables()
+        if let isIdle = activity.measure(appliedBytes: keyLane.appliedBytes, lookups: loader.lookupCount, nowMs: nowMs)
+        {
             keyWorker.order { $0.isIdle = isIdle }
         }
+        if !activity.isReading { checkAssumedValues(keyWorker) }
         let hasDeletions = keyLane.active.hasDeletions || logLane.active.hasDeletions
         // A lane that missed a seal pins a segment, whose space a flush frees too.
         let freesSpace = hasDeletions || keyLane.missedSeals + logLane.missedSeals > 0
@@ -261,7 +264,8 @@ package final class StorageEngine: NodeStore {
     private func handle(_ event: FlushEvent) {
         switch event {
         case .flushedKeys(let generation):
-            keyWorker.order { $0.discarded += keyLane.removeWritten(through: generation) }
+            flushedMemtables.append(keyLane.removeWritten(through: generation), nowMs: StorageCounters.nowMs())
+            trimFlushedMemtables()
         case .flushed(let generation, let indexedBytes):
             for memtable in logLane.removeWritten(through: generation) {
                 logs.flushed(memtable, indexedBytes: indexedBytes)
@@ -384,6 +388,7 @@ package final class StorageEngine: NodeStore {
             highestFrozenBallot = max(highestFrozenBallot, keyLane.active.highestBallot)
             (assumedValues, owesCompaction) = (AssumedValues(), false)
             generations[.keys] = keyLane.freeze(isFull: isFull)
+            trimFlushedMemtables()
             if isFull, let previous = keyLane.frozen.last { keyLane.active.reserveCapacity(like: previous) }
         }
         if lanes.contains(.logs) {

@@ -7,8 +7,14 @@ extension StorageEngine {
         if let state = keyLane.active.state(key) { return state }
         if let state = frozenState(key) { return state }
         if let state = cache.state(key) { return state }
-        guard flushedKeys.mayContain(key), case .register(let state?) = try data(.register(key)) else { return .empty }
+        guard let state = try flushedState(key) else { return .empty }
         cache.insert(key, state)
+        return state
+    }
+
+    private func flushedState(_ key: Key) throws(StoreError) -> RegisterState? {
+        if let state = flushedMemtables.state(key) { return state }
+        guard flushedKeys.mayContain(key), case .register(let state) = try data(.register(key)) else { return nil }
         return state
     }
 
@@ -44,7 +50,8 @@ extension StorageEngine {
     /// Whether a key's state is known without the disk.
     func isInMemory(_ key: Key) -> Bool {
         keyLane.active.contains(key) || cache.contains(key)
-            || keyLane.frozen.indices.contains { keyLane.frozen[$0].contains(key) } || !flushedKeys.mayContain(key)
+            || keyLane.frozen.indices.contains { keyLane.frozen[$0].contains(key) } || flushedMemtables.contains(key)
+            || !flushedKeys.mayContain(key)
     }
 
     /// The result of a read of the disk: that of the present load, or else a read that blocks this thread.

@@ -202,6 +202,12 @@ final class TestEngine {
 
     /// Until all that was applied is in the runs and in the logs' files, and nothing is kept in memtables.
     func drain() {
+        flush()
+        engine.trimFlushedMemtables(nowMs: .max)
+    }
+
+    /// The same, but the flushed memtables still serve reads.
+    func flush() {
         engine.flush()
         settle()
         until { !engine.isFlushing }

@@ -20,6 +20,8 @@ final class DiskLoader {
     private var loadCount: UInt64 = 0
     /// The results of the load that the core is handling; empty at all other times.
     private(set) var results: [DiskRead: Result<DiskData, StoreError>] = [:]
+    /// Loads of single keys since the start.
+    private(set) var lookupCount: UInt64 = 0
     /// Reads that the event loop made itself.
     var blockingReads: UInt64 = 0
 
@@ -63,6 +65,7 @@ final class DiskLoader {
     /// Queues a load for `submit`. The core bounds how many there are (`CoreLimits.Loads`).
     func add(_ load: Load) {
         loadCount += 1
+        if !load.isBulk { lookupCount += 1 }
         unsent.append(load)
     }
 
