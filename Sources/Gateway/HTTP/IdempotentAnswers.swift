@@ -43,7 +43,7 @@ struct IdempotentAnswers: Sendable {
         for _ in 0..<Self.claimsMax {
             let claim = KeptAnswer(
                 request: Hex.fixed(XXH64.hash(request)), claim: Hex.fixed(UInt64.random(in: 0 ... .max)),
-                untilMs: SystemClock.wallMs + Self.claimMs, number: earlier?.number ?? .random(in: 1 ... .max),
+                untilMs: SystemClock.wallMs + claimMs(for: call), number: earlier?.number ?? .random(in: 1 ... .max),
                 since: earlier?.since)
             let claimed: IdempotencyClaim
             do { claimed = try await self.claim(register, claim, if: condition) } catch {
@@ -66,6 +66,12 @@ struct IdempotentAnswers: Sendable {
             }
         }
         throw Problem.overloaded("requests with this Idempotency-Key are being refused one after the other")
+    }
+
+    /// A retry must not resume a put whose value still waits for overloaded nodes. A stored value can be longer than its JSON.
+    private func claimMs(for call: Call) -> UInt64 {
+        guard kind == .resumes, call.body.count >= BulkWrite.bytesMin / 2 else { return Self.claimMs }
+        return Self.claimMs + BulkWrite.waitMs(timeoutMs: client.configuration.operationTimeoutMs)
     }
 
     /// Whether a request is carried out although full disks refuse its claim. That holds for acquiring a lock, because the lock

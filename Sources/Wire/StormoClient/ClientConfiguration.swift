@@ -18,7 +18,8 @@ public struct ClientConfiguration: Sendable {
     public var name: String
     /// How long `StormoClient.connect` waits for the cluster, in milliseconds.
     public var connectTimeoutMs: UInt64 = 5_000
-    /// How long an operation may take in all, in milliseconds, retries included.
+    /// How long an operation may take in all, in milliseconds, retries included. A put of 64 KiB or more may first wait three times as
+    /// long for overloaded nodes.
     public var operationTimeoutMs: UInt64 = 2_000
     /// Whether a plain write whose node went away waits until it can be found out what became of it, and is done if it was not: half
     /// a second longer than an operation may take. Else, or when that cannot be found out, it ends as `outcomeUnknown` at once.

@@ -53,7 +53,9 @@ final class Operation: @unchecked Sendable {
     /// The size of a put's value if it is large, and otherwise 0.
     let largeBytes: Int
     /// When it ends without an answer.
-    let deadline: NIODeadline
+    private(set) var deadline: NIODeadline
+    /// When a `BulkWrite` began; nil for other operations.
+    private var bulkStart: NIODeadline?
     private let timeoutMs: Int64
     /// How long one node may be silent before another is asked too, in milliseconds.
     let attemptMs: Int64
@@ -94,16 +96,18 @@ final class Operation: @unchecked Sendable {
         self.message = message
         self.route = route
         self.safety = safety
+        let start = NIODeadline.now()
         if case .writeRequest(let request) = message, case .put(let value, _, _) = request.change,
             value.count > ClientLimits.smallValueBytesMax
         {
             largeBytes = value.count
+            if value.count >= BulkWrite.bytesMin, !request.key.isSystem, window == nil { bulkStart = start }
         } else {
             largeBytes = 0
         }
         mayBeBounded = safety == .once && LostWrite.overwrite(in: message) != nil
         isBounded = window != nil && message.type == .writeRequest
-        deadline = .now() + .milliseconds(Int64(timeoutMs))
+        deadline = start + .milliseconds(Int64(timeoutMs))
         self.timeoutMs = Int64(timeoutMs)
         self.attemptMs = Int64(attemptMs)
         self.completion = completion
@@ -117,13 +121,24 @@ final class Operation: @unchecked Sendable {
 
     /// The refusal that ends a write for which overloaded nodes have left less than half of its time; nil if it may be sent. The next node
     /// could delay it beyond the deadline, which would turn a certain refusal into an unknown outcome.
+    ///
+    /// A bulk write gets a new deadline instead, until it has waited too long. No node has started it, so it cannot be applied twice.
     func finalOverload(at now: NIODeadline) -> ClientError? {
-        guard isOnce, case .overloaded? = lastError, deadline - now < .milliseconds(timeoutMs / 2) else { return nil }
-        return lastError
+        guard isOnce, case .overloaded? = lastError else { return nil }
+        if let bulkStart, now - bulkStart < .milliseconds(Int64(BulkWrite.waitMs(timeoutMs: UInt64(timeoutMs)))) {
+            deadline = now + .milliseconds(timeoutMs)
+        }
+        return deadline - now < .milliseconds(timeoutMs / 2) ? lastError : nil
     }
 
     /// Why it must not be sent on a link with this stamp. A write with a window is never sent without the bound on its version.
     func refusal(on link: NodeLink, stamped time: HybridTime) -> ClientError? {
+        // A bulk write waits only for nodes that respond. A hung one would turn its refusal into an unknown outcome.
+        if let bulkStart, link.isSilent, case .overloaded? = lastError,
+            .now() > bulkStart + .milliseconds(timeoutMs / 2)
+        {
+            return lastError
+        }
         guard let window else { return link.refusal(of: message) }
         var isPossible =
             window.contains(time) && (!isBounded || link.connection?.features.contains(.boundedWrites) == true)
