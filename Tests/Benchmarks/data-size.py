@@ -7,6 +7,7 @@ The first program's `stormo bench` is always the client. Each figure is printed 
 Ten million keys take up to 10 GB and ten minutes to load, once for each program. Sizes and bytes per put are those of one node.
 
   small       puts and cached gets with --few-keys
+  flushed     the first gets after --few-keys were written and flushed
   puts        random puts with --keys, their share of the rate of `small`, memory, and bytes that flushes and merges write
   cold        a get and a scan of 100 keys, with a cold page cache
   pause       the longest wait of a publisher beside random puts, with a cold page cache
@@ -141,6 +142,16 @@ def small(server):
         load(server, store, "small")
         server.record_run("small puts", store.bench("kv put", IN_FLIGHT, options.seconds, warm_up=1))
         server.record_run("cached gets", store.bench("kv get", IN_FLIGHT, options.read_seconds, "--no-fill", warm_up=options.read_seconds))
+
+
+def flushed(server: Server) -> None:
+    with server.start(options.few_keys) as store:
+        load(server, store, "flushed")
+        store.cluster.run("node", "compact")
+        before = store.counters()
+        run = store.bench("kv get", IN_FLIGHT, options.read_seconds, "--no-fill")
+        server.record_run("gets after a flush", run)
+        server.record("gets after a flush, reads of runs per get", (store.counters() - before)["storage_loads_total"] / max(1, run["operations"]))
 
 
 def puts(server, store):
@@ -422,7 +433,7 @@ def beside_slow_reads(server, store):
 
 LARGE_ROWS = {"puts": puts, "cold": cold, "pause": pause, "space": space, "restart": restart, "slow-reads": beside_slow_reads}
 # Each of these starts its own cluster.
-OTHER_ROWS = {"small": small, "64k": values_64k, "1m": values_1m, "idle": idle}
+OTHER_ROWS = {"small": small, "flushed": flushed, "64k": values_64k, "1m": values_1m, "idle": idle}
 ROWS = [*OTHER_ROWS, *LARGE_ROWS, "bench"]
 
 

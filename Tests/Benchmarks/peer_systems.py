@@ -29,6 +29,8 @@ VALUE_BYTES = 100
 RECORD_BYTES = 200
 HTTP_KEYS = 10_000
 WARM_UP_SECONDS = 1
+# Gets begin with cold caches, and beside the flushes of earlier puts. Their warm-up and their run are so many times as long.
+GET_STRETCH = 3
 START_SECONDS_MAX = 60
 FILL_CLIENTS = 256
 FILL_BYTES_IN_FLIGHT = 2 << 20
@@ -114,8 +116,8 @@ class Stormo(System):
         if not self.options.large:
             self.cluster.put_over_http(list(itertools.islice(self.values, min(HTTP_KEYS, self.keys))))
 
-    def bench(self, workload, in_flight, *flags):
-        times = ["--duration", f"{self.options.seconds}s", "--warm-up", f"{WARM_UP_SECONDS}s"]
+    def bench(self, workload, in_flight, *flags, stretch=1):
+        times = ["--duration", f"{stretch * self.options.seconds}s", "--warm-up", f"{stretch * WARM_UP_SECONDS}s"]
         data = ["--data", self.cluster.data, "--keys", self.keys, "--value-bytes", self.value_bytes, "--no-fill"]
         (run,) = report(self.options.program, "bench", *workload.split(), "--concurrency", in_flight, *data, *times, *flags)["runs"]
         if run["errors"]:
@@ -132,7 +134,7 @@ class Stormo(System):
         return self.bench("kv txn", in_flight)
 
     def get(self, in_flight):
-        return self.bench("kv get", in_flight)
+        return self.bench("kv get", in_flight, stretch=GET_STRETCH)
 
     def publish(self, in_flight):
         return self.bench("topic publish", in_flight, "--record-bytes", RECORD_BYTES, "--batch", 1)
@@ -164,9 +166,9 @@ class DrivenSystem(System):
         while True:
             yield b"key.%d" % (random.random() * self.keys)
 
-    def rate(self, session, clients):
+    def rate(self, session, clients, stretch=1):
         with session:
-            return session.rate(clients, WARM_UP_SECONDS, self.options.seconds)
+            return session.rate(clients, stretch * WARM_UP_SECONDS, stretch * self.options.seconds)
 
     def put(self, in_flight):
         return self.rate(self.connect(), [self.writer(self.random_keys()) for _ in range(in_flight)])
@@ -175,7 +177,7 @@ class DrivenSystem(System):
         return self.rate(self.connect(), [self.swapper(next(self.cas_keys)) for _ in range(in_flight)])
 
     def get(self, in_flight):
-        return self.rate(self.connect(), [self.reader(self.random_keys()) for _ in range(in_flight)])
+        return self.rate(self.connect(), [self.reader(self.random_keys()) for _ in range(in_flight)], GET_STRETCH)
 
 
 class Nats(DrivenSystem):

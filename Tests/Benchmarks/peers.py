@@ -36,7 +36,7 @@ from figures_kit import (
     progress,
 )
 from peer_clients import PeerError
-from peer_systems import VALUE_BYTES, Etcd, Nats, Nginx, Stormo, Valkey
+from peer_systems import GET_STRETCH, VALUE_BYTES, Etcd, Nats, Nginx, Stormo, Valkey
 from queue_kit import cpu_seconds, prepare_process
 
 CONDA_PACKAGES = ["valkey-server=9.1.0", "etcd=3.4.16", "nginx=1.31.1", "wrk=4.2.0"]
@@ -63,6 +63,8 @@ CHART = "peers.svg"
 # A turn begins when all servers together use less than this share of a core, or after the longest wait.
 IDLE_CORES = 0.15
 IDLE_WAIT_SECONDS_MAX = 10
+# The fastest run divided by the slowest, beyond which the script warns.
+SPREAD_MAX = 4 / 3
 
 
 def install(tools):
@@ -184,14 +186,14 @@ def chart(rates):
 
 def conditions(options):
     data = f"after at most {options.load_seconds} s of loading" if options.large else f"over {options.keys:,} keys"
-    return f"Median (slowest–fastest) of {options.rounds} × {options.seconds} s {data}, on {machine()}.\n"
+    return f"Median (slowest–fastest) of {options.rounds} × {options.seconds} s (gets: {GET_STRETCH * options.seconds} s) {data}, on {machine()}.\n"
 
 
 def parse_options():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("program", type=absolute)
     parser.add_argument("--rounds", type=positive, default=3, help="runs of each system at each workload (default: 3)")
-    parser.add_argument("--seconds", type=positive, help="length of a run, after a second of warm-up (default: 4; with --large, 20)")
+    parser.add_argument("--seconds", type=positive, help="length of a run, after a second of warm-up; gets take three times both (default: 4; with --large, 20)")
     parser.add_argument("--keys", type=positive, help="keys in each store (default: 100000; with --large, 10000000)")
     parser.add_argument("--only", choices=sorted({method for _, method, _ in WORKLOADS}), help="print these rows, and leave the page as it is")
     parser.add_argument("--large", action="store_true", help="measure many keys and large values")
@@ -229,6 +231,10 @@ def main():
         rates = measure(systems, workloads, options.rounds)
     result = f"{conditions(options)}\n{table(systems, rates)}"
     print(result)
+    for title, by_system in rates.items():
+        for system, runs in by_system.items():
+            if max(runs).per_second > SPREAD_MAX * min(runs).per_second:
+                progress(f"{title}: the runs of {system.name} differ by more than a third: raise --seconds, or use a quieter machine")
     if options.only:
         return
     options.page.with_name(CHART).write_text(chart(rates))
