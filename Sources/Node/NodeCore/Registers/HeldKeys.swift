@@ -77,7 +77,11 @@ extension RegisterCoordinator {
         suspend(operation, &context)
         let startMs = context.wallMs - min(context.wallMs, context.nowMs - operation.startedMs)
         waiters.add(writer: operation.id, sinceMs: operation.intent?.sinceMs ?? startMs, on: operation.key)
-        if let intent { return waiters.setHolder(intent, of: operation.key, nowMs: context.nowMs) }
+        if let intent {
+            // A hold that has overtaken the release of its own coordinator is no rival.
+            if operation.intent?.attempt.node != intent.attempt.node { context.recall(operation.key, from: intent) }
+            return waiters.setHolder(intent, of: operation.key, nowMs: context.nowMs)
+        }
         // A hold that follows a release at once would keep the waiting readers out for ever.
         guard let next = waiters.activateWriter(on: operation.key) else { return }
         for id in waiters.readers(of: operation.key) { context.post(.wake(id)) }
@@ -150,6 +154,7 @@ extension RegisterCoordinator {
         case .probe(let key, let awaited):
             let intent = if case .read(let accepted) = result { accepted?.cell.intent } else { awaited }
             if intent == awaited { context.inspect(awaited, on: key) } else { promisedPaths.drop(key, heldBy: awaited) }
+            if let intent, intent != awaited { context.recall(key, from: intent) }
             guard waiters.holder(of: key)?.intent == awaited else { return }
             waiters.setHolder(intent, of: key, nowMs: context.nowMs)
             if let next = waiters.activateWriter(on: key) { context.post(.wake(next)) }
@@ -190,8 +195,9 @@ extension RegisterCoordinator {
 }
 
 extension NodeContext {
-    /// Reads an intent's slot, and then aborts an overdue attempt or removes a void intent.
+    /// Recalls the key and reads its intent's slot, and then aborts an overdue attempt or removes a void intent.
     mutating func inspect(_ intent: Intent, on key: Key, for reader: (OperationID, UInt32)? = nil) {
+        recall(key, from: intent)
         start(.read(.quorum), key: TransactionSlot.key(of: intent), for: .intent(.slot(key, intent, reader: reader)))
     }
 

@@ -6,6 +6,9 @@ extension RegisterCoordinator {
     /// Proposes the newest cell with the intent, under a promised ballot.
     mutating func hold(_ operation: Operation, _ intent: Intent, over newest: Cell?, _ context: inout NodeContext) {
         var cell = newest ?? .neverWritten
+        if let release = operation.carriedRelease, !TransactionMutation.holdDropsCarriedRelease.isOn {
+            cell = release.applied(to: cell)
+        }
         cell.intent = intent
         if TransactionMutation.intentChangesVersion.isOn { cell.version = operation.ballot }
         let held = KeyHeld(accepted: AcceptedCell(ballot: operation.ballot, cell: cell), stampMs: operation.stampMs)
@@ -46,7 +49,10 @@ extension RegisterCoordinator {
 
 extension Operation {
     /// The intent that a hold places.
-    var intent: Intent? { if case .hold(let intent) = goal { intent } else { nil } }
+    var intent: Intent? { if case .hold(let intent, _) = goal { intent } else { nil } }
+
+    /// The release of the previous transaction that a hold applies first.
+    var carriedRelease: ReleaseKey? { if case .hold(_, let release) = goal { release } else { nil } }
 
     /// The intent on a cell that this change must wait for, because it would build on a value that may have been replaced.
     @inline(__always)
@@ -55,6 +61,7 @@ extension Operation {
         guard let intent else {
             return isConditional && !TransactionMutation.comparisonIgnoresIntent.isOn ? found : nil
         }
+        if carriedRelease?.attempt == found.attempt { return nil }
         return intent == found || TransactionMutation.intentReplacesIntent.isOn ? nil : found
     }
 }

@@ -85,9 +85,12 @@ final class Operation {
         indirect case settle(AcceptedCell)
         /// Asks nodes one question and hands their answers on.
         indirect case fanOut(Message, ReplicaSet)
-        /// Puts an intent on the key, once it has no other.
-        case hold(Intent)
+        /// Puts an intent on the key, once it has no other. The same round first applies the release that it carries.
+        indirect case hold(Intent, carrying: ReleaseKey?)
         indirect case release(ReleaseKey)
+
+        /// A hold that carries no release.
+        static func hold(_ intent: Intent) -> Goal { .hold(intent, carrying: nil) }
 
         /// What the operation brings to be proposed without having been promised it: only a higher ballot may carry it.
         var newestKnown: Ballot? {

@@ -31,10 +31,22 @@ package struct PromisedPaths {
             }
         }
 
+        /// Whether a streak has moved the key's rounds to another node since. The replicas would refuse the ballot.
+        func isOutdated(for goal: Operation.Goal) -> Bool {
+            let held = newest.cell.intent?.attempt
+            switch goal {
+            case .hold(_, let release?): return held != release.attempt
+            case .release(let release):
+                return held.map { $0.node == release.attempt.node && $0 < release.attempt } ?? false
+            default: return false
+            }
+        }
+
         func serves(_ goal: Operation.Goal) -> Bool {
             switch goal {
             case .write(let change, _): serves(change)
-            case .release(let release): !lacksValue || release.applied(to: newest.cell).version != newest.cell.version
+            case .release(let release), .hold(_, let release?):
+                !lacksValue || release.applied(to: newest.cell).version != newest.cell.version
             default: !lacksValue
             }
         }
@@ -121,6 +133,7 @@ extension RegisterCoordinator {
     mutating func runFast(_ operation: Operation, _ context: inout NodeContext) -> Bool {
         let key = operation.key
         guard !collisions.isHot(key, nowMs: context.nowMs), let path = promisedPaths.take(key) else { return false }
+        guard !path.isOutdated(for: operation.goal) else { return false }
         if let intent = operation.obstacle(on: path.newest.cell) {
             // The ballot is unused, and saves the release its prepare.
             promisedPaths.remember(key, path, max: limits.promisedPathsMax, bytesMax: limits.promisedPathsBytesMax)

@@ -54,6 +54,7 @@ struct RegisterCoordinator {
         switch goal {
         case .scan: set = context.ring.map(ReplicaSet.init(allOf:)) ?? .empty
         case .fanOut(_, let asked): set = asked
+        case .release(let release) where release.isRecall: return context.reportRecall(of: key)
         default: set = context.replicaSet(of: key)
         }
         let isTree = if case .fanOut(.treeRequest, _) = goal { true } else { false }
@@ -80,7 +81,7 @@ struct RegisterCoordinator {
 
     /// Runs an operation whose turn it is.
     mutating func run(_ operation: Operation, _ context: inout NodeContext) {
-        if !waiters.isEmpty, operation.isConditional || operation.intent != nil,
+        if !waiters.isEmpty, operation.isConditional || operation.intent != nil, operation.carriedRelease == nil,
             waiters.mustWait(operation.id, on: operation.key)
         {
             return wait(operation, for: nil, &context)
@@ -390,7 +391,7 @@ struct RegisterCoordinator {
         if let intent = operation.obstacle(on: newest) { return wait(operation, for: intent, &context) }
         switch operation.goal {
         case .write(let change, _): write(operation, change, over: newest, &context)
-        case .hold(let intent): hold(operation, intent, over: newest, &context)
+        case .hold(let intent, _): hold(operation, intent, over: newest, &context)
         case .release(let body): release(operation, body, over: newest, &context)
         default: break
         }

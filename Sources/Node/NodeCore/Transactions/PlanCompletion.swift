@@ -29,8 +29,13 @@ struct PlanCompletion {
     private var failed: [Int] = []
     private var retryMs: UInt64 = 0
     private var freeVersion: Ballot?
+    /// The releases that `KeyStreaks` keeps. Each waits for `sendRelease`, or for the result of a hold that carries it.
+    private let kept: [Int]
 
-    init(id: UInt64, slot: Key, version: Ballot, _ decision: TransactionSlot, _ context: NodeContext) {
+    init(
+        id: UInt64, slot: Key, version: Ballot, _ decision: TransactionSlot, keeping kept: [Int], _ context: NodeContext
+    ) {
+        self.kept = kept
         self.id = id
         self.slot = slot
         self.version = version
@@ -62,7 +67,7 @@ struct PlanCompletion {
     mutating func start(_ primaries: PrimaryCalls, _ context: inout NodeContext) -> End? {
         while let stage = stages.first {
             open = Array(0..<itemCount(of: stage))
-            for item in open { send(item, primaries, &context) }
+            for item in open where stage != .releasing || !kept.contains(item) { send(item, primaries, &context) }
             guard open.isEmpty else { return nil }
             stages.removeFirst()
         }
@@ -85,6 +90,12 @@ struct PlanCompletion {
         guard open.isEmpty else { return nil }
         stages.removeFirst()
         return start(primaries, &context)
+    }
+
+    func sendRelease(_ item: Int, _ context: inout NodeContext) {
+        let release = plan.releases[item]
+        context.callFirstReplica(
+            of: release.key, .release(release), for: .transaction(.completion(id, .releasing, item: item)))
     }
 
     /// Time ends only retries, so a slow cluster still gets through all stages.
@@ -142,8 +153,7 @@ struct PlanCompletion {
             let publish = plan.publishes[item]
             primaries.send(
                 .init(partition: publish.partition, message: .publishTagged(publish), requester: requester), &context)
-        case .releasing:
-            context.callFirstReplica(of: plan.releases[item].key, .release(plan.releases[item]), for: requester)
+        case .releasing: sendRelease(item, &context)
         case .freeing:
             context.setSlot(slot, to: TransactionSlot(attempt: attempt, plan: nil).encoded, if: version, for: requester)
         }

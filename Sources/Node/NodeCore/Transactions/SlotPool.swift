@@ -24,6 +24,9 @@ struct SlotPool {
 
     var hasWaiting: Bool { !waiting.isEmpty }
 
+    /// Slots that no attempt or plan of this run uses.
+    var unusedCount: Int { free.count + unknown.count + readsInFlight }
+
     mutating func enqueue(_ request: UInt64) { waiting.append(request) }
 
     mutating func withdraw(_ request: UInt64) {

@@ -50,9 +50,12 @@ struct TransactionAttempt {
         self.watermarks = watermarks
     }
 
-    mutating func start(_ context: inout NodeContext) -> End? {
+    /// A hold that carries a release runs on this node, so that the rounds of all such keys share their messages and syncs.
+    mutating func start(carrying releases: [ReleaseKey], _ context: inout NodeContext) -> End? {
         for key in keys.all {
-            if let intent = intent(on: key) {
+            if let intent = intent(on: key), let release = releases.first(where: { $0.key == key }) {
+                context.start(.hold(intent, carrying: release), key: key, for: .transaction(.hold(id, key, intent)))
+            } else if let intent = intent(on: key) {
                 let hold = Message.hold(HoldKey(key: key, intent: intent))
                 context.callFirstReplica(of: key, hold, for: .transaction(.hold(id, key, intent)))
             } else {

@@ -32,6 +32,8 @@ struct TransactionCoordinator {
         var watermarks: [Offset] = []
         var keysToHold: [Key] = []
         var attempt: TransactionAttempt?
+        /// The releases of earlier transactions that the attempt's holds carry.
+        var carried: [KeyStreaks.KeptRelease] = []
         var heldBytes = 0
         var hasReadOutcome = false
         /// An earlier outcome of its idempotency key, which replaces any failure.
@@ -57,6 +59,7 @@ struct TransactionCoordinator {
     private var lastID: UInt64 = 0
     private var memory: MemoryShare
     private var turns = KeyTurns()
+    private var streaks = KeyStreaks()
     private var slots: SlotPool
     private var primaries = PrimaryCalls()
     private var sweep: SlotSweep
@@ -73,7 +76,7 @@ struct TransactionCoordinator {
 
     var isBusy: Bool { !requests.isEmpty }
 
-    var isIdle: Bool { requests.isEmpty && completions.isEmpty && sweep.isIdle && deferred.isIdle }
+    var isIdle: Bool { requests.isEmpty && completions.isEmpty && streaks.isEmpty && sweep.isIdle && deferred.isIdle }
 
     func gauges(_ context: NodeContext) -> [NodeStatistics.Item] {
         [.init(name: "transactions_in_flight", value: UInt64(requests.count))] + sweep.gauges(context)
@@ -131,6 +134,7 @@ struct TransactionCoordinator {
         case .completion(let id, let stage, let item):
             conclude(
                 completions[id]?.work.handle(item, of: stage, result, primaries, &context), ofCompletion: id, &context)
+        case .recall(let key): endStreaks(of: [key], &context)
         case .overdueSlot(let key): recover(key, result, &context)
         case .configuration(let call): primaries.send(call, byConfiguration: result, &context)
         case .primary(let call): primaries.finish(call, result, &context)
@@ -141,6 +145,7 @@ struct TransactionCoordinator {
     mutating func tick(_ context: inout NodeContext) {
         upgrade.tick(&context)
         guard !isIdle else { return }
+        send(streaks.expire(nowMs: context.nowMs), &context)
         sweep.tick(&context)
         deferred.tick(primaries, &context)
         for id in completions.keys.sorted() {
@@ -244,11 +249,17 @@ struct TransactionCoordinator {
         request.attempt = TransactionAttempt(
             request.attemptID, of: request.body, keys: request.keys, holding: request.keysToHold, claim: claim,
             watermarks: request.watermarks)
-        conclude(request.attempt?.start(&context), of: request, &context)
+        request.carried = streaks.takeReleases(of: request.keysToHold, context)
+        endStreaks(of: request.keys.all.filter { request.keys[$0] != .written }, &context)
+        conclude(request.attempt?.start(carrying: request.carried.map(\.release), &context), of: request, &context)
     }
 
     private mutating func conclude(_ end: TransactionAttempt.End?, of request: Request, _ context: inout NodeContext) {
+        if request.attempt?.isCommitting == true { confirmReleases(carriedBy: request, &context) }
         guard let end = end ?? memoryRefusal(of: request), let attempt = request.attempt.take() else { return }
+        if TransactionMutation.failedHoldCountsAsRelease.isOn { confirmReleases(carriedBy: request, &context) }
+        send(exchange(&request.carried, with: []), &context)
+        if !attempt.isCommitting { endStreaks(of: request.keysToHold, &context) }
         endTurn(of: request)
         var slot = attempt.claim?.slot
         switch end {
@@ -347,6 +358,27 @@ struct TransactionCoordinator {
         }
     }
 
+    // MARK: Streaks
+
+    /// A commit proves that all holds have succeeded. The earlier plans free their slots only now, in the commit's sync.
+    private mutating func confirmReleases(carriedBy request: Request, _ context: inout NodeContext) {
+        for kept in exchange(&request.carried, with: []) {
+            context.counters.transactions.releasesCarried += 1
+            let end = completions[kept.completion]?.work.handle(
+                kept.item, of: .releasing, .answers([.done]), primaries, &context)
+            conclude(end, ofCompletion: kept.completion, &context)
+        }
+    }
+
+    private mutating func endStreaks(of keys: [Key], _ context: inout NodeContext) {
+        let releases = keys.compactMap { streaks.end($0) }
+        send(releases, &context)
+    }
+
+    private func send(_ releases: [KeyStreaks.KeptRelease], _ context: inout NodeContext) {
+        for kept in releases { completions[kept.completion]?.work.sendRelease(kept.item, &context) }
+    }
+
     // MARK: Committed plans
 
     private mutating func recover(_ slot: Key, _ result: OperationResult, _ context: inout NodeContext) {
@@ -361,7 +393,12 @@ struct TransactionCoordinator {
         _ decision: TransactionSlot, in slot: Key, version: Ballot, id: UInt64, own: SlotPool.Slot?,
         _ context: inout NodeContext
     ) {
-        completions[id] = (PlanCompletion(id: id, slot: slot, version: version, decision, context), own)
+        var kept: [Int] = []
+        let limits = context.limits.transactions
+        if own != nil, limits.slots - slots.unusedCount <= limits.streakSlotsMax, let plan = decision.plan {
+            kept = streaks.extend(by: plan, completion: id, context)
+        }
+        completions[id] = (PlanCompletion(id: id, slot: slot, version: version, decision, keeping: kept, context), own)
         conclude(completions[id]?.work.start(primaries, &context), ofCompletion: id, &context)
     }
 

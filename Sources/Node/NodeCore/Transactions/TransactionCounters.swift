@@ -10,6 +10,7 @@ extension CoreCounters {
         package internal(set) var retries: UInt64 = 0
         package internal(set) var aborted: UInt64 = 0
         package internal(set) var recovered: UInt64 = 0
+        package internal(set) var releasesCarried: UInt64 = 0
         var outcomesRefused: UInt64 = 0
 
         var items: [NodeStatistics.Item] {
@@ -21,7 +22,7 @@ extension CoreCounters {
                 .init(name: "transaction_retries_total", value: retries),
                 .init(name: "transactions_aborted_total", value: aborted),
                 .init(name: "transactions_recovered_total", value: recovered),
-                Statistic.outcomesRefused.item(outcomesRefused),
+                Statistic.outcomesRefused.item(outcomesRefused), Statistic.releasesCarried.item(releasesCarried),
             ]
         }
     }

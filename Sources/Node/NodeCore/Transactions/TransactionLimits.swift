@@ -14,6 +14,14 @@ extension CoreLimits {
         package var probePauseMs: UInt64 = 15
         /// The pause before a failed publish or release is repeated, in milliseconds.
         package var retryPauseMs: UInt64 = 50
+        /// A key is kept for the next transaction from this many in a row on. Beginning and ending that cost a prepare each.
+        package var streakLengthMin = 8
+        /// The longest pause between two transactions of a streak, in milliseconds.
+        package var streakGapMs: UInt64 = 10
+        /// Keys whose streaks are tracked at a time. Further keys are released at once.
+        package var streakKeysMax = 1_024
+        /// A kept key pins a slot, so none is kept while more slots than this are in use. So many transactions share syncs anyway.
+        package var streakSlotsMax = 64
         /// Overdue plans that a node finishes at a time.
         package var recoveriesMax = 256
         /// Partitions whose deferred batches a node publishes at a time.

@@ -15,6 +15,8 @@ package enum TransactionMutation: String, CaseIterable, Sendable {
     case publishBeforeCommit, publishTrustsProducerTable, searchStartsAtLogEnd, foundBatchAnsweredEarly
     // Release.
     case releaseBeforePublish, releaseIgnoresBase, releaseWithoutCommit, slotFreedBeforeRelease
+    // Streaks.
+    case holdDropsCarriedRelease, failedHoldCountsAsRelease, waitersNeverRecall
     // Operations that meet an intent.
     case readSkipsUndecided, readTrustsFreeSlot, readIgnoresBase, readReportsPlannedExpiry, readWaitsForRelease
     case scanSkipsHeldTombstone, comparisonIgnoresIntent, hintIgnoresIntent, youngerNeverYields, retryHoldsNoReads

@@ -24,6 +24,8 @@ enum TransactionStep {
     case completion(UInt64, PlanCompletion.Stage, item: Int)
     indirect case drain(PartitionID, DeferredDrain.Step)
     case overdueSlot(Key)
+    /// Another operation waits for a key that this node may keep in a streak.
+    case recall(Key)
     indirect case configuration(PrimaryCalls.Call)
     indirect case primary(PrimaryCalls.Call)
 
@@ -34,7 +36,7 @@ enum TransactionStep {
             id.request
         case .completion(let id, _, _), .outcome(let id), .note(let id), .notedBatch(let id): id
         case .primary(let call): if case .transaction(let step) = call.requester { step.request } else { nil }
-        case .marker, .ownSlot, .overdueSlot, .drain, .configuration: nil
+        case .marker, .ownSlot, .overdueSlot, .recall, .drain, .configuration: nil
         }
     }
 }

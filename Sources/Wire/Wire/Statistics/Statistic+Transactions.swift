@@ -10,6 +10,9 @@ extension Statistic {
     /// Counted by the coordinator.
     package static let outcomesRefused = Statistic(
         "outcomes_refused_total", "Requests with a new idempotency key that this budget has refused.")
+    /// Counted by the coordinator.
+    package static let releasesCarried = Statistic(
+        "transaction_releases_carried_total", "Keys that passed from one transaction to the next in a single round.")
     /// Counted by the primary.
     package static let unconfirmedReads = Statistic(
         "reads_unconfirmed_total", "Reads of a log's end that a primary refused because it may have been replaced.")
@@ -20,6 +23,6 @@ extension Statistic {
     }
 
     static let ofTransactions =
-        [deferredBatches, deferredAge, outcomeBudgetUsed, outcomesRefused, unconfirmedReads]
+        [deferredBatches, deferredAge, outcomeBudgetUsed, outcomesRefused, releasesCarried, unconfirmedReads]
         + SystemKeys.Account.allCases.map(bytes(of:))
 }

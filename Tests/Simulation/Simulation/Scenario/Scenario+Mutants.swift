@@ -47,6 +47,8 @@ extension Scenario {
         case .readBeyondEndUnconfirmed, .isolatedPrimaryReportsEnd: drills(.replacedPrimaries)
         case .fullDiskUnreported: drills(.twoFullDisks)
         case .fullDiskRefusesCancellations: drills(.cancellations)
+        case .failedHoldCountsAsRelease: drills(.lostReleases)
+        case .waitersNeverRecall: drills(.interruptedStreaks)
         case .outcomesUnbudgeted: drills(.outcomeBudgets)
         case .validationSkipsHeld, .releaseIgnoresBase: script.uses(.overwrite) && script.uses(.get)
         case .outcomeStoredAfterwards, .refusalNotStored: script.repeats > 0

@@ -67,7 +67,10 @@ extension Simulator {
             call.message = .transact(body)
         }
         let index = transactions.calls.count
-        let living = cluster.virtualNodes.indices.map { ($0, weight: cluster.virtualNodes[$0].isUp ? 1 : 0) }
+        let firstWeight = scenario.transactions?.firstNodeWeight ?? 1
+        let living = cluster.virtualNodes.indices.map {
+            ($0, weight: cluster.virtualNodes[$0].isUp ? ($0 == 0 ? firstWeight : 1) : 0)
+        }
         let node = transactions.dice.pick(living)
         call.hasFailed = node == nil
         transactions.calls.append(call)

@@ -9,6 +9,7 @@ struct TransactionDrill {
             repeatedHolds, lostTails
         case sickPartitions, deferredBatches, lateDeferrals, replacedPrimaries, twoFullDisks, cancellations,
             outcomeBudgets
+        case lostReleases, interruptedStreaks
     }
 
     let kind: Kind
@@ -46,6 +47,8 @@ struct TransactionDrill {
         case .twoFullDisks: fillTwoDisks()
         case .cancellations: cancelOnFullDisks()
         case .outcomeBudgets: exhaustOutcomeBudget()
+        case .lostReleases: loseCarriedRelease()
+        case .interruptedStreaks: interruptStreak()
         }
     }
 

@@ -26,6 +26,15 @@ struct TransactionScript: Sendable {
     /// Of a hundred rounds, so many reach all of their replicas late, by up to `stallMaxMs`.
     var (stallPercent, stallMaxMs): (UInt64, UInt64) = (0, 1)
 
+    /// How much more often clients choose the first node than each other one.
+    var firstNodeWeight = 1
+
+    /// Streaks need consecutive transactions of one coordinator, without records.
+    mutating func favourStreaks() {
+        (firstNodeWeight, clients, publishes, expires) = (20, min(clients, 3), publishes / 4, expires / 2)
+        weights = weights.map { ($0.0, $0.0 == .transaction ? 3 * $0.weight : $0.weight) }
+    }
+
     func uses(_ kind: Kind) -> Bool { weights.contains { $0.0 == kind && $0.weight > 0 } }
 }
 
@@ -76,6 +85,11 @@ extension Scenario {
         transactions = script
         keepAllRecords()
         if dice.chance(0.4) { leaveOnlyRaces(&dice) }
+        if seed % 6 == 4 {
+            transactions?.favourStreaks()
+            (limits.transactions.streakLengthMin, limits.transactions.streakGapMs) = (1, dice.pick(5...150))
+            limits.transactions.slots += 2
+        }
     }
 
     private mutating func keepAllRecords() {
