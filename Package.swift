@@ -292,7 +292,8 @@ let package = Package(
                 nioEmbedded, logging,
             ]),
         tests("Node/MembershipTests", ["Membership", "Wire"]),
-        tests("Node/NodeCoreTests", ["NodeCore", "Simulation", "Membership", "Wire"], exclude: ["Golden"]),
+        tests(
+            "Node/NodeCoreTests", ["NodeCore", "Simulation", "Membership", "QueueCore", "Wire"], exclude: ["Golden"]),
         tests(
             "Simulation/SimulationTests", ["Simulation", "NodeCore", "Membership", "Wire", "RealData"],
             resources: [.copy("Fixtures")]),

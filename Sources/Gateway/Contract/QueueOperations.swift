@@ -20,16 +20,25 @@ extension Schema {
     private static let backoff = list(seconds(msRange: QueueLimits.delayMs), 0...QueueLimits.backoffStepsMax).expecting(
         "at most \(QueueLimits.backoffStepsMax) numbers from 0 to \(QueueLimits.delayMs.upperBound / 1_000)")
 
+    /// The client refuses 0 in both, unless the queue owns its topic.
+    fileprivate static let ackWait = seconds(msRange: 0...QueueLimits.ackWaitMs.upperBound)
+    private static let attempts = whole(0...QueueLimits.attempts.upperBound)
+
     fileprivate static let queueSettings = closed([
-        .required("topic", topicName, "An existing topic."),
+        .required("topic", topicName, "An existing topic, or a new one with `owns_topic`."),
+        .optional(
+            "owns_topic", .flag,
+            "The topic is created and deleted with the queue, takes no other queue, and keeps only unsettled messages. Default: false."
+        ),
         .optional(
             "from", .either([.words(TopicEnd.self), .time]), "Where a new queue starts. Default: `earliest`."),
         .optional(
-            "ack_wait_sec", seconds(msRange: QueueLimits.ackWaitMs),
-            "A message that is not settled within this time is delivered again. Default: 30."),
+            "ack_wait_sec", ackWait,
+            "A message that is not settled within this time is delivered again. At least 0.1, or 0 with `owns_topic`. Default: 30."
+        ),
         .optional(
-            "max_attempts", .whole(QueueLimits.attempts),
-            "Deliveries before a message becomes a dead letter. Default: 5."),
+            "max_attempts", attempts,
+            "Deliveries before a message becomes a dead letter. With `owns_topic`, 0 sets no limit. Default: 5."),
         .optional(
             "backoff_sec", backoff,
             "The delay after the first, second and each further nack; the last one repeats. Default: `[1, 10, 60]`."),
@@ -45,8 +54,8 @@ extension Schema {
         "An attempt fails after this time, however often it was extended. Null, the default, sets no limit.")
 
     fileprivate static let queueChange = closed([
-        .optional("ack_wait_sec", seconds(msRange: QueueLimits.ackWaitMs)),
-        .optional("max_attempts", .whole(QueueLimits.attempts)),
+        .optional("ack_wait_sec", ackWait),
+        .optional("max_attempts", attempts),
         .optional("backoff_sec", backoff),
         .optional("dead_letter_topic", topicName, "Letters in the previous topic can no longer be listed or redriven."),
         longestRun, .optional("paused", .flag, "A paused queue takes records and settlements, and delivers nothing."),
@@ -83,7 +92,7 @@ extension Schema {
         .required(
             "oldest_ready_age_sec", .number.orNull, "The age of the oldest ready message; null if none is known."),
         .required("topic_deleted", .flag, "The topic was deleted, so the queue delivers nothing."),
-        .required("max_run_sec", .number.orNull), .required("paused", .flag),
+        .required("max_run_sec", .number.orNull), .required("paused", .flag), .required("owns_topic", .flag),
         .required("settled", .count, "Messages that the queue has finished since its start."),
         .required("dead_open", .count, "Dead letters that were not redriven, discarded or removed by retention."),
     ]).named("Queue")
@@ -116,7 +125,6 @@ extension Operation {
     private static let demand: [Schema.Member] = [
         .optional("max", .whole(1...QueueLimits.batchMax), "The most messages to take. Default: 1."),
         .optional("wait_ms", .whole(0...QueueMessageRoutes.waitMsMax), "How long to wait for a message. Default: 0."),
-        ackWait,
     ]
     private static let receipts = Schema.list(.text, 0...QueueLimits.batchMax)
     private static let invalidReceipt = Answer.problem(
@@ -136,7 +144,7 @@ extension Operation {
     static let putQueue = Operation(
         "putQueue", .queues, "Creates a queue.",
         details:
-            "Each queue on a topic gets every record. A client with grants also needs `read` for the topic and `write` for the dead-letter topic.",
+            "Each queue on a topic gets every record. A client with grants also needs `read` for the topic, or `write` to own it, and `write` for the dead-letter topic.",
         parameters: [queueName], body: Schema.queueSettings.example(#"{"topic":"orders","max_attempts":5}"#),
         idempotencyKey: .isRepeatable,
         answers: [
@@ -201,8 +209,17 @@ extension Operation {
     }
 
     static let deleteQueue = Operation(
-        "deleteQueue", .queues, "Deletes a queue. Its topic and its dead letters stay.", parameters: [queueName],
+        "deleteQueue", .queues,
+        "Deletes a queue. Its dead letters stay, and so does its topic unless the queue owns it.",
+        details: "A client with grants also needs `write` for an owned topic.", parameters: [queueName],
         answers: [.empty("it was deleted or did not exist"), invalidQueue])
+
+    static let purgeQueue = Operation(
+        "purgeQueue", .queues, "Drops all ready, in-flight and delayed messages. Dead letters stay.",
+        details:
+            "If the queue owns its topic, scheduled records go too, and a client with grants also needs `write` for the topic. A message that arrives during the request may be dropped.",
+        parameters: [queueName],
+        answers: [.empty("the messages were dropped"), unknownQueue, topicDeleted, invalidQueue])
 
     static let receiveMessages = Operation(
         "receiveMessages", .queues, "Takes messages. Each is delivered again unless it is settled before its deadline.",
@@ -210,7 +227,13 @@ extension Operation {
             "The response is sent as soon as there is a message, and takes no further one after \(QueueLimits.batchBytesMax >> 20) MiB of records. A wait ends early, with no messages, when the gateway shuts down or the client closes its side of the connection. The messages of a lost response come back at their deadline.",
         parameters: [queueName],
         body: Schema.closed(
-            demand + [.optional("ack", receipts, "Receipts to acknowledge first, which saves a request and a write.")]
+            demand + [
+                .optional(
+                    "ack_wait_sec", .ackWait,
+                    "Seconds until the messages are delivered again: at least 0.1, or 0 if the queue owns its topic. Default: the queue's setting."
+                ),
+                .optional("ack", receipts, "Receipts to acknowledge first, which saves a request and a write."),
+            ]
         ).example(#"{"max":10,"wait_ms":1000}"#), idempotencyKey: .ignored,
         answers: [
             .json(
@@ -224,7 +247,7 @@ extension Operation {
         "receiveByPriority", .queues, "Takes messages from the first of several queues that has any.",
         body: Schema.closed(
             [.required("queues", .list(.queueName, 1...QueueLimits.prioritiesMax), "The most urgent queue first.")]
-                + demand
+                + demand + [ackWait]
         ).example(#"{"queues":["urgent","normal"],"wait_ms":1000}"#), idempotencyKey: .ignored,
         answers: [.json(.object([.required("messages", .list(.message))])), unknownQueue, topicDeleted])
 

@@ -1,4 +1,5 @@
 package import HTTPTypes
+import StormoClient
 
 /// How a handler produces its response.
 enum Reply {
@@ -77,7 +78,9 @@ package final class Route: Sendable {
     ) {
         self.init(
             method, path, role, operation, body: body, isStream: isStream, touches: resources,
-            replying: { call in .task { try await handler(call) } })
+            replying: { call in
+                .task { try await StormoClient.$queueUser.withValue(call.identity.name) { try await handler(call) } }
+            })
     }
 
     /// A route whose handler chooses for each call whether it needs a task.

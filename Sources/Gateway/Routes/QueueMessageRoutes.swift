@@ -32,9 +32,7 @@ struct QueueMessageRoutes {
         _ path: String, _ operation: Operation, touches: Resources = .path(.consume, .queue, "name"),
         _ handler: @escaping @Sendable (Call) async throws -> Response
     ) -> Route {
-        Route(.post, path, .client, operation, touches: touches) { call in
-            try await StormoClient.$queueUser.withValue(call.identity.name) { try await handler(call) }
-        }
+        Route(.post, path, .client, operation, touches: touches, handler)
     }
 
     // MARK: Receiving

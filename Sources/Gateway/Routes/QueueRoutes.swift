@@ -15,6 +15,7 @@ struct QueueRoutes {
             Route(.put, "/queues/{name}", .operator, .putQueue, touches: write, put),
             Route(.patch, "/queues/{name}", .operator, .patchQueue, touches: write, patch),
             Route(.delete, "/queues/{name}", .operator, .deleteQueue, touches: write, delete),
+            Route(.post, "/queues/{name}/purge", .operator, .purgeQueue, touches: write, purge),
             Route(.get, "/queues/{name}/messages", .client, .peekMessages(limits), touches: read, peek),
             Route(.post, "/queues/{name}/redrive", .operator, .redriveMessages, touches: write) {
                 try await close($0, by: .redrive)
@@ -55,11 +56,13 @@ struct QueueRoutes {
         let start = body.given("from")?.place ?? .earliest
         // A queue reads its topic and writes its dead letters on behalf of its creator.
         let deadLetters = configuration.deadLetterTopic ?? QueueConfiguration.defaultDeadLetterTopic(of: name)
-        try call.identity.require(.read, .topic, configuration.topic)
+        try call.identity.require(configuration.ownsTopic ? .write : .read, .topic, configuration.topic)
         try call.identity.require(.write, .topic, deadLetters)
         try services.context.refuseWrite(toTopic: deadLetters)
-        // The client would create the topic, which over HTTP only an administrator may do.
-        guard try await services.client.topic(configuration.topic) != nil else {
+        if configuration.ownsTopic {
+            try services.context.refuseWrite(toTopic: configuration.topic)
+        } else if try await services.client.topic(configuration.topic) == nil {
+            // The client would create a shared topic, which over HTTP only an administrator may do.
             throw TopicRoutes.unknown(configuration.topic)
         }
         let isNew = try await services.client.createQueue(name, topic: configuration.topic, from: start) {
@@ -71,8 +74,24 @@ struct QueueRoutes {
     }
 
     private func delete(_ call: Call) async throws -> Response {
-        try await services.client.deleteQueue(try Self.name(call))
+        try await services.client.deleteQueue(try await authorizeDropping(call))
         return Response(status: .noContent)
+    }
+
+    private func purge(_ call: Call) async throws -> Response {
+        try await services.client.purgeQueue(try await authorizeDropping(call))
+        return Response(status: .noContent)
+    }
+
+    /// Returns the queue of a request that drops its messages. The records of an owned topic go too, which needs its grant.
+    private func authorizeDropping(_ call: Call) async throws -> String {
+        let name = try Self.name(call)
+        if call.identity.grants != nil, let settings = try await services.client.queueDescription(name)?.configuration,
+            settings.ownsTopic
+        {
+            try call.identity.require(.write, .topic, settings.topic)
+        }
+        return name
     }
 
     private func patch(_ call: Call) async throws -> Response {
@@ -116,9 +135,7 @@ struct QueueRoutes {
         let (ids, until) = (
             body.given("ids")?.elements.map(\.text), body.given("until").flatMap { DeadLetterBound($0.text) }
         )
-        let closed = try await StormoClient.$queueUser.withValue(call.identity.name) {
-            try await services.client.closeDeadLetters(of: name, ids: ids, until: until, by: action)
-        }
+        let closed = try await services.client.closeDeadLetters(of: name, ids: ids, until: until, by: action)
         return Response.object {
             $0.member("count", closed.count)
             $0.member("more", closed.hasMore)
@@ -148,6 +165,7 @@ struct QueueRoutes {
         if let attempts = body.given("max_attempts") { settings.attemptsMax = attempts.whole }
         if let steps = body.given("backoff_sec") { settings.backoffMs = steps.elements.map(\.durationMs) }
         if let ordered = body.given("ordered") { settings.isOrdered = ordered.flag }
+        if let owns = body.given("owns_topic") { settings.ownsTopic = owns.flag }
         if body.json["max_run_sec"] != nil { settings.runMsMax = body.given("max_run_sec")?.durationMs }
     }
 }
@@ -185,6 +203,7 @@ extension JSONWriter {
         member("paused", queue.isPaused)
         member("settled", queue.settled)
         member("dead_open", queue.deadOpen)
+        member("owns_topic", settings.ownsTopic)
     }
 
     fileprivate mutating func members(of item: QueuePage.Item, _ state: QueuePage.State) {

@@ -21,10 +21,8 @@ struct TransactionRoutes {
         // A short request can read megabytes.
         let memory = transaction.reads.isEmpty ? nil : try await services.context.memory.reservePage(for: call)
         defer { memory?.release() }
-        let result = try await StormoClient.$queueUser.withValue(call.identity.name) {
-            try await services.client.transact(
-                transaction, idempotencyKey: key, scope: IdempotentAnswers.scope(of: call.identity))
-        }
+        let result = try await services.client.transact(
+            transaction, idempotencyKey: key, scope: IdempotentAnswers.scope(of: call.identity))
         let headers: HTTPFields = result.isReplayed ? [.idempotencyReplayed: "true"] : [:]
         guard result.isCommitted else {
             var refusal = TransactionDocument.refusal(result, of: transaction)

@@ -121,7 +121,7 @@ extension Message {
         switch self {
         case .readRequest(let read): read.consistency != .local
         case .writeRequest, .transact, .scanRequest, .watchRequest, .createTopic, .alterTopic, .deleteTopic,
-            .changeRing:
+            .deleteIncarnation, .changeRing:
             true
         default: false
         }

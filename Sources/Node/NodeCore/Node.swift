@@ -104,6 +104,7 @@ package struct Node {
         case .tick: tick()
         }
         settle()
+        context.signals.sendResponses(to: &context.outputs)
         rollback.saveWithPendingEntries(&context)
         if !pins.isPausing { disk.timePendingEntries(&context) }
         planTick(after: input)
@@ -144,6 +145,7 @@ package struct Node {
             return rings.tickBootstrap(&context)
         }
         context.tickSpace()
+        context.signals.tick(nowMs: context.nowMs)
         pins.tick(&context)
         if disk.tick(&context) { partitions.wake(.all) }
         rollback.tick(&context)
@@ -469,6 +471,10 @@ package struct Node {
         case .createTopic(let order): topics.createTopic(order, for: channel, request, &context)
         case .alterTopic(let order): topics.alterTopic(order, for: channel, request, &context)
         case .deleteTopic(let order): topics.deleteTopic(order.name, for: channel, request, &context)
+        case .deleteIncarnation(let order):
+            topics.deleteTopic(order.name, only: order.id, for: channel, request, &context)
+        case .changeInterests(let change): partitions.changeInterests(change, for: channel, request, &context)
+        case .signalRequest(let ask): context.signals.wait(ask, for: channel, request, nowMs: context.nowMs)
         case .describeTopics(let order): topics.describeTopics(order.name, for: channel, request, &context)
         case .extentsRequest(let ask): context.reply(channel, request, .extents(partitions.extents(of: ask.partitions)))
         case .electPrimary(let order): topics.electPrimary(order, for: channel, request, &context)

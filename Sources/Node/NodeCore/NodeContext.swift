@@ -30,6 +30,7 @@ struct NodeContext {
     private var isRingNew = false
     var peers: Peers
     var space = ClusterSpace()
+    var signals = SignalBoard()
     /// Keeps ballots from being used twice.
     var ceiling: BallotCeiling
     /// Holds back what must not leave before the disk has it.
@@ -182,7 +183,7 @@ struct NodeContext {
 
     mutating func post(_ message: InternalMessage) { inbox.append(message) }
 
-    /// Tells the parts that follow slots and timers of a register that the replica has stored.
+    /// Tells the parts that follow slots, timers and queues of a register that the replica has stored.
     @inline(__always)
     mutating func reportStored(_ key: Key, _ state: RegisterState) {
         guard key.isSystem else { return }
@@ -190,6 +191,8 @@ struct NodeContext {
             post(.slotStored(key, plannedBy: TransactionSlot.planner(in: state)))
         } else if key.bytes.starts(with: TimerKey.prefix), case .value? = state.accepted?.cell.content {
             post(.timerStored(key))
+        } else if let version = state.accepted?.cell.version {
+            signals.record(version, of: key)
         }
     }
 
@@ -270,6 +273,6 @@ extension NodeContext {
             .init(name: "ring_epoch", value: UInt64(epoch.rawValue)),
             .init(name: "ring_joint", value: ring?.next != nil ? 1 : 0),
             .init(name: "databases_lost", value: era),
-        ]
+        ] + signals.statistics
     }
 }

@@ -21,6 +21,7 @@ package enum ClientMetrics {
         "client_records_published_total": "Records acknowledged.",
         "client_records_fetched_total": "Records fetched.",
         "client_stale_fetches_total": "Fetched records dropped, as they came from a previous primary.",
+        "client_queue_polls_total": "Reads of a queue with waiting workers, made because a node sends no signals.",
         "client_forwarded_total": "Requests that reached a primary through another node, for lack of a connection.",
         "client_records_lost_total": "Records that retention deleted before a consumer had read them.",
         "client_traces_skipped_total": "Operations whose trace was not recorded, as there were too many.",

@@ -39,13 +39,14 @@ package enum QueueCommand: Hashable, Sendable {
     case markCopied([QueueCopy])
     /// This shelf is durable. If the state no longer fits it, the result has the stale index 0.
     case shelve(QueueShelving)
+    case purge(before: Offset)
 
     var closure: LetterClosure? { if case .shelve(let shelving) = self { shelving.closure } else { nil } }
 
     var verdict: QueueVerdict? {
         switch self {
         case .settle(let verdict, _), .settleCopied(let verdict, _, _): verdict
-        case .markCopied, .shelve: nil
+        case .markCopied, .shelve, .purge: nil
         }
     }
 

@@ -159,10 +159,14 @@ package struct QueueDeal: Sendable {
     private mutating func lease(_ item: QueueRecords.Item, as entry: QueueState.Entry) {
         let (claim, isAlone) = (claims[current], goesAlone(entry))
         var leased = entry
-        (leased.phase, leased.count, leased.attempt) = (.leased, 1, entry.attempt + 1)
+        (leased.phase, leased.count, leased.attempt) = (
+            .leased, 1, min(entry.attempt, QueuePolicy.unlimitedAttempts - 2) + 1
+        )
         leased.token =
             isAlone ? QueueToken.alone(claim.token) : entry.crashes > 0 ? QueueToken.crashed(claim.token) : claim.token
         leased.dueMs = nowMs + min(claim.ackWaitMs, policy.runMsMax ?? .max)
+        // Without an ack wait the message is ready at once, also for a client whose clock is behind.
+        if claim.ackWaitMs == 0 { (leased.dueMs, nextDueMs) = (0, nowMs) }
         keep(leased)
         while handouts.count <= current { handouts.append([]) }
         let delivery = QueueDelivery(offset: item.offset, token: leased.token)

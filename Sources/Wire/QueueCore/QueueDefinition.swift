@@ -14,6 +14,8 @@ package struct QueueDefinition: Hashable, Sendable {
     package var policy: QueuePolicy
     /// The queue's first offset in each partition that the topic had when the queue was created.
     package var starts: [Offset]
+    /// Stored only if `policy.ownsTopic`.
+    package var ownership = QueueOwnership()
 
     package init(
         id: UInt64, topic: String, topicID: TopicID?, deadLetterTopic: String, ackWaitMs: UInt64, policy: QueuePolicy,
@@ -35,12 +37,13 @@ package struct QueueDefinition: Hashable, Sendable {
 
     // MARK: Stored form
 
-    /// Whether the stored form is of version 2, which adds the longest run and the pause, and which version 0.2.0 cannot read.
-    package var isExtended: Bool { policy.runMsMax != nil || policy.isPaused }
+    /// Whether the stored form is beyond version 1, the only one that release 0.2.0 reads. Version 2 adds the longest run and the
+    /// pause, and version 3 the ownership.
+    package var isExtended: Bool { policy.runMsMax != nil || policy.isPaused || policy.ownsTopic }
 
     package var encoded: [UInt8] {
         var writer = ByteWriter()
-        writer.integer(UInt8(isExtended ? 2 : 1))
+        writer.integer(UInt8(policy.ownsTopic ? 3 : isExtended ? 2 : 1))
         writer.integer(id)
         writer.text(topic)
         writer.optional(topicID) { $0.integer($1.rawValue) }
@@ -54,17 +57,20 @@ package struct QueueDefinition: Hashable, Sendable {
             writer.optional(policy.runMsMax) { $0.varint($1) }
             writer.bool(policy.isPaused)
         }
+        if policy.ownsTopic { ownership.encode(into: &writer) }
         return writer.bytes
     }
 
     /// Reads the stored form; throws for another version and for damaged bytes.
     package init(_ bytes: [UInt8]) throws(WireError) {
-        let version: UInt8 = bytes.first == 1 ? 1 : 2
+        let version = min(max(bytes.first ?? 1, 1), 3)
         self = try ByteReader.read(bytes, version: version, of: "a queue's definition") { reader throws(WireError) in
             var definition = try Self.read(&reader)
-            guard version == 2 else { return definition }
+            guard version >= 2 else { return definition }
             definition.policy.runMsMax = try reader.bool("longest run") ? try reader.varint("longest run") : nil
             definition.policy.isPaused = try reader.bool("paused")
+            guard version == 3 else { return definition }
+            (definition.policy.ownsTopic, definition.ownership) = (true, try QueueOwnership(from: &reader))
             return definition
         }
     }

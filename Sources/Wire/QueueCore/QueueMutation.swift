@@ -46,6 +46,24 @@ package enum QueueMutation: String, CaseIterable, Sendable {
     case queueRoundHoldsReceive
     /// A waiting receive is not woken when a delay ends.
     case queueSleepsThroughDelay
+    /// An owned log is freed of a message that is in the window.
+    case queueFreesUnsettled
+    /// An owned log is freed of a message that is on a shelf.
+    case queueFreesShelved
+    /// An owning queue calls the ack of an earlier delivery stale, so a job that always runs too long never ends.
+    case queueRefusesEarlierReceipt
+    /// An ordered queue takes such an ack, and so frees a key whose message is with another worker.
+    case queueEarlierReceiptFreesKey
+    /// An owning queue delivers a message alone after its timeouts.
+    case queueIsolatesTimeouts
+    /// A purge leaves the messages that are in flight, delayed or shelved.
+    case queuePurgeKeepsUnsettled
+    /// A purge moves the queue back to the end that it has read, past messages that were settled since.
+    case queuePurgeRewinds
+    /// A waiting receive is not woken by a new record.
+    case queueSleepsThroughRecord
+    /// A waiting receive is not woken when another client returns a message.
+    case queueSleepsThroughNack
 
     #if MUTANTS
         /// The rule that is broken in this task and those that it starts; nil for none.

@@ -8,6 +8,8 @@ package struct QueuePolicy: Hashable, Sendable {
     static let shelvesMax = 2_048
     /// A nack's reason costs a write, so it is kept only for a delay in which an operator can look at it.
     static let reasonAfterMs: UInt64 = 5_000
+    /// The `attemptsMax` that no message reaches, because its count stops one below.
+    package static let unlimitedAttempts = UInt16.max
     private static let dayMs: UInt64 = 86_400_000
 
     /// Deliveries of a message before it becomes a dead letter.
@@ -20,6 +22,8 @@ package struct QueuePolicy: Hashable, Sendable {
     package var runMsMax: UInt64?
     /// A paused queue takes settlements and delivers nothing.
     package var isPaused = false
+    /// Whether the topic is the queue's alone. A missed deadline is then an ordinary retry, and no sign of a crash.
+    package var ownsTopic = false
 
     // MARK: Not stored
 
@@ -52,6 +56,12 @@ package struct QueuePolicy: Hashable, Sendable {
     package func copyExpiryMs(dueMs: UInt64) -> UInt64 {
         let stepMs = max(1, copyKeptMs / 8)
         return ((dueMs + copyKeptMs) / stepMs + 1) * stepMs
+    }
+
+    /// Whether the receipt of any delivery acknowledges a message.
+    var acceptsEarlierReceipts: Bool {
+        ownsTopic && (!isOrdered || QueueMutation.queueEarlierReceiptFreesKey.isOn)
+            && !QueueMutation.queueRefusesEarlierReceipt.isOn
     }
 
     func delayMs(afterAttempt attempt: UInt16) -> UInt64 {

@@ -21,7 +21,10 @@ extension QueueState {
         case .markCopied(let copies):
             for copy in copies { markCopied(copy) }
             return QueueCommandResult()
-        case .shelve(let shelving): return QueueCommandResult(stale: apply(shelving) ? [] : [0])
+        case .shelve(let shelving): return QueueCommandResult(stale: apply(shelving, policy) ? [] : [0])
+        case .purge(let end):
+            purge(before: end)
+            return QueueCommandResult()
         }
     }
 
@@ -58,8 +61,10 @@ extension QueueState {
                 continue
             }
             var entry = window[index]
-            guard !QueueToken.isRevoked(entry.token),
-                entry.token == delivery.token || QueueMutation.queueTokenUnchecked.isOn,
+            let isCurrent =
+                !QueueToken.isRevoked(entry.token)
+                && (entry.token == delivery.token || QueueMutation.queueTokenUnchecked.isOn)
+            guard isCurrent || verdict == .ack && policy.acceptsEarlierReceipts && QueueToken.hasMarker(delivery.token),
                 Self.permits(verdict, in: entry.phase)
             else {
                 result.stale.append(place)

@@ -4,6 +4,7 @@ package import Wire
 /// batch in flight takes about 20 bytes, whatever its size. docs/adr/0029-work-queues.md lists the fields of a run.
 ///
 /// Version 2 adds shelves and copies. A state that needs neither keeps version 1, which version 0.2.0 of Stormo can read.
+/// Version 3 adds the first offset of each shelf, in a queue that owns its topic.
 extension QueueState {
     private static let entriesMax = 3 * QueuePolicy.windowMax
     private static let phaseMask: UInt8 = 0b011
@@ -13,11 +14,13 @@ extension QueueState {
     package var encoded: [UInt8] {
         var writer = ByteWriter()
         let isExtended = lastShelfID != 0 || window.contains { $0.copyExpiryMs != 0 }
-        writer.integer(UInt8(isExtended ? 2 : 1))
+        let hasOffsets = shelves.contains { $0.firstOffset != 0 }
+        writer.integer(UInt8(hasOffsets ? 3 : isExtended ? 2 : 1))
         writer.varint(next)
         writer.varint(dead)
         writer.varint(lost)
         if isExtended { writeShelves(&writer) }
+        if hasOffsets { for shelf in shelves { writer.varint(shelf.firstOffset) } }
         var (start, previousEnd) = (0, Offset(0))
         while start < window.count {
             var end = start + 1
@@ -49,12 +52,15 @@ extension QueueState {
 
     /// Reads the stored form; throws for another version and for damaged bytes.
     package init(_ bytes: [UInt8]) throws(WireError) {
-        let version: UInt8 = bytes.first == 1 ? 1 : 2
+        let version = min(max(bytes.first ?? 1, 1), 3)
         self = try ByteReader.read(bytes, version: version, of: "a queue's state") { reader throws(WireError) in
             var state = QueueState(next: try reader.varint("next offset"))
             state.dead = try reader.varint("dead letters")
             state.lost = try reader.varint("lost records")
-            if version == 2 { try state.readShelves(&reader) }
+            if version >= 2 { try state.readShelves(&reader) }
+            for index in state.shelves.indices where version == 3 {
+                state.shelves[index].firstOffset = try reader.varint("first offset of a shelf")
+            }
             while reader.remaining > 0 { try state.readRun(&reader) }
             return state
         }

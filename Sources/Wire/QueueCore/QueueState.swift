@@ -42,6 +42,7 @@ package struct QueueState: Hashable, Sendable {
         /// Whether its next delivery is alone. One crash is mostly the worker's own, but a last attempt beside the job that
         /// caused it would make an innocent message a dead letter.
         func isSuspect(_ policy: QueuePolicy) -> Bool {
+            guard !policy.ownsTopic || QueueMutation.queueIsolatesTimeouts.isOn else { return false }
             let isLastAttempt =
                 Int(attempt) + 1 >= policy.attemptsMax && !QueueMutation.queueLastAttemptSharesBatch.isOn
             return QueueToken.isAlone(token)
@@ -91,6 +92,19 @@ package struct QueueState: Hashable, Sendable {
     private var reasonBytes = 0
 
     package init(next: Offset) { self.next = next }
+
+    /// Every record before this offset is settled.
+    package var settledEnd: Offset {
+        let inWindow = QueueMutation.queueFreesUnsettled.isOn ? nil : window.first?.offset
+        let shelved = QueueMutation.queueFreesShelved.isOn ? nil : shelves.map(\.firstOffset).min()
+        return min(inWindow ?? next, shelved ?? next)
+    }
+
+    /// Settles every message that the queue has seen, and the further records before `end`.
+    mutating func purge(before end: Offset) {
+        if !QueueMutation.queuePurgeKeepsUnsettled.isOn { seek(to: next) }
+        if end > next || QueueMutation.queuePurgeRewinds.isOn { next = end }
+    }
 
     /// Starts afresh at an offset. The counters stay.
     package mutating func seek(to offset: Offset) {

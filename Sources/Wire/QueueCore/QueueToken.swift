@@ -29,9 +29,11 @@ package enum QueueToken {
 
     static func isRevoked(_ token: UInt64) -> Bool { token == revoked(token) }
 
+    static func hasMarker(_ token: UInt64) -> Bool { token >> markerShift == sharedMarker || isAlone(token) }
+
     /// The time of a delivery within 24 days of `nowMs`; nil for a token without a marker.
     static func deliveredMs(_ token: UInt64, nowMs: UInt64) -> UInt64? {
-        guard token >> markerShift == sharedMarker || isAlone(token) else { return nil }
+        guard hasMarker(token) else { return nil }
         let ageMs = Int32(truncatingIfNeeded: nowMs &- token >> timeShift)
         return UInt64(clamping: Int64(nowMs) - Int64(ageMs))
     }

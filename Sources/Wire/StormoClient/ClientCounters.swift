@@ -41,6 +41,8 @@ final class ClientCounters: Sendable {
     let forwarded = Atomic<UInt64>(0)
     /// Records that retention deleted before a consumer of this client had read them.
     let recordsLost = Atomic<UInt64>(0)
+    /// Reads of a waiting queue that stood in for the signals of a node.
+    let queuePolls = Atomic<UInt64>(0)
 
     /// All statistics, in a fixed order.
     var items: [NodeStatistics.Item] {
@@ -56,6 +58,7 @@ final class ClientCounters: Sendable {
             item("client_records_published_total", recordsPublished),
             item("client_records_fetched_total", recordsFetched), item("client_stale_fetches_total", staleFetches),
             item("client_forwarded_total", forwarded), item("client_records_lost_total", recordsLost),
+            item("client_queue_polls_total", queuePolls),
         ]
     }
 

@@ -95,11 +95,15 @@ import Wire
         let tooMany = Array(repeating: "\"r\"", count: QueueLimits.batchMax + 1).joined(separator: ",")
         let cases: [(head: String, body: String, fields: [String])] = [
             ("PUT /queues/a:b", #"{"topic":"jobs"}"#, ["name"]),
+            ("PUT /queues/a", #"{"topic":"jobs","ack_wait_sec":0}"#, ["ack_wait_sec"]),
+            ("PATCH /queues/q", #"{"max_attempts":0}"#, ["max_attempts"]),
+            ("POST /queues/q/receive", #"{"ack_wait_sec":0}"#, ["ack_wait_sec"]),
+            ("PUT /queues/a", #"{"topic":"jobs","owns_topic":true}"#, ["topic"]),
             ("PUT /queues/a", #"{"topik":"jobs"}"#, ["topik", "topic"]),
             ("PUT /queues/a", #"{"topic":"jobs","dead_letter_topic":"jobs"}"#, ["dead_letter_topic"]),
             (
                 "PUT /queues/a",
-                #"{"topic":"a b","ack_wait_sec":0,"max_attempts":0,"backoff_sec":[-1],"ordered":1,"from":"now"}"#,
+                #"{"topic":"a b","ack_wait_sec":-1,"max_attempts":-1,"backoff_sec":[-1],"ordered":1,"from":"now"}"#,
                 ["topic", "from", "ack_wait_sec", "max_attempts", "backoff_sec", "ordered"]
             ),
             (
@@ -237,6 +241,10 @@ import Wire
                 (worker, "POST /receive", #"{"queues":["q","mine"]}"#, "403"),
                 (owner, "PATCH /queues/mine", #"{"dead_letter_topic":"invoices"}"#, "403"),
                 (owner, "POST /queues/mine/discard", "{}", "200"),
+                (worker, "POST /queues/q/purge", nil, "403"), (owner, "POST /queues/mine/purge", nil, "204"),
+                (owner, "PUT /queues/mine", #"{"topic":"jobs","owns_topic":true}"#, "403"),
+                ("an-admin-token", "PUT /queues/mine-2", #"{"topic":"new","owns_topic":true,"ack_wait_sec":0}"#, "201"),
+                (owner, "POST /queues/mine-2/purge", nil, "403"), (owner, "DELETE /queues/mine-2", nil, "403"),
             ]
             for (token, head, body, status) in cases {
                 let answer = try await gateway.call(head, body, as: token)

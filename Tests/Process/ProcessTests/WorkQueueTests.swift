@@ -144,6 +144,35 @@ extension ProcessTests {
             }
         }
 
+        @Test func `a restored queue owns its topic again`() async throws {
+            let directory = try TestDirectory()
+            let restore = "backup restore \(directory.path)/saved"
+            func expectRestored(_ cluster: TestCluster, _ client: StormoClient) async throws {
+                #expect(try await client.receive(from: "jobs", max: 10).map(\.record.value) == [Array("open".utf8)])
+                let stored = try #require(try await client.get(TopicRegister.key("jobs")))
+                #expect(try await client.queueDescription("jobs")?.id == TopicRegister(stored.value)?.owner?.id)
+                #expect(try await cluster.command("queue create second --topic jobs").code == 64)
+            }
+            try await TestCluster.with(nodes: 1) { cluster, client in
+                #expect(try await cluster.command("queue create jobs --owns-topic").output.contains("jobs (owned)"))
+                try await publish(["done", "open"], by: client)
+                try await client.ack(client.receive(from: "jobs").map(\.receipt), in: "jobs")
+                #expect(try await cluster.command("backup save \(directory.path)/saved").code == 0)
+                #expect(try await cluster.command("queue purge jobs").code == 0)
+                #expect(try await client.queue("jobs")?.ready == 0)
+                for flags in ["--overwrite", "--as copy"] {
+                    #expect(try await cluster.command("\(restore) --queue jobs \(flags)").code == 1)
+                }
+                try await client.deleteQueue("jobs")
+                #expect(try await cluster.command("\(restore) --queue jobs").code == 0)
+                try await expectRestored(cluster, client)
+            }
+            try await TestCluster.with(nodes: 1) { cluster, client in
+                #expect(try await cluster.command(restore).code == 0)
+                try await expectRestored(cluster, client)
+            }
+        }
+
         private func publish(_ values: [String], by client: StormoClient) async throws {
             try await client.publish("jobs", values.map { Record(key: [0x6B], value: Array($0.utf8), timestampMs: 1) })
         }

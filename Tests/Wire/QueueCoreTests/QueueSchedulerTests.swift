@@ -20,21 +20,27 @@ import Wire
     private mutating func receive(_ max: Int, acknowledging done: [QueueBatch] = []) throws -> [QueueBatch] {
         number += 2
         let acks = done.flatMap { batch in batch.handouts.map { (partition: batch.partition, delivery: $0.delivery) } }
-        var outputs = scheduler.handle(
+        let outputs = scheduler.handle(
             .receive(number, max: max, waitMs: 0, ackWaitMs: nil),
             with: acks.isEmpty ? nil : .settle(number + 1, acks, .ack), at: time)
-        var received: [QueueBatch]?
+        let received = serve(outputs)
+        return try #require(received).get()
+    }
+
+    private mutating func serve(_ first: [QueueScheduler.Output]) -> Result<[QueueBatch], QueueFault>? {
+        var outputs = first
+        var received: Result<[QueueBatch], QueueFault>?
         while !outputs.isEmpty {
             var inputs: [QueueScheduler.Input] = []
             switch outputs.removeFirst() {
-            case .received(_, let result): received = try result.get()
+            case .received(_, let result): received = result
             case .verify: inputs = [.configure(definition, partitions: 2), .verified]
             case .request(let partition, let request): inputs = [.response(partition: partition, respond(to: request))]
             default: break
             }
             for input in inputs { outputs += scheduler.handle(input, at: time) }
         }
-        return try #require(received)
+        return received
     }
 
     private mutating func respond(to request: QueueRequest) -> QueueResponse {
@@ -42,12 +48,12 @@ import Wire
         case .round:
             writes += 1
             return .round(.success(.applied(Ballot(time: HybridTime(writes), node: NodeID(1)))))
-        case .fetch(let offset, _, _):
+        case .fetch(let offset, _):
             let offsets = offset..<max(offset, 100)
             let items = offsets.map {
                 QueueRecords.Item(offset: $0, record: Record(key: nil, value: [], timestampMs: 0))
             }
-            return .fetched(.success(.init(items: items, offsets: offsets, log: 0..<100)), isPoll: false)
+            return .fetched(.success(.init(items: items, offsets: offsets, log: 0..<100)))
         default: return .state(.success(nil))
         }
     }
@@ -71,6 +77,27 @@ import Wire
             served[Int(batches[0].partition)] += 1
         }
         #expect(served == [31, 32] && writes == 64 + 3)
+    }
+
+    @Test mutating func `workers that only wait cause no request, until a signal names a new record`() throws {
+        _ = try receive(1, acknowledging: receive(200))
+        func wait(atMs: UInt64) -> [QueueScheduler.Output] {
+            (time, number) = (QueueTime(localMs: atMs, clusterMs: atMs), number + 2)
+            return scheduler.handle(.tick, at: time)
+                + scheduler.handle(.receive(number, max: 1, waitMs: 50_000, ackWaitMs: nil), at: time)
+        }
+        _ = serve(wait(atMs: 0))
+        for round: UInt64 in 1...5 {
+            for output in wait(atMs: round * 50_000) {
+                switch output {
+                case .received, .wake: break
+                default: Issue.record("\(output)")
+                }
+            }
+        }
+        let known = scheduler.handle(.signal(partition: 1, .highWatermark(100)), at: time)
+        let news = scheduler.handle(.signal(partition: 1, .highWatermark(101)), at: time)
+        #expect(known.isEmpty && news.contains { if case .request(1, .fetch(100, _)) = $0 { true } else { false } })
     }
 
     @Test mutating func `an idle client learns of a pause before it delivers`() throws {

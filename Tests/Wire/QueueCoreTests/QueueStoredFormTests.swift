@@ -44,6 +44,22 @@ import Wire
         #expect(try state.encoded == bytes(Self.state))
     }
 
+    @Test func `version 3 of a definition and of a state, and an owned topic, are read and written`() throws {
+        let stored = try bytes(
+            "03" + Self.definition.dropFirst(2) + "00 00 05 06 02 01 01000000 01000000 61 01000000 62 00000000")
+        let definition = try QueueDefinition(stored)
+        let ownership = definition.ownership
+        #expect(definition.policy.ownsTopic && definition.encoded == stored && ownership.handsOverLetters)
+        #expect([ownership.createdMs, ownership.modifiedMs, ownership.purges] == [5, 6, 2])
+        #expect(ownership.attributes == ["a": "b"] && ownership.tags.isEmpty)
+        let state = try bytes("03 ac02 00 00 0900000000000000 01000000 0700000000000000 01 05 e807 d00f 2a")
+        #expect(try QueueState(state).settledEnd == 42 && QueueState(state).encoded == state)
+        let shared = TopicRegister(name: "t", id: TopicID(1), configuration: .init()).encoded
+        let owned = try shared + bytes("01 0100 71 0800000000000000")
+        #expect(TopicRegister(shared)?.owner == nil && TopicRegister(owned)?.owner == .init(queue: "q", id: 8))
+        #expect(TopicRegister(owned)?.encoded == owned)
+    }
+
     @Test func `version 2 of a definition and of a state is read and written`() throws {
         let stored = try bytes("02" + Self.definition.dropFirst(2) + "01 e807 01")
         let definition = try QueueDefinition(stored)
@@ -118,8 +134,8 @@ import Wire
 
     @Test func `another version is refused, and damaged bytes are refused or read as a sound state`() throws {
         let stored = try bytes(Self.state)
-        #expect(throws: WireError.self) { try QueueState([3] + stored.dropFirst()) }
-        #expect(throws: WireError.self) { try QueueDefinition([3] + bytes(Self.definition).dropFirst()) }
+        #expect(throws: WireError.self) { try QueueState([4] + stored.dropFirst()) }
+        #expect(throws: WireError.self) { try QueueDefinition([4] + bytes(Self.definition).dropFirst()) }
         var random = SplitMix64(seed: 1)
         for _ in 0..<2_000 {
             var damaged = stored

@@ -167,6 +167,16 @@ struct FrameVector: Decodable {
             ("createTopic", .createTopic(CreateTopic(name: "drone.telemetry", configuration: TopicConfiguration()))),
             ("describeTopics", .describeTopics(DescribeTopics(name: ""))),
             ("topics", .topics(Topics(topics: [Samples.topic]))),
+            ("changeInterests", .changeInterests(.init(session: 7, sequence: 1, added: [2, .max], removed: [3]))),
+            ("signalRequest", .signalRequest(SignalRequest(session: 7, sequence: 4, waitMs: 30_000))),
+            (
+                "signals",
+                .signals(
+                    Signals(
+                        ends: [.init(partition: Samples.partition, highWatermark: 12)],
+                        versions: [.init(key: Key("k"), version: Samples.ballot)]))
+            ),
+            ("deleteIncarnation", .deleteIncarnation(DeleteIncarnation(name: "jobs", id: TopicID(5)))),
             ("deleteTopic", .deleteTopic(DescribeTopics(name: "drone.telemetry"))),
             ("deleted", .deleted),
             (

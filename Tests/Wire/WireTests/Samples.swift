@@ -106,6 +106,13 @@ enum Samples {
         messages += [.clusterRequest, .statsRequest, .peersRequest, .deleted]
         messages += [
             .featuresRequest, .compactRequest, .diskProbe(DiskProbe(round: 7, isWithdrawn: true)),
+            .changeInterests(ChangeInterests(session: .max, sequence: 0, added: [0, .max], removed: [])),
+            .signalRequest(SignalRequest(session: .max, sequence: .max, waitMs: 30_000)), .signals(Signals()),
+            .signals(
+                Signals(
+                    ends: [.init(partition: partition, highWatermark: 1)],
+                    versions: [.init(key: key512, version: ballot)])),
+            .deleteIncarnation(DeleteIncarnation(name: "t", id: TopicID(.max))),
             .spaceReport(SpaceReport(isReadOnly: true, outcomePercent: 90)),
             .diskProbed(DiskProbed(round: 7, syncMs: 2)), .clockRequest, .confirmClocks,
             .clockReading(

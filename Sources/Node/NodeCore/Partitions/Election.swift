@@ -59,6 +59,7 @@ extension PartitionReplicas {
         case .confirm(let epoch, let startedMs):
             finishLeadershipCheck(partition, epoch: epoch, startedMs: startedMs, result, &context)
         case .nominate(let node): nominated(partition, node, result, &context)
+        case .readQueue(let queue): freeSettledRecords(of: partition, queue: queue, result, &context)
         case .discard: load(id, &context)
         }
     }
@@ -256,6 +257,7 @@ extension PartitionReplicas {
         holdLog(id, end: log.end, until: sequence, &context)
         for index in primary.followers.indices { ship(partition, primary, index, &context) }
         advanceHighWatermark(partition, &context)
+        partition.signalEnd(&context)
         let waiting = partition.waiting
         partition.waiting = []
         for entry in waiting { retry(entry.message, toCommit: entry.toCommit, entry.channel, entry.request, &context) }

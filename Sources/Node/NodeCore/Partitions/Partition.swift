@@ -19,6 +19,8 @@ enum PartitionStep: Hashable {
     case nominate(NodeID)
     /// To take the configuration of a deleted topic's partition away.
     case discard
+    /// To read the state of the queue with this id, which owns the topic.
+    case readQueue(UInt64)
 }
 
 /// One partition as this node has it: its replica of the log, and what it is to the partition at the moment. A class: the
@@ -180,6 +182,8 @@ final class Primary {
     var retention: Retention?
     /// The log's first batch, as retention last found it.
     var oldestBatch: BatchMark?
+    /// Where the unsettled messages of the owning queue began at the previous review.
+    var settled: (queue: UInt64, end: Offset)?
     /// The end of what is durable of the own log.
     var durableEnd: Offset
     /// The other replicas.

@@ -141,6 +141,7 @@ extension PartitionReplicas {
             primary.produces.removeFirst()
             context.reply(first.channel, first.request, .produced(Produced(baseOffset: first.base)))
         }
+        partition.signalEnd(&context)
         guard primary.isReady, !primary.fetches.isEmpty else { return }
         let waiting = primary.fetches
         primary.fetches = []

@@ -90,6 +90,7 @@ extension Message {
         case .publishTagged(let tagged): .one(tagged.partition)
         case .offsetRequest(let ask): .one(ask.partition)
         case .fetch(let fetch): .one(fetch.partition)
+        case .changeInterests, .signalRequest: .none
         case .pin, .keepPin, .unpin, .scanPin, .fetchPin, .extentsRequest: .none
         case .append(let append): .one(append.partition)
         case .appended(let appended): .one(appended.partition)

@@ -84,6 +84,7 @@ extension PartitionReplicas {
             primary.retention = nil
             if let register {
                 retain(partition, register.configuration, &context)
+                readOwningQueue(of: partition, in: register, &context)
             } else {
                 discard(partition, primary, &context)
             }

@@ -14,7 +14,8 @@ struct TopicProcedure {
         case create(TopicConfiguration)
         /// To add partitions, and to keep the records in another way.
         case alter(TopicConfiguration)
-        case delete
+        /// With an id, a topic that has another one stays.
+        case delete(TopicID?)
         /// To make this node a partition's primary.
         case elect(ElectPrimary)
     }
@@ -80,8 +81,11 @@ struct TopicAdmin {
     }
 
     /// Deletes a topic with all its records.
-    mutating func deleteTopic(_ name: String, for channel: ChannelID, _ id: RequestID, _ context: inout NodeContext) {
-        begin(.delete, name, channel, id, &context)
+    mutating func deleteTopic(
+        _ name: String, only incarnation: TopicID? = nil, for channel: ChannelID, _ id: RequestID,
+        _ context: inout NodeContext
+    ) {
+        begin(.delete(incarnation), name, channel, id, &context)
     }
 
     /// Makes this node a partition's primary, by an operator's order.
@@ -198,8 +202,13 @@ struct TopicAdmin {
             }
             guard configuration != found.configuration else { return listPartitions(id, &context) }
             write(
-                TopicRegister(name: found.name, id: found.id, configuration: configuration), if: .version(version), id,
+                TopicRegister(name: found.name, id: found.id, configuration: configuration, owner: found.owner),
+                if: .version(version), id,
                 &context)
+        case (.delete(let incarnation?), _, _) where found?.id != incarnation:
+            // An interrupted deletion may have left partitions, which would still take records.
+            procedures[id]?.topics = [TopicRegister(name: procedure.name, id: incarnation, configuration: .init())]
+            listPartitions(id, &context)
         case (.delete, _?, let version?):
             procedures[id]?.stage = .deleteTopic
             context.start(

@@ -20,6 +20,7 @@ struct AdministrativeRequest {
         case .forgetMember(let request): Self("forget", "the member \(request.node)")
         case .createTopic(let request): Self("make", "topic '\(request.name)' unless it exists")
         case .alterTopic(let request): Self("change", "topic '\(request.name)'")
+        case .deleteIncarnation(let request): Self("delete", "topic '\(request.name)'")
         case .deleteTopic(let request): Self("delete", "topic '\(request.name)'")
         case .electPrimary(let request):
             Self("make", "\(name(request.node)) primary of partition \(request.partition) of topic '\(request.topic)'")

@@ -110,6 +110,9 @@ struct PartialRestorePlan: Sendable {
         }
         let lastingID = topics.first { $0.restore.name == saved.topic && $0.action != .replaced }?.existing?.id
         let presence = try await BackupRetry.run { [client] in try await saved.presence(in: client, on: lastingID) }
+        if saved.ownsTopic, presence != .restored || selection.overwrite {
+            try await checkOwnedTopic(of: saved, named: name)
+        }
         if presence == .absent {
             queues.append(Queue(name: name, saved: saved, action: .created))
         } else if selection.overwrite {
@@ -120,6 +123,28 @@ struct PartialRestorePlan: Sendable {
             throw BackupError.selection(
                 "queue '\(target)' exists: restore it under another name with --as, or replace it with --overwrite")
         }
+    }
+
+    /// An owning queue deletes what it has settled, so it needs the topic as it was saved, and for itself.
+    private func checkOwnedTopic(of queue: SavedQueue, named name: String) async throws {
+        guard let topic = topics.first(where: { $0.restore.name == queue.topic }), topic.existing != nil,
+            topic.action != .replaced
+        else { return }
+        let readers = try await BackupRetry.run { try await client.queues() }
+            .filter { $0.configuration.topic == queue.topic && !$0.isTopicDeleted && $0.name != queue.target }
+        if let other = readers.first {
+            throw BackupError.selection(
+                "queue '\(name)' owns topic '\(queue.topic)', which queue '\(other.name)' reads now: delete that queue first"
+            )
+        }
+        let hasAllRecords = zip(topic.existing?.partitions ?? [], topic.restore.saved.partitions).allSatisfy {
+            live, saved in
+            topic.action == .completed || live.extent.map { $0.firstOffset <= saved.firstOffset } == true
+        }
+        guard topic.isInUse || !hasAllRecords else { return }
+        throw BackupError.selection(
+            "queue '\(name)' has used its topic '\(queue.topic)' since the backup, and deletes settled records: delete the queue, and restore it again"
+        )
     }
 
     /// Names the queues that will not deliver, because they belong to an earlier topic with the name of a restored one.

@@ -10,7 +10,8 @@ struct QueueCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "queue", abstract: "Create, show and look after work queues, and run a command for each message.",
         subcommands: [
-            List.self, Show.self, Create.self, Alter.self, Pause.self, Resume.self, Delete.self, Seek.self, Peek.self,
+            List.self, Show.self, Create.self, Alter.self, Pause.self, Resume.self, Purge.self, Delete.self, Seek.self,
+            Peek.self,
             Redrive.self, Discard.self, QueueWorkCommand.self,
         ],
         defaultSubcommand: List.self)
@@ -58,10 +59,17 @@ struct QueueCommand: AsyncParsableCommand {
         @Option(parsing: .unconditional, help: ArgumentHelp("Where it starts: \(TopicPlace.help).")) var from = "start"
         @Option(help: "How long a worker has to settle a message before it is delivered again. Default: 30s.")
         var ackWait: String?
-        @Option(help: "Deliveries before a message becomes a dead letter. Default: 5.") var maxAttempts: Int?
+        @Option(
+            help: "Deliveries before a message becomes a dead letter; with --owns-topic, 0 sets no limit. Default: 5.")
+        var maxAttempts: Int?
         @Option(help: "Delays after the first, second and each further nack; the last one repeats. Default: 1s,10s,1m.")
         var backoff: String?
         @Flag(help: "Hand out the records of one key one at a time, in order.") var ordered = false
+        @Flag(
+            help:
+                "Create the topic for this queue alone. It keeps only unsettled messages, and is deleted with the queue."
+        )
+        var ownsTopic = false
         @Option(help: "The topic for dead letters. Default: QUEUE.dead.") var deadLetterTopic: String?
         @Option(help: "How long one attempt may take with all its extensions. Default: no limit.") var maxRun: String?
         @OptionGroup var flags: ClientFlags
@@ -78,10 +86,11 @@ struct QueueCommand: AsyncParsableCommand {
                 ackWait: ackWait, maxAttempts: maxAttempts, backoff: backoff, deadLetterTopic: deadLetterTopic,
                 maxRun: maxRun)
             let start = try QueueCommand.place(from, "--from")
-            let report = try await QueueCommand.connect(flags) { [queue, ordered] client in
+            let report = try await QueueCommand.connect(flags) { [queue, ordered, ownsTopic] client in
                 try await client.createQueue(queue, topic: topic, from: start) {
                     change(&$0)
                     if ordered { $0.isOrdered = true }
+                    if ownsTopic { $0.ownsTopic = true }
                 }
                 return try await QueueCommand.report(queue, by: client)
             }
@@ -89,10 +98,31 @@ struct QueueCommand: AsyncParsableCommand {
         }
     }
 
+    struct Purge: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Drop all ready, in-flight and delayed messages of a queue.",
+            discussion: """
+                Scheduled messages go too if the queue owns its topic. Dead letters stay. On a terminal it asks for --yes. Exits \
+                with 3 when only some messages may be gone.
+                """)
+
+        @Flag(help: "Yes, drop its messages.") var yes = false
+        @OptionGroup var target: Target
+
+        func run() async throws {
+            let queue = target.queue
+            try TopicCommand.confirm(yes, "drops all messages of queue '\(queue)'")
+            try await QueueCommand.connect(target.flags) { try await $0.purgeQueue(queue) }
+            target.format.print(["purged": queue], lines: ["\(queue) is purged"])
+        }
+    }
+
     struct Delete: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Delete a queue, also when there is none.",
-            discussion: "Its topic and its dead letters stay. On a terminal it asks for --yes.")
+            discussion:
+                "Its dead letters stay, and so does its topic unless the queue owns it. On a terminal it asks for --yes."
+        )
 
         @Argument(help: "The queue.") var queue: String
         @Flag(help: "Yes, forget which of its messages are settled.") var yes = false
@@ -100,7 +130,8 @@ struct QueueCommand: AsyncParsableCommand {
         @OptionGroup var format: OutputOptions
 
         func run() async throws {
-            try TopicCommand.confirm(yes, "forgets which messages of queue '\(queue)' are settled")
+            try TopicCommand.confirm(
+                yes, "forgets which messages of queue '\(queue)' are settled, and deletes a topic that it owns")
             let existed = try await QueueCommand.connect(flags) { [queue] in try await $0.deleteQueue(queue) }
             format.print(["deleted": queue], lines: [existed ? "\(queue) is deleted" : "\(queue) did not exist"])
         }

@@ -19,6 +19,7 @@ struct QueueReport: Encodable, Sendable, Hashable {
     let name: String
     let topic: String
     let topicDeleted: Bool
+    let ownsTopic: Bool
     let ackWaitSec: Double
     let maxAttempts: Int
     let backoffSec: [Double]
@@ -44,6 +45,7 @@ struct QueueReport: Encodable, Sendable, Hashable {
         (ready, inFlight, delayed, dead, lost) = (queue.ready, queue.inFlight, queue.delayed, queue.dead, queue.lost)
         oldestReadyAgeSec = queue.oldestReadyAgeMs.map(Self.seconds)
         (maxRunSec, paused, deadOpen) = (settings.runMsMax.map(Self.seconds), queue.isPaused, queue.deadOpen)
+        ownsTopic = settings.ownsTopic
         partitions = queue.partitions.map {
             Partition(
                 partition: $0.index, ready: $0.ready, inFlight: $0.inFlight, delayed: $0.delayed, dead: $0.dead,
@@ -71,16 +73,18 @@ struct QueueReport: Encodable, Sendable, Hashable {
             table.add(["\(row.partition)"] + backlog)
         }
         let limit = maxRunSec.map { ", longest run \(Self.setting($0))" } ?? ""
-        let open = deadOpen == dead ? [] : ["\(dead - deadOpen) of its \(dead) dead letters were redriven or discarded"]
+        let death = maxAttempts == QueueConfiguration.unlimitedAttempts ? "a reject" : "attempt \(maxAttempts)"
+        let fates = ownsTopic ? "redriven, discarded or handed to another queue" : "redriven or discarded"
+        let open = deadOpen == dead ? [] : ["\(dead - deadOpen) of its \(dead) dead letters were \(fates)"]
         return [
             "queue \(nameText) on topic \(topicText)\(ordered ? ", ordered by key" : "")",
-            "ack wait \(Self.setting(ackWaitSec))\(limit), backoff \(backoff), dead letters to \(deadLetterTopic ?? "?") after attempt \(maxAttempts)",
+            "ack wait \(Self.setting(ackWaitSec))\(limit), backoff \(backoff), dead letters to \(deadLetterTopic ?? "?") after \(death)",
         ].map(TerminalText.line) + open + (partitions.isEmpty ? [] : [""] + table.lines)
     }
 
     private var nameText: String { paused ? "\(name) (paused)" : name }
 
-    private var topicText: String { topicDeleted ? "\(topic) (deleted)" : topic }
+    private var topicText: String { topicDeleted ? "\(topic) (deleted)" : ownsTopic ? "\(topic) (owned)" : topic }
 
     private static let backlogColumns = ["READY", "IN FLIGHT", "DELAYED", "DEAD", "LOST", "OLDEST"].map {
         TextTable.Column($0, right: true)

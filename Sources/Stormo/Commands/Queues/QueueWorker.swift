@@ -40,7 +40,11 @@ final class QueueWorker: Sendable {
 
     init(client: StormoClient, queues: [QueueInfo], command: [String], limitMs: UInt64?) {
         (self.client, self.queues, self.command, self.limitMs) = (client, queues, command, limitMs)
-        ackWaitMs = queues.reduce(QueueLimits.ackWaitMs.upperBound) { min($0, $1.configuration.ackWaitMs) }
+        ackWaitMs = queues.reduce(QueueLimits.ackWaitMs.upperBound) {
+            // No job can be held for an ack wait of zero, so the default stands in.
+            let settings = $1.configuration
+            return min($0, settings.ackWaitMs > 0 ? settings.ackWaitMs : QueueConfiguration(topic: "").ackWaitMs)
+        }
     }
 
     var tally: Tally { state.withLock(\.tally) }

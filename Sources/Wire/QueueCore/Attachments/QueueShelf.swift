@@ -10,6 +10,8 @@ package struct QueueShelf: Hashable, Sendable {
         var messages: UInt64
         var dueMs: UInt64
         let lastDueMs: UInt64
+        /// None of those entries has a lower offset. It is 0 unless the queue owns its topic.
+        var firstOffset: Offset = 0
     }
 
     private(set) var entries: [QueueState.Entry] = []

@@ -7,7 +7,7 @@ extension QueueState {
     }
 
     /// Adds a shelf. Returns false, and changes nothing, if a part that it replaces has changed.
-    mutating func apply(_ shelving: QueueShelving) -> Bool {
+    mutating func apply(_ shelving: QueueShelving, _ policy: QueuePolicy) -> Bool {
         if lastShelfID == shelving.id || shelf(shelving.id) != nil { return true }
         let indices = shelving.entries.map { firstEntry(endingAfter: $0.offset) }
         guard lastShelfID == shelving.previousID, shelving.absorbed.allSatisfy({ shelf($0.id) == $0 }),
@@ -16,7 +16,9 @@ extension QueueState {
         for index in indices { window[index].count = 0 }
         window.removeAll { $0.count == 0 }
         shelves.removeAll(where: Set(shelving.absorbed).contains)
-        shelves.insert(shelving.shelf.reference(id: shelving.id), at: shelves.partitionPoint { $0.id > shelving.id })
+        var reference = shelving.shelf.reference(id: shelving.id)
+        if policy.ownsTopic { reference.firstOffset = shelving.shelf.entries.lazy.map(\.offset).min() ?? 0 }
+        shelves.insert(reference, at: shelves.partitionPoint { $0.id > shelving.id })
         lastShelfID = shelving.id
         return true
     }
@@ -36,6 +38,7 @@ extension QueueState {
             }
             if let entry = entries.first {
                 shelves[index].dueMs = entry.dueMs
+                if policy.ownsTopic { shelves[index].firstOffset = entries.lazy.map(\.offset).min() ?? 0 }
             } else {
                 lost += exchange(&shelves[index].messages, with: 0)
             }

@@ -2,12 +2,22 @@ import Wire
 
 /// A client's cached state and records of one partition, and the reads that keep them current. All waiters share these reads.
 struct QueueCache {
-    /// The one read under way, apart from the poll. A refresh reads the state and then the log, and so sees everything that was
+    /// The one read under way. A refresh reads the state and then the log, and so sees everything that was
     /// written before its ticket was issued.
     private enum Read {
         case refresh(ticket: UInt64)
         case records(from: Offset)
         case attachments
+        /// Of the state alone, after a signal.
+        case state
+    }
+
+    /// What the last deal says about the next one.
+    private enum Supply {
+        /// It filled its claims, or something has changed since.
+        case unknown
+        /// It left a claim unfilled, and expects a message at this time of the cluster, if any.
+        case exhausted(untilMs: UInt64?)
     }
 
     private(set) var register: QueueRegister
@@ -21,18 +31,16 @@ struct QueueCache {
     /// This partition's share of the cache.
     var bytesMax = 0
 
-    /// Whether the last deal left a claim unfilled, and nothing has changed since.
-    private var isExhausted = false
+    private var supply = Supply.unknown
     /// What the last deal lacked, even if later records filled its claims. Otherwise a retry would wait behind the whole backlog.
     private var missing: Offset?
     private var missingCopies: [QueueAttachment] = []
-    /// When the last deal expected a message to become ready, in cluster time.
-    private var nextDueMs = UInt64.max
     /// The next new record after a round that is delivering messages.
     private var readAheadFrom: Offset?
 
     private var read: Read?
-    private var isPolling = false
+    /// The highest version that was signalled since the last read of the state began.
+    private var signalled = Ballot.zero
     private var refreshedTicket: UInt64 = 0
     private var resumeMs: UInt64 = 0
     private var backoff = Backoff(pauseMs: QueueTuning.retryPauseMs)
@@ -44,22 +52,38 @@ struct QueueCache {
 
     var hasAllShelves: Bool { records.shelves.missing(in: register.state).isEmpty }
 
-    func mayHaveMessages(at time: QueueTime) -> Bool { isLoaded && (!isExhausted || nextDueMs <= time.clusterMs) }
+    private var isExhausted: Bool { if case .exhausted = supply { true } else { false } }
+
+    func mayHaveMessages(at time: QueueTime) -> Bool {
+        switch supply {
+        case .unknown: isLoaded
+        case .exhausted(let untilMs): untilMs.map { $0 <= time.clusterMs } ?? false
+        }
+    }
 
     /// The next local time at which a read may start or a message becomes ready.
     func wakeMs(_ time: QueueTime) -> UInt64 {
-        let isAwaited = isExhausted && nextDueMs > time.clusterMs && nextDueMs != .max
-        return min(
-            resumeMs > time.localMs ? resumeMs : .max, isAwaited ? time.localMs + nextDueMs - time.clusterMs : .max)
+        let readMs = resumeMs > time.localMs ? resumeMs : .max
+        guard case .exhausted(let untilMs?) = supply, untilMs > time.clusterMs else { return readMs }
+        return min(readMs, time.localMs + untilMs - time.clusterMs)
     }
 
     /// Makes the next waiter cause a deal.
-    mutating func invalidate() { isExhausted = false }
+    mutating func invalidate() { supply = .unknown }
 
     /// Lets the waiters return whose refresh has found nothing.
     mutating func endSweep() { if isDrained { drainedTicket = refreshedTicket } }
 
     mutating func observe(firstOffset: Offset) { records.observe(firstOffset: firstOffset, highWatermark: 0) }
+
+    mutating func observe(_ signal: QueueSignal) {
+        switch signal {
+        case .highWatermark(let end):
+            if !QueueMutation.queueSleepsThroughRecord.isOn { records.observe(firstOffset: 0, highWatermark: end) }
+        case .version(let version):
+            if !QueueMutation.queueSleepsThroughNack.isOn { signalled = max(signalled, version) }
+        }
+    }
 
     // MARK: Rounds
 
@@ -68,8 +92,9 @@ struct QueueCache {
         for case .shelve(let shelving) in commands { records.shelves.insert(shelving.shelf, id: shelving.id) }
         let round = register.plan(
             commands, claims, records: records, policy: context.definition.policy, nowMs: context.time.clusterMs)
-        (isExhausted, missing, missingCopies) = (round.deal.hasRoom, round.deal.missing, round.deal.missingCopies)
-        nextDueMs = QueueMutation.queueSleepsThroughDelay.isOn ? .max : round.deal.nextDueMs ?? .max
+        (missing, missingCopies) = (round.deal.missing, round.deal.missingCopies)
+        let nextDueMs = QueueMutation.queueSleepsThroughDelay.isOn ? nil : round.deal.nextDueMs
+        supply = round.deal.hasRoom ? .exhausted(untilMs: nextDueMs) : .unknown
         readAheadFrom = round.deal.handouts.isEmpty ? nil : round.state.next
         return round
     }
@@ -80,14 +105,14 @@ struct QueueCache {
     ) throws(QueueFault) -> Bool {
         readAheadFrom = nil
         var conclusion = QueueRegister.Conclusion.void
-        defer { if conclusion != .confirmed { (isExhausted, drainedTicket) = (false, 0) } }
+        defer { if conclusion != .confirmed { (supply, drainedTicket) = (.unknown, 0) } }
         if case .failure(.unknown) = response { _ = try? register.conclude(round, .unknown) }
         let outcome = try response.get()
         do { conclusion = try register.conclude(round, outcome) } catch { throw .unreadable(error) }
         guard conclusion != .deleted else { throw .gone }
         isLoaded = true
         // The deal describes the round's state, which the copy does not hold if another write has overtaken it.
-        if register.state != round.state { isExhausted = false }
+        if register.state != round.state { supply = .unknown }
         records.dropSettled(in: register.state)
         return conclusion == .confirmed
     }
@@ -103,7 +128,8 @@ struct QueueCache {
 
     // MARK: Reads
 
-    mutating func nextRead(for demand: QueueContext.Demand, _ context: QueueContext) -> QueueRequest? {
+    /// While the client `isWriting`, a signalled version is probably its own.
+    mutating func nextRead(for demand: QueueContext.Demand, isWriting: Bool, _ context: QueueContext) -> QueueRequest? {
         guard read == nil, context.nowMs >= resumeMs else { return nil }
         if demand.isHungry, !isLoaded || fault != nil || isDrained && demand.ticket > refreshedTicket {
             read = .refresh(ticket: context.lastWaiterID)
@@ -118,16 +144,17 @@ struct QueueCache {
             read = .records(from: offset)
             return fetch(from: offset)
         }
-        guard demand.isPatient, !isPolling, isExhausted, let missing else { return nil }
-        isPolling = true
-        return fetch(from: missing, waitMs: QueueTuning.pollMs)
+        guard demand.isHungry, isExhausted, !isWriting, signalled > register.version ?? .zero else { return nil }
+        // The read may miss a version that no quorum has yet. The next replica to accept it signals again.
+        (read, signalled) = (.state, .zero)
+        return .readState
     }
 
-    private func fetch(from offset: Offset, waitMs: UInt32 = 0) -> QueueRequest {
-        .fetch(from: offset, bytesMax: min(QueueTuning.fetchBytesMax, bytesMax / 16), waitMs: waitMs)
+    private func fetch(from offset: Offset) -> QueueRequest {
+        .fetch(from: offset, bytesMax: min(QueueTuning.fetchBytesMax, bytesMax / 16))
     }
 
-    /// The offset to fetch without waiting: a record that a deal has missed, or else the read-ahead for the next batch.
+    /// The offset to fetch: a record that a deal has missed, or else the read-ahead for the next batch.
     private var offsetToLoad: Offset? {
         if let missing, missing < records.highWatermark, records.firstMissing(from: missing) == missing {
             return missing
@@ -137,13 +164,13 @@ struct QueueCache {
         return end - next < QueueTuning.readAheadMin && end < records.highWatermark ? end : nil
     }
 
-    mutating func observe(_ bytes: [UInt8], version: Ballot) throws(QueueFault) {
+    private mutating func observe(_ bytes: [UInt8], version: Ballot) throws(QueueFault) {
         do { guard try register.observe(bytes, version: version) else { return } } catch { throw .unreadable(error) }
-        isExhausted = false
+        supply = .unknown
         records.dropSettled(in: register.state)
     }
 
-    /// Takes in the first half of a refresh, and returns the second. The next round or check notices a deleted register.
+    /// Takes in the state, and returns the second half of a refresh. The next round or check notices a deleted register.
     mutating func insert(state: Result<Cell?, QueueFault>, _ context: inout QueueContext) -> QueueRequest? {
         do throws(QueueFault) {
             if let cell = try state.get(), case .value(let bytes) = cell.content {
@@ -154,26 +181,20 @@ struct QueueCache {
             return nil
         }
         isLoaded = true
+        guard case .refresh = read else {
+            endRead(nil, &context)
+            return nil
+        }
         // With new records at hand, only the ends of the log are needed.
         let next = max(register.state.next, records.firstOffset)
         return fetch(from: records.records(from: next) == nil ? next : .max)
     }
 
-    mutating func insert(
-        _ fetched: Result<QueueResponse.Fetched, QueueFault>, isPoll: Bool, _ context: inout QueueContext
-    ) {
-        if isPoll { isPolling = false }
+    mutating func insert(_ fetched: Result<QueueResponse.Fetched, QueueFault>, _ context: inout QueueContext) {
         do throws(QueueFault) {
-            let before = (records.firstOffset, records.highWatermark)
-            let fetched = try fetched.get()
-            records.insert(fetched, bytesMax: bytesMax)
-            if !fetched.offsets.isEmpty || before != (records.firstOffset, records.highWatermark) {
-                isExhausted = false
-            }
-            if !isPoll { endRead(nil, &context) }
-        } catch {
-            if isPoll { fail(error, &context) } else { endRead(error, &context) }
-        }
+            records.insert(try fetched.get(), bytesMax: bytesMax)
+            endRead(nil, &context)
+        } catch { endRead(error, &context) }
     }
 
     mutating func insert(attachments: Result<[(QueueAttachment, [UInt8]?)], QueueFault>, _ context: inout QueueContext)
@@ -187,7 +208,7 @@ struct QueueCache {
     }
 
     private mutating func endRead(_ failure: QueueFault?, _ context: inout QueueContext) {
-        isExhausted = false
+        supply = .unknown
         if let failure { fail(failure, &context) }
         switch exchange(&read, with: nil) {
         case .refresh(let ticket):
@@ -196,7 +217,7 @@ struct QueueCache {
         case .records(let offset):
             // A primary that serves less than an earlier one has reported is not asked in a tight loop.
             if failure == nil, records.firstMissing(from: offset) == offset { pause(&context) }
-        case .attachments, nil: break
+        case .attachments, .state, nil: break
         }
     }
 }

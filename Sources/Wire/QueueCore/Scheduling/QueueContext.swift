@@ -12,7 +12,7 @@ struct QueueContext {
         var nextDueMs = UInt64.max
     }
 
-    /// An ack, nack, extend, release, reject or redrive that waits for its commands and chores.
+    /// An ack, nack, extend, release, reject, redrive or purge that waits for its commands and chores.
     private struct Settlement {
         var partsLeft = 0
         var stale: [Int] = []
@@ -55,9 +55,10 @@ struct QueueContext {
     }
 
     /// The first waiters that want messages, each with a fresh token.
-    mutating func claims() -> [(waiter: UInt64, claim: QueueClaim)] {
+    mutating func claims(in partition: UInt32) -> [(waiter: UInt64, claim: QueueClaim)] {
         var claims: [(UInt64, QueueClaim)] = []
         for index in waiters.indices where waiters[index].wantsMessages(nowMs: nowMs) {
+            if waiters[index].couldRepeat(in: partition, defaultAckWaitMs: definition.ackWaitMs) { continue }
             let token = QueueToken.make(nowMs: time.clusterMs, random: random.next())
             claims.append(
                 (waiters[index].id, waiters[index].claim(token: token, defaultAckWaitMs: definition.ackWaitMs)))

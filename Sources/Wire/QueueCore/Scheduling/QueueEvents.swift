@@ -47,8 +47,8 @@ package enum QueueChore: Sendable {
 package enum QueueRequest: Sendable {
     case round(QueueRound.Request)
     case readState
-    /// `Offset.max` asks only for the ends of the log. A fetch with a wait is the partition's one poll.
-    case fetch(from: Offset, bytesMax: Int, waitMs: UInt32)
+    /// `Offset.max` asks only for the ends of the log.
+    case fetch(from: Offset, bytesMax: Int)
     /// The shell may read only the first of them, to bound its memory.
     case load([QueueAttachment])
     case delete([QueueAttachment])
@@ -75,13 +75,18 @@ package enum QueueResponse: Sendable {
 
     case round(Result<QueueRegister.Outcome, QueueFault>)
     case state(Result<Cell?, QueueFault>)
-    case fetched(Result<Fetched, QueueFault>, isPoll: Bool)
+    case fetched(Result<Fetched, QueueFault>)
     case loaded(Result<[(QueueAttachment, [UInt8]?)], QueueFault>)
     /// `firstOffset` is the highest start of the log that the chore has seen.
     case chore(number: UInt64, Result<(commands: [QueueCommand], firstOffset: Offset), QueueFault>)
     case transacted(TransactionTurns.Turn)
-    /// The watch has seen this state.
-    case changed([UInt8], version: Ballot)
+}
+
+/// A node's news of one partition. Signals may come late, twice and in any order.
+package enum QueueSignal: Sendable {
+    case highWatermark(Offset)
+    /// A replica has this version of the state.
+    case version(Ballot)
 }
 
 extension QueueRecords {
@@ -107,8 +112,12 @@ extension QueueScheduler {
         case settle(UInt64, [(partition: UInt32, delivery: QueueDelivery)], QueueVerdict)
         /// Ends like a settlement. A stale index means that another shelf came first, and that it should be repeated.
         case redrive(UInt64, partition: UInt32, [QueueRedrive], closing: LetterClosure?)
+        /// Ends like a settlement. `ends` has the end of each partition's log.
+        case purge(UInt64, ends: [Offset])
         case transactionWaits(partition: UInt32)
         case response(partition: UInt32, QueueResponse)
+        /// The partition may be one that was added since the last `configure`.
+        case signal(partition: UInt32, QueueSignal)
         case configure(QueueDefinition, partitions: Int)
         /// The check that `verify` asked for has ended, with or without success.
         case verified
@@ -124,8 +133,8 @@ extension QueueScheduler {
         case request(partition: UInt32, QueueRequest)
         /// Read the queue and its topic, send `configure` or `close`, and then `verified`.
         case verify
-        /// Start or stop the watch of the queue's registers.
-        case watch(Bool)
+        /// Start or stop sending `signal`, at first for the present ends and versions, and `configure` after each change.
+        case follow(Bool)
         /// Replace the one timer, which sends `tick` at this local time.
         case wake(atMs: UInt64)
         case closed

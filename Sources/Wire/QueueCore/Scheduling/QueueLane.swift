@@ -32,6 +32,20 @@ struct QueueLane {
         var nack: Pending?
     }
 
+    /// The search for chores of `QueueUpkeep`, of which one runs at a time.
+    private enum Upkeep: Equatable {
+        /// No plan or setting has come since the last search.
+        case done
+        case due
+        case running(chore: UInt64)
+        /// A chore has failed.
+        case paused(untilMs: UInt64)
+
+        var isRunning: Bool { if case .running = self { true } else { false } }
+
+        mutating func request() { if self == .done { self = .due } }
+    }
+
     let index: UInt32
     private(set) var cache: QueueCache
     private var commands: [Pending] = []
@@ -44,11 +58,7 @@ struct QueueLane {
 
     private var chores: [UInt64: Errand] = [:]
     private var lastChore: UInt64 = 0
-    /// The chore of `QueueUpkeep` that is under way.
-    private var upkeep: UInt64?
-    /// Whether a plan or a setting has come since the last search for such a chore.
-    private var needsUpkeep = false
-    private var upkeepResumeMs: UInt64 = 0
+    private var upkeep = Upkeep.done
 
     init(index: UInt32, _ definition: QueueDefinition) {
         self.index = index
@@ -58,11 +68,14 @@ struct QueueLane {
     // MARK: Inputs
 
     mutating func configure(cacheBytesMax: Int) {
-        (cache.bytesMax, needsUpkeep) = (cacheBytesMax, true)
+        cache.bytesMax = cacheBytesMax
+        upkeep.request()
         cache.invalidate()
     }
 
     mutating func requestTurn() { turns.request() }
+
+    mutating func observe(_ signal: QueueSignal) { cache.observe(signal) }
 
     mutating func enqueue(
         _ command: QueueCommand, for id: UInt64?, places: [Int] = [], doubt: QueueFault? = nil,
@@ -97,12 +110,10 @@ struct QueueLane {
         case .round(let outcome): endRound(outcome, &context)
         case .state(let cell):
             if let next = cache.insert(state: cell, &context) { send(next, &context) }
-        case .fetched(let fetched, let isPoll): cache.insert(fetched, isPoll: isPoll, &context)
+        case .fetched(let fetched): cache.insert(fetched, &context)
         case .loaded(let attachments): cache.insert(attachments: attachments, &context)
         case .chore(let number, let result): endChore(number, result, &context)
         case .transacted(let turn): turns.end(turn, at: context.time)
-        // An unreadable state fails the next round or refresh, which reports it.
-        case .changed(let bytes, let version): try? cache.observe(bytes, version: version)
         }
     }
 
@@ -128,16 +139,19 @@ struct QueueLane {
         if flight == nil { startTransactions(&context) }
         writesInARow = flight == nil ? 0 : writesInARow + 1
         // A full window has room again after its upkeep.
-        if upkeep == nil || cache.register.state.window.count < context.definition.policy.windowMax { cache.endSweep() }
+        if !upkeep.isRunning || cache.register.state.window.count < context.definition.policy.windowMax {
+            cache.endSweep()
+        }
         return flight?.takers.isEmpty == false
     }
 
     /// Starts the next read, and returns when the partition needs a tick.
     mutating func startReads(for demand: QueueContext.Demand, _ context: inout QueueContext) -> UInt64 {
-        if let read = cache.nextRead(for: demand, context) { send(read, &context) }
+        if let read = cache.nextRead(for: demand, isWriting: flight != nil, context) { send(read, &context) }
         let isAwaited = demand.isHungry || !commands.isEmpty
+        let upkeepMs = if case .paused(let untilMs) = upkeep, untilMs > context.nowMs { untilMs } else { UInt64.max }
         return min(
-            turns.wakeMs(after: context.nowMs), resumeMs > context.nowMs ? resumeMs : .max,
+            upkeepMs, turns.wakeMs(after: context.nowMs), resumeMs > context.nowMs ? resumeMs : .max,
             commands.first?.deadlineMs ?? .max, isAwaited ? cache.wakeMs(context.time) : .max)
     }
 
@@ -157,10 +171,10 @@ struct QueueLane {
         guard nowMs >= resumeMs, !turns.blocksRounds(nowMs: nowMs),
             mustWrite || cache.mayHaveMessages(at: context.time)
         else { return }
-        let claims = mayDeal && cache.isLoaded ? context.claims() : []
+        let claims = mayDeal && cache.isLoaded ? context.claims(in: index) : []
         guard mustWrite || !claims.isEmpty else { return }
         let round = cache.plan(commands.map(\.command), claims.map(\.claim), context)
-        needsUpkeep = true
+        upkeep.request()
         let takers = zip(claims, round.deal.handouts).map { (waiter: $0.waiter, handouts: $1) }.filter { !$1.isEmpty }
         for (waiter, handouts) in takers { context.updateWaiter(waiter) { $0.beginRound(handouts, nowMs: nowMs) } }
         for (waiter, _) in claims.prefix(round.deal.current) { context.updateWaiter(waiter) { $0.stopGathering() } }
@@ -257,8 +271,9 @@ struct QueueLane {
     }
 
     private mutating func startUpkeep(_ context: inout QueueContext) {
-        guard needsUpkeep, upkeep == nil, context.nowMs >= upkeepResumeMs else { return }
-        needsUpkeep = false
+        if case .paused(let untilMs) = upkeep, context.nowMs >= untilMs { upkeep = .due }
+        guard upkeep == .due else { return }
+        upkeep = .done
         var copying: Set<Offset> = []
         for case .copy(let copies) in chores.values.lazy.map(\.chore) {
             copying.formUnion(copies.map(\.offsets.lowerBound))
@@ -269,7 +284,7 @@ struct QueueLane {
                 shelfID: context.random.next() | 1, nowMs: context.time.clusterMs)
         else { return }
         start(Errand(chore: chore), &context)
-        upkeep = lastChore
+        upkeep = .running(chore: lastChore)
     }
 
     private mutating func endChore(
@@ -277,14 +292,15 @@ struct QueueLane {
         _ context: inout QueueContext
     ) {
         guard let errand = chores.removeValue(forKey: number) else { return }
-        if upkeep == number { upkeep = nil }
+        if upkeep == .running(chore: number) { upkeep = .done }
         cache.invalidate()
         let (id, doubt) = (errand.settlement, errand.nack?.doubt)
         var failure: QueueFault?
         switch (errand.chore, result) {
         case (.explain, _): break
         case (_, .success(let (commands, firstOffset))):
-            needsUpkeep = false
+            // The round of these commands asks for the next search.
+            if upkeep == .due { upkeep = .done }
             cache.observe(firstOffset: firstOffset)
             for command in commands {
                 enqueue(
@@ -300,7 +316,7 @@ struct QueueLane {
                 start(Errand(chore: .copy(copies), settlement: id), &context)
             }
         case (_, .failure(let fault)):
-            (needsUpkeep, upkeepResumeMs) = (true, context.nowMs + QueueTuning.retryPauseMs.upperBound)
+            if !upkeep.isRunning { upkeep = .paused(untilMs: context.nowMs + QueueTuning.retryPauseMs.upperBound) }
             failure = doubt ?? fault
         }
         context.endPart(of: id, fault: failure)

@@ -5,6 +5,17 @@ import Wire
 /// After each input it starts the rounds and reads that are needed, answers the receives that are due, and sets the one timer.
 /// Waiters are served in order of arrival, and partitions in rotation.
 package struct QueueScheduler: Sendable {
+    /// Whether the shell sends signals.
+    private enum Following: Equatable {
+        case off
+        /// A patient receive waits at a drained partition.
+        case needed
+        /// Its worker will probably be back.
+        case ending(atMs: UInt64)
+    }
+
+    /// False while so many nodes are silent that a quorum could change the queue unheard. Each receive then reads afresh.
+    package var hearsEveryQuorum = true
     /// Set when the scheduler closes; every later request fails with it.
     package private(set) var closure: QueueFault?
     private var context: QueueContext
@@ -17,8 +28,9 @@ package struct QueueScheduler: Sendable {
     // Times are local.
     private var usedMs: UInt64
     private var timerMs = UInt64.max
-    /// When a patient waiter last needed the watch; nil while there is no watch.
-    private var watchNeededMs: UInt64?
+    private var following = Following.off
+    /// When the scheduler last did more than wait for signals.
+    private var workedMs: UInt64 = 0
     private var verifiedMs: UInt64
     private var verifiedTicket: UInt64 = 0
     /// The check under way. Deals wait for it after an idle time, in which the queue may have been paused.
@@ -34,6 +46,7 @@ package struct QueueScheduler: Sendable {
 
     package var definition: QueueDefinition { context.definition }
     package var partitions: Int { lanes.count }
+    private var trustsSignals: Bool { following != .off && hearsEveryQuorum }
 
     /// Takes in one event, and returns what the shell must do. A receive can bring a settlement along, to share its round.
     package mutating func handle(_ input: Input, with settlement: Input? = nil, at time: QueueTime) -> [Output] {
@@ -55,7 +68,7 @@ package struct QueueScheduler: Sendable {
         case .receive(let id, let max, let waitMs, let ackWaitMs):
             context.add(
                 QueueWaiter(
-                    id: id, needsSweep: watchNeededMs == nil, max: max, waitMs: waitMs, ackWaitMs: ackWaitMs,
+                    id: id, needsSweep: !trustsSignals, max: max, waitMs: waitMs, ackWaitMs: ackWaitMs,
                     nowMs: context.nowMs))
         case .cancel(let id):
             for batch in context.failWaiter(id, with: .cancelled) {
@@ -69,10 +82,19 @@ package struct QueueScheduler: Sendable {
             }
         case .redrive(let id, let partition, let messages, let closure):
             lanes[Int(partition)].redrive(messages, closing: closure, for: id, &context)
+        case .purge(let id, let ends):
+            addPartitions(upTo: ends.count)
+            for (index, end) in ends.enumerated() {
+                lanes[index].enqueue(.purge(before: end), for: id, places: [index], &context)
+            }
+        case .signal(let partition, let signal):
+            addPartitions(upTo: Int(partition) + 1)
+            lanes[Int(partition)].observe(signal)
         case .transactionWaits(let partition):
             usedMs = context.nowMs
             lanes[Int(partition)].requestTurn()
         case .response(let partition, let response):
+            workedMs = context.nowMs
             lanes[Int(partition)].handle(response, &context)
             if case .gone = lanes[Int(partition)].cache.fault { close(.gone) }
         case .configure(let definition, let partitions):
@@ -87,6 +109,10 @@ package struct QueueScheduler: Sendable {
         }
     }
 
+    private mutating func addPartitions(upTo count: Int) {
+        if count > lanes.count { configure(context.definition, partitions: count) }
+    }
+
     private mutating func configure(_ definition: QueueDefinition, partitions: Int) {
         context.definition = definition
         while lanes.count < partitions { lanes.append(QueueLane(index: UInt32(lanes.count), definition)) }
@@ -96,9 +122,10 @@ package struct QueueScheduler: Sendable {
 
     private mutating func advance(wasIdle: Bool, preferring preferred: Int?) {
         let nowMs = context.nowMs
-        if !context.isIdle { usedMs = nowMs }
+        if !wasIdle || !context.isIdle { usedMs = nowMs }
+        if !context.isIdle, !trustsSignals { workedMs = nowMs }
         guard nowMs <= usedMs + QueueTuning.idleMs else { return close(.gone) }
-        if usedMs >= verifiedMs + QueueTuning.verifyMs { verify(holdingDeals: wasIdle) }
+        if workedMs >= verifiedMs + QueueTuning.verifyMs { verify(holdingDeals: wasIdle && !trustsSignals) }
         let (first, mayDeal) = (preferred ?? rotation, check?.holdsDeals != true)
         var (drainedTicket, isDrained) = (verifiedTicket, false)
         var fault: QueueFault?
@@ -110,11 +137,16 @@ package struct QueueScheduler: Sendable {
             fault = fault ?? lanes[index].cache.fault
         }
         let demand = context.answerWaiters(drainedTicket: drainedTicket, partitionFault: fault)
-        var wakeMs = min(demand.nextDueMs, nowMs + QueueTuning.verifyMs)
-        if !context.isIdle, check == nil { wakeMs = min(wakeMs, verifiedMs + QueueTuning.verifyMs) }
+        updateFollowing(isNeeded: isDrained && demand.isPatient)
+        var wakeMs = min(demand.nextDueMs, usedMs + QueueTuning.idleMs + 1)
+        switch following {
+        case .off:
+            if !context.isIdle, check == nil { wakeMs = min(wakeMs, max(nowMs + 1, verifiedMs + QueueTuning.verifyMs)) }
+        case .ending(let atMs): wakeMs = min(wakeMs, atMs)
+        case .needed: break
+        }
         for index in lanes.indices { wakeMs = min(wakeMs, lanes[index].startReads(for: demand, &context)) }
         if isDrained, demand.ticket > verifiedTicket { verify(holdingDeals: false) }
-        updateWatch(isNeeded: isDrained && demand.isPatient)
         guard wakeMs < timerMs else { return }
         timerMs = wakeMs
         context.outputs.append(.wake(atMs: wakeMs))
@@ -126,12 +158,15 @@ package struct QueueScheduler: Sendable {
         context.outputs.append(.verify)
     }
 
-    private mutating func updateWatch(isNeeded: Bool) {
-        if isNeeded {
-            if exchange(&watchNeededMs, with: context.nowMs) == nil { context.outputs.append(.watch(true)) }
-        } else if let neededMs = watchNeededMs, context.nowMs > neededMs + QueueTuning.followMs {
-            watchNeededMs = nil
-            context.outputs.append(.watch(false))
+    private mutating func updateFollowing(isNeeded: Bool) {
+        switch following {
+        case _ where isNeeded:
+            if exchange(&following, with: .needed) == .off { context.outputs.append(.follow(true)) }
+        case .needed: following = .ending(atMs: context.nowMs + QueueTuning.followMs)
+        case .ending(let atMs) where context.nowMs >= atMs:
+            following = .off
+            context.outputs.append(.follow(false))
+        case .ending, .off: break
         }
     }
 

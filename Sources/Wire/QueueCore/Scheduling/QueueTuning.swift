@@ -1,6 +1,6 @@
 /// The times and sizes by which a client works on a queue. Times are in milliseconds.
 package struct QueueTuning: Sendable {
-    /// How often a queue in use is checked for new settings and partitions.
+    /// How often a busy queue is checked for new settings and partitions. Signals cover one whose workers only wait.
     package static let verifyMs: UInt64 = 1_000
     /// Bytes of records after which a receive takes no further message.
     package static let batchBytesMax = 8 << 20
@@ -12,8 +12,6 @@ package struct QueueTuning: Sendable {
     static let readAheadMin: UInt64 = 500
     /// Waiters that one deal serves, so that its cost does not grow with their number.
     static let takersMax = 256
-    /// How long a shared fetch waits for records. A primary that hangs is noticed this much later.
-    static let pollMs: UInt32 = 2_000
     /// How long a client follows a queue after the last receiver has stopped waiting.
     static let followMs: UInt64 = 2_000
     /// How long a client keeps the caches of an unused queue.

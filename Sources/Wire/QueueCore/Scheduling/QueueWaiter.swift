@@ -3,9 +3,9 @@ import Wire
 /// A receive that has not returned yet. Times are local.
 struct QueueWaiter {
     let id: UInt64
-    /// Asks for every partition to be read after the waiter's arrival. It is 0 when the watch and the shared fetches suffice.
+    /// Asks for every partition to be read after the waiter's arrival. It is 0 when the nodes' signals suffice.
     let ticket: UInt64
-    /// Whether the wait is long enough to start the watch and the shared fetches.
+    /// Whether the wait is long enough to ask the nodes for signals.
     let isPatient: Bool
     /// The messages of confirmed rounds.
     private(set) var batches: [QueueBatch] = []
@@ -34,6 +34,11 @@ struct QueueWaiter {
 
     /// A waiter that has messages takes more only while it gathers, so that a trickle cannot keep it from returning.
     func wantsMessages(nowMs: UInt64) -> Bool { count == 0 || hasRoom && nowMs < gatherEndMs }
+
+    /// Whether a further deal in a partition could give the waiter a message that it has already.
+    func couldRepeat(in partition: UInt32, defaultAckWaitMs: UInt64) -> Bool {
+        ackWaitMs ?? defaultAckWaitMs == 0 && batches.contains { $0.partition == partition }
+    }
 
     func claim(token: UInt64, defaultAckWaitMs: UInt64) -> QueueClaim {
         var claim = QueueClaim(

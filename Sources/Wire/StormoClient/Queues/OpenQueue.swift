@@ -8,6 +8,9 @@ extension StoredFormat {
     /// Version 2 of a state, when a nack would cause it. That also waits for users' own programs, which may be workers.
     static let protectedDelays = StoredFormat(
         "long delays of queues", feature: .transactions, roles: [.gateway, .tool, .agent])
+    /// Version 3 of a definition and a state, and the owner in a topic's register. An older program could not list any queue.
+    static let owningQueues = StoredFormat(
+        "queues that own their topics", feature: .fourthRelease, roles: [.node, .gateway, .tool, .agent])
 }
 
 extension StormoClient {

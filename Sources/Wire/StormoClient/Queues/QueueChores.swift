@@ -63,7 +63,9 @@ struct QueueChores {
         }
         let (partition, topic) = (partition, partition.definition.deadLetterTopic)
         if !found.isEmpty {
-            _ = try await partition.client.router.topicDirectory.askedNow(topic, creating: TopicConfiguration())
+            // A topic without its owner's mark would keep that queue from being created again.
+            let settings = partition.definition.ownership.handsOverLetters ? nil : TopicConfiguration()
+            _ = try await partition.client.router.topicDirectory.askedNow(topic, creating: settings)
         }
         _ = try await pipelined(found, inFlightMax: found.count) { letter throws(ClientError) in
             // Every client derives the same number, so a letter that is published again is stored once.

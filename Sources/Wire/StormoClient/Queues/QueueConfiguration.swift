@@ -1,8 +1,11 @@
 import QueueCore
 import Wire
 
-/// The settings of a work queue. `alterQueue` changes all but `topic` and `isOrdered`.
+/// The settings of a work queue. `alterQueue` changes all but `topic`, `isOrdered` and `ownsTopic`.
 public struct QueueConfiguration: Hashable, Sendable {
+    /// The `attemptsMax` under which only a reject makes a dead letter. It needs `ownsTopic`.
+    public static let unlimitedAttempts = 0
+
     /// The topic whose records the queue hands out.
     public var topic: String
     /// How long a worker has to settle a message before it is delivered again, in milliseconds.
@@ -17,6 +20,11 @@ public struct QueueConfiguration: Hashable, Sendable {
     public var deadLetterTopic: String?
     /// How long one attempt may take with all its extensions, in milliseconds; nil for no limit.
     public var runMsMax: UInt64?
+    /// Whether the topic is created and deleted with the queue, takes no other queue, and keeps only unsettled messages.
+    public var ownsTopic = false
+    /// Texts that a queue which owns its topic keeps for its clients.
+    package var attributes: [String: String] = [:]
+    package var tags: [String: String] = [:]
 
     public init(
         topic: String, ackWaitMs: UInt64 = 30_000, attemptsMax: Int = 5, backoffMs: [UInt64] = [1_000, 10_000, 60_000],
@@ -41,12 +49,17 @@ extension QueueConfiguration {
             backoffMs: definition.policy.backoffMs, isOrdered: definition.policy.isOrdered,
             deadLetterTopic: definition.deadLetterTopic)
         runMsMax = definition.policy.runMsMax
+        (ownsTopic, attributes, tags) = (
+            definition.policy.ownsTopic, definition.ownership.attributes, definition.ownership.tags
+        )
+        if definition.policy.attemptsMax == QueuePolicy.unlimitedAttempts { attemptsMax = Self.unlimitedAttempts }
     }
 
     /// The policy of validated settings.
     var policy: QueuePolicy {
         var policy = QueuePolicy(attemptsMax: UInt16(attemptsMax), backoffMs: backoffMs, isOrdered: isOrdered)
-        policy.runMsMax = runMsMax
+        (policy.runMsMax, policy.ownsTopic) = (runMsMax, ownsTopic)
+        if attemptsMax == Self.unlimitedAttempts { policy.attemptsMax = QueuePolicy.unlimitedAttempts }
         return policy
     }
 
@@ -60,8 +73,15 @@ extension QueueConfiguration {
         guard deadLetters != topic else {
             throw .invalid(.deadLetterTopic, "expected another topic than the queue's own, found '\(topic)'")
         }
-        try QueueLimits.check(.ackWait, ackWaitMs, in: QueueLimits.ackWaitMs, "ms")
-        try QueueLimits.check(.attempts, attemptsMax, in: QueueLimits.attempts, "attempts")
+        try QueueLimits.check(ackWaitMs: ackWaitMs, ownsTopic: ownsTopic)
+        if attemptsMax != Self.unlimitedAttempts || !ownsTopic {
+            try QueueLimits.check(.attempts, attemptsMax, in: QueueLimits.attempts, "attempts")
+        }
+        let labels = (Array(attributes) + Array(tags)).map { $0.utf8.count + $1.utf8.count }
+        try QueueLimits.check(
+            .limit, labels.count, in: 0...(ownsTopic ? QueueOwnership.labelsMax : 0), "attributes and tags")
+        try QueueLimits.check(
+            .limit, labels.reduce(0, +), in: 0...QueueOwnership.labelBytesMax, "bytes of attributes and tags")
         try QueueLimits.check(.backoff, backoffMs.count, in: 0...QueueLimits.backoffStepsMax, "steps")
         for delayMs in backoffMs { try QueueLimits.check(.backoff, delayMs, in: QueueLimits.delayMs, "ms") }
         if let runMsMax { try QueueLimits.check(.longestRun, runMsMax, in: QueueLimits.runMs, "ms") }

@@ -5,11 +5,11 @@ package struct QueueDemand: Sendable {
     package fileprivate(set) var waitMs: UInt64
     let ackWaitMs: UInt64?
 
-    /// Throws for the first argument that is out of range.
+    /// Throws for the first argument that is out of range for every queue.
     package init(max: Int, waitMs: UInt64, ackWaitMs: UInt64?) throws(QueueError) {
         try QueueLimits.check(.max, max, in: 1...QueueLimits.batchMax, "messages")
         try QueueLimits.check(.wait, waitMs, in: 0...QueueLimits.waitMsMax, "ms")
-        if let ackWaitMs { try QueueLimits.check(.ackWait, ackWaitMs, in: QueueLimits.ackWaitMs, "ms") }
+        if let ackWaitMs { try QueueLimits.check(ackWaitMs: ackWaitMs, ownsTopic: true) }
         (self.max, self.waitMs, self.ackWaitMs) = (max, waitMs, ackWaitMs)
     }
 }

@@ -43,45 +43,94 @@ struct QueueDirectory: Sendable {
 
     /// See `StormoClient.createQueue`. An existing queue conflicts if `impose` changes its settings.
     func create(
-        _ name: String, _ configuration: QueueConfiguration, from start: OffsetQuery,
-        impose: (inout QueueConfiguration) -> Void
-    ) async throws(QueueError) -> Bool {
+        _ name: String, _ configuration: QueueConfiguration, topic settings: TopicConfiguration = TopicConfiguration(),
+        from start: OffsetQuery, impose: (inout QueueConfiguration) -> Void
+    ) async throws(QueueError) -> (definition: QueueDefinition, isNew: Bool) {
         try QueueLimits.check(name: name)
         let wanted = try configuration.validated(for: name)
-        let id = UInt64.random(in: .min ... .max)
+        var written: QueueDefinition?
         var failure = ClientError.overloaded("other clients keep creating and deleting queue '\(name)'")
         for _ in 0..<ClientLimits.seekAttemptsMax {
             if let existing = try await definition(of: name)?.value {
+                if try await finishDeletion(of: name, existing) { continue }
                 let found = QueueConfiguration(existing)
                 var imposed = found
                 impose(&imposed)
                 guard (try? imposed.validated(for: name)) == found else {
                     throw .conflict(queue: name, existing: found)
                 }
-                _ = try await topic(of: name, existing)
-                return existing.id == id
+                let topic = try await topic(of: name, existing)
+                let isNew = existing.id == written?.id
+                // The topic may come from another creation, which has lost the race for the definition.
+                if isNew, wanted.ownsTopic, topic.configuration.retentionMs != settings.retentionMs, existing == written
+                {
+                    try await client.setRetention(ofQueue: name, ms: settings.retentionMs)
+                }
+                return (existing, isNew)
             }
-            let created = try await inCluster { () throws(ClientError) in
-                try await client.topic(wanted.topic, creating: TopicConfiguration())
-            }
-            guard let topic = created else { throw .topicDeleted(queue: name, topic: wanted.topic) }
-            let definition = QueueDefinition(
-                id: id, topic: topic.name, topicID: topic.id,
-                deadLetterTopic: wanted.deadLetterTopic ?? QueueConfiguration.defaultDeadLetterTopic(of: name),
-                ackWaitMs: wanted.ackWaitMs,
-                policy: wanted.policy,
-                starts: try await find(start, in: topic.partitions.map(\.index), of: topic).map(\.offset))
+            let definition = try await prepare(name, wanted, topic: settings, from: start)
             do throws(ClientError) {
                 if definition.isExtended { try await client.requireManagedQueues() }
                 try await QueueLetters.closeEarlierLetters(of: name, definition, client: client)
                 let key = QueueKey.definition(queue: name).key
-                if try await client.compareAndSet(key, definition.encoded, if: .absent).applied { return true }
+                guard try await client.compareAndSet(key, definition.encoded, if: .absent).applied else { continue }
+                guard wanted.ownsTopic else { return (definition, true) }
             } catch {
                 guard error.isOutcomeUnknown else { throw .cluster(error) }
                 failure = error
             }
+            written = definition
         }
         throw .cluster(failure)
+    }
+
+    /// Creates the topic of a new queue, and returns the definition to store.
+    private func prepare(
+        _ name: String, _ wanted: QueueConfiguration, topic settings: TopicConfiguration, from start: OffsetQuery
+    ) async throws(QueueError) -> QueueDefinition {
+        var definition = QueueDefinition(
+            id: .random(in: .min ... .max), topic: wanted.topic, topicID: nil, deadLetterTopic: "", ackWaitMs: 0,
+            policy: wanted.policy, starts: [])
+        try await apply(wanted, to: &definition)
+        let owned = OwnedTopic(client: client, name: wanted.topic)
+        if wanted.ownsTopic {
+            let (ids, nowMs) = (try await owned.create(for: name, settings), client.timeOfDayMs)
+            (definition.topicID, definition.id) = (ids.topic, ids.queue)
+            (definition.ownership.createdMs, definition.ownership.modifiedMs) = (nowMs, nowMs)
+            return definition
+        }
+        let created = try await inCluster { () throws(ClientError) in
+            try await client.topic(wanted.topic, creating: settings)
+        }
+        guard let topic = created else { throw .topicDeleted(queue: name, topic: wanted.topic) }
+        try await owned.requireAvailable(to: nil)
+        definition.topicID = topic.id
+        definition.starts = try await find(start, in: topic.partitions.map(\.index), of: topic).map(\.offset)
+        return definition
+    }
+
+    /// Copies validated settings into a definition.
+    private func apply(_ settings: QueueConfiguration, to definition: inout QueueDefinition) async throws(QueueError) {
+        (definition.ackWaitMs, definition.policy) = (settings.ackWaitMs, settings.policy)
+        (definition.ownership.attributes, definition.ownership.tags) = (settings.attributes, settings.tags)
+        guard let letters = settings.deadLetterTopic, letters != definition.deadLetterTopic else { return }
+        definition.deadLetterTopic = letters
+        guard settings.ownsTopic else { return }
+        definition.ownership.handsOverLetters =
+            try await OwnedTopic(client: client, name: letters).register()?.owner != nil
+    }
+
+    /// Deletes an owning queue whose topic is gone, as an interrupted deletion leaves it. Returns false for any other queue.
+    private func finishDeletion(of name: String, _ definition: QueueDefinition) async throws(QueueError) -> Bool {
+        guard definition.policy.ownsTopic else { return false }
+        let owned = OwnedTopic(client: client, name: definition.topic)
+        if let topic = try await owned.register() {
+            if topic.id == definition.topicID { return false }
+            // A restore may be about to attach the queue to this topic.
+            try await owned.requireAvailable(to: name)
+        }
+        _ = try await delete(name, only: definition.id)
+        return true
     }
 
     /// See `StormoClient.alterQueue`.
@@ -93,10 +142,13 @@ struct QueueDirectory: Sendable {
             settings = try settings.validated(for: name)
             guard settings.topic == next.topic else { throw .invalid(.topic, "it cannot be changed") }
             guard settings.isOrdered == next.policy.isOrdered else { throw .invalid(.ordered, "it cannot be changed") }
-            (next.ackWaitMs, next.policy) = (settings.ackWaitMs, settings.policy)
-            next.deadLetterTopic = settings.deadLetterTopic ?? next.deadLetterTopic
+            guard settings.ownsTopic == next.policy.ownsTopic else {
+                throw .invalid(.topic, "its owner cannot be changed")
+            }
+            try await apply(settings, to: &next)
             next.policy.isPaused = isPaused ?? queue.definition.policy.isPaused
             guard next != queue.definition else { return }
+            next.ownership.modifiedMs = client.timeOfDayMs
             let answer = try await inCluster { () throws(ClientError) in
                 if next.isExtended { try await client.requireManagedQueues() }
                 return try await client.compareAndSet(
@@ -104,6 +156,9 @@ struct QueueDirectory: Sendable {
             }
             guard answer.applied else { continue }
             await client.router.queues.engine(of: name)?.verify()
+            // No delivery depends on attributes and tags.
+            next.ownership = queue.definition.ownership
+            guard next != queue.definition else { return }
             // Other clients read the definition again within this time.
             try? await Task.sleep(for: .milliseconds(QueueTuning.verifyMs + 200))
             return
@@ -111,15 +166,29 @@ struct QueueDirectory: Sendable {
         throw .cluster(.overloaded("other clients keep changing queue '\(name)'"))
     }
 
-    /// See `StormoClient.deleteQueue`. The definition goes first: while it exists, a missing state means "not started".
-    func delete(_ name: String) async throws(QueueError) -> Bool {
+    /// See `StormoClient.deleteQueue`. An owned topic goes before the definition, which lets a repetition find it. The states go
+    /// last: while the definition exists, a missing state means "not started".
+    func delete(_ name: String, only id: UInt64? = nil) async throws(QueueError) -> Bool {
         try QueueLimits.check(name: name)
         let key = QueueKey.definition(queue: name).key
-        let existed = try await inCluster { () throws(ClientError) -> Bool in
-            guard let found = try await client.get(key) else { return false }
-            // A refusal means that another client has deleted it in the meantime.
-            try await client.delete(key, if: .version(found.version))
-            return true
+        var stored = try await inCluster { () throws(ClientError) in try await client.get(key) }
+        var (id, conflicts) = (id, 0)
+        let existed = stored != nil
+        while let found = stored {
+            // An unreadable definition can be deleted too.
+            let definition = try? QueueDefinition(found.value)
+            id = id ?? definition?.id
+            guard definition?.id == id else { break }
+            guard conflicts < QueueLimits.conflictsMax else {
+                throw .cluster(.overloaded("other clients keep changing queue '\(name)'"))
+            }
+            if let definition, definition.policy.ownsTopic, let topic = definition.topicID {
+                try await OwnedTopic(client: client, name: definition.topic).delete(topic)
+            }
+            let answer = try await inCluster { () throws(ClientError) in
+                try await client.delete(key, if: .version(found.version))
+            }
+            (stored, conflicts) = (answer.applied ? nil : VersionedValue(answer.current), conflicts + 1)
         }
         await client.router.queues.engine(of: name)?.verify()
         await deleteOrphanedStates(of: name)
@@ -145,6 +214,35 @@ struct QueueDirectory: Sendable {
                 }
             }
         } catch { client.router.engine.logger.info("registers of the deleted queue '\(name)' are left: \(error)") }
+    }
+
+    /// See `StormoClient.purgeQueue`. A delayed record that fires during the first step is dropped by the last. Deduplication
+    /// keys become void before their messages go, so that an interrupted purge never swallows a message that is sent again.
+    func purge(_ name: String) async throws(QueueError) {
+        let queue = try await OpenQueue(name, client: client)
+        let (id, topic) = (queue.definition.id, queue.topic)
+        do throws(QueueError) {
+            let ownsTopic = queue.definition.policy.ownsTopic
+            if ownsTopic { try await OwnedTopic(client: client, name: topic.name).cancelDelayedRecords(of: topic.id) }
+            let ends = try await find(.latest, in: topic.partitions.map(\.index), of: topic).map(\.offset)
+            if ownsTopic { try await countPurge(of: name, id: id) }
+            try await client.router.queues.withEngine(of: name, client: client) { engine throws(QueueError) in
+                guard engine.id == id else { throw .unknownQueue(name) }
+                try await engine.purge(ends: ends)
+            }
+        } catch { throw error.afterPartialEffect }
+    }
+
+    private func countPurge(of name: String, id: UInt64) async throws(QueueError) {
+        _ = try await inCluster { () throws(ClientError) in
+            try await client.update(QueueKey.definition(queue: name).key) { stored in
+                guard var definition = stored.flatMap({ try? QueueDefinition($0.value) }), definition.id == id else {
+                    return .keep
+                }
+                definition.ownership.purges += 1
+                return .set(definition.encoded)
+            }
+        }
     }
 
     /// See `StormoClient.seek(queue:partition:to:)`.
@@ -188,6 +286,7 @@ struct QueueDirectory: Sendable {
                         QueueKey.letters(queue: queue.name, id: definition.id).key, letters.encoded)
                 }
             }
+            try await OwnedTopic(client: client, name: definition.topic).markRestored(for: queue.name, definition)
             let key = QueueKey.definition(queue: queue.name).key
             _ = try await inCluster { () throws(ClientError) in try await client.put(key, definition.encoded) }
         }

@@ -28,7 +28,8 @@ actor QueueEngine {
     private var transactions: [UInt32: WaitingTransactions<TransactionCaller>] = [:]
     private var transactionCount = 0
     private var timer: Task<Void, Never>?
-    private var watch: Task<Void, Never>?
+    /// The engine's number in `QueueSignals` while it gets signals.
+    private var follower: UInt64?
 
     init(_ queue: OpenQueue) {
         (self.queue, name, id, client) = (queue, queue.name, queue.definition.id, queue.client)
@@ -51,6 +52,9 @@ actor QueueEngine {
         _ demand: QueueDemand, acknowledging receipts: [QueueReceipt] = []
     ) async throws(QueueError) -> (messages: [QueueMessage], stale: [QueueReceipt]) {
         try await check(receipts)
+        if let ackWaitMs = demand.ackWaitMs {
+            try QueueLimits.check(ackWaitMs: ackWaitMs, ownsTopic: queue.definition.policy.ownsTopic)
+        }
         guard !Task.isCancelled else { throw .cancelled }
         let number = try admit(waiting: receives.count, "receives")
         var ack: (input: QueueScheduler.Input, result: AsyncStream<Result<[Int], QueueFault>>)?
@@ -122,6 +126,9 @@ actor QueueEngine {
         throw explain(.late)
     }
 
+    /// Drops the unsettled messages of each partition, up to its end in `ends` at least.
+    func purge(ends: [Offset]) async throws(QueueError) { _ = try await submit { .purge($0, ends: ends) } }
+
     /// Sends a transaction that acknowledges messages of a partition, in that partition's next turn.
     func transact(_ request: Transact, in partition: UInt32) async throws(ClientError) -> Transacted {
         guard Int(partition) < scheduler.partitions, scheduler.closure == nil else {
@@ -192,6 +199,7 @@ actor QueueEngine {
 
     private func handle(_ input: QueueScheduler.Input, with settlement: QueueScheduler.Input? = nil) {
         let time = client.queueTime
+        scheduler.hearsEveryQuorum = client.router.signals.hearsEveryQuorum
         for output in scheduler.handle(input, with: settlement, at: time) {
             switch output {
             case .received(let number, let result): receives.removeValue(forKey: number)?.resume(returning: result)
@@ -207,8 +215,7 @@ actor QueueEngine {
                     await verify()
                     handle(.verified)
                 }
-            case .watch(let isNeeded):
-                exchange(&watch, with: isNeeded ? Task { await watchRegisters() } : nil)?.cancel()
+            case .follow(let isNeeded): setFollowing(isNeeded)
             case .wake(let atMs):
                 let next = Task {
                     try? await Task.sleep(for: .milliseconds(atMs - min(atMs, time.localMs)))
@@ -220,7 +227,7 @@ actor QueueEngine {
             case .closed:
                 client.router.queues.remove(self)
                 timer?.cancel()
-                watch?.cancel()
+                setFollowing(false)
                 dismissTransactions()
             }
         }
@@ -231,9 +238,8 @@ actor QueueEngine {
         switch request {
         case .round(let round): return .round(await attempt { try await send(round, to: partition) })
         case .readState: return .state(await attempt { try await client.cell(of: partition.key) })
-        case .fetch(let offset, let bytesMax, let waitMs):
-            let fetched = await attempt { try await partition.fetch(from: offset, bytesMax: bytesMax, waitMs: waitMs) }
-            return .fetched(fetched, isPoll: waitMs > 0)
+        case .fetch(let offset, let bytesMax):
+            return .fetched(await attempt { try await partition.fetch(from: offset, bytesMax: bytesMax) })
         case .load(let attachments): return .loaded(await attempt { try await partition.load(attachments) })
         case .delete(let attachments):
             await partition.delete(attachments)
@@ -257,7 +263,7 @@ actor QueueEngine {
             switch error as? ClientError {
             case .outcomeUnknown: return .failure(.unknown(error))
             case .closed: handle(.close(.failed(error)))
-            case .refused(.unknownTopic, _): await verify()
+            case .refused(.unknownTopic, _), .refused(.partitionOutOfRange, _): await verify()
             default: break
             }
             return .failure(.failed(error))
@@ -358,22 +364,54 @@ actor QueueEngine {
         }
     }
 
-    /// Follows what other clients write, until the task is cancelled: their acks unblock keys, and their nacks make messages ready.
-    private func watchRegisters() async {
-        do {
-            for try await event in client.watch(prefix: QueueKey.prefix(of: name).bytes) {
-                switch event.change {
-                case .put(let key, let found):
-                    guard case .state(_, id, let partition) = QueueKey(key), Int(partition) < scheduler.partitions
-                    else { continue }
-                    handle(.response(partition: partition, .changed(found.value, version: found.version)))
-                case .delete, .reset: await verify()
-                case .nothing: break
-                }
-            }
-        } catch {
-            if error is ClientError { handle(.close(.failed(error))) }
+    // MARK: Signals
+
+    private func setFollowing(_ isNeeded: Bool) {
+        if let follower = follower.take() { client.router.signals.unfollow(follower) }
+        guard isNeeded else { return }
+        let subjects = SignalSubject.all(ofQueue: name, topic: queue.topic.name, id: queue.topic.id)
+        follower = client.router.signals.follow(subjects, for: self)
+    }
+
+    /// Returns false if the queue or its topic has changed, and could not be read.
+    func observe(_ signals: Signals) async -> Bool {
+        for end in signals.ends where end.partition.topic == queue.topic.id {
+            await observe(.highWatermark(end.highWatermark), in: end.partition.index)
         }
+        var hasChanged = false
+        for entry in signals.versions {
+            switch QueueKey(entry.key) {
+            case .state(_, id, let partition): await observe(.version(entry.version), in: partition)
+            case .definition: hasChanged = hasChanged || entry.version > queue.version
+            case .state, .letters: break
+            // The topic's register.
+            case nil: hasChanged = true
+            }
+        }
+        return hasChanged ? await verify() == nil : true
+    }
+
+    private func observe(_ signal: QueueSignal, in partition: UInt32) async {
+        guard partition < WireLimits.partitionsMax else { return }
+        if Int(partition) >= scheduler.partitions { await verify() }
+        handle(.signal(partition: partition, signal))
+    }
+
+    /// Reads what signals would have told. Returns whether that has succeeded.
+    func catchUp(readsLogs: Bool) async -> Bool {
+        guard await verify() == nil,
+            let registers = try? await client.scanAll(prefix: QueueKey.prefix(of: name).description, keysOnly: true)
+        else { return false }
+        var signals = Signals(versions: registers.map { .init(key: $0.key, version: $0.cell.version) })
+        // The next poll makes up for a primary that does not respond.
+        if readsLogs, let topic = try? await client.topic(queue.topic.name) {
+            signals.ends = topic.partitions.map {
+                .init(
+                    partition: PartitionID(topic: topic.id, index: $0.index),
+                    highWatermark: $0.extent?.highWatermark ?? 0)
+            }
+        }
+        return await observe(signals)
     }
 }
 

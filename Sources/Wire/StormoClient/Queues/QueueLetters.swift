@@ -34,7 +34,8 @@ struct QueueLetters {
 
     init(_ queue: OpenQueue) async throws(ClientError) {
         self.queue = queue
-        topic = try await queue.client.topic(queue.definition.deadLetterTopic)
+        let definition = queue.definition
+        topic = definition.ownership.handsOverLetters ? nil : try await queue.client.topic(definition.deadLetterTopic)
         if let stored = try await client.get(key) {
             do { closed = try ClosedLetters(stored.value) } catch { throw QueueDirectory.unreadable(queue.name, error) }
             version = stored.version

@@ -4,7 +4,7 @@ import QueueCore
 public enum QueueLimits {
     /// A queue's name, in bytes: it leaves room for the name of its dead-letter topic.
     public static let nameBytesMax = 200
-    /// The time to settle a message, in milliseconds: up to twelve hours. Longer jobs extend it.
+    /// The time to settle a message, in milliseconds: up to twelve hours. Longer jobs extend it. A queue that owns its topic also takes 0.
     public static let ackWaitMs: ClosedRange<UInt64> = 100...43_200_000
     /// The longest run of one attempt, in milliseconds: up to seven days.
     public static let runMs: ClosedRange<UInt64> = 100...604_800_000
@@ -38,6 +38,10 @@ public enum QueueLimits {
     ) throws(QueueError) {
         guard !range.contains(found) else { return }
         throw .invalid(argument, "expected \(range.lowerBound) to \(range.upperBound) \(unit), found \(found)")
+    }
+
+    static func check(ackWaitMs found: UInt64, ownsTopic: Bool) throws(QueueError) {
+        if found != 0 || !ownsTopic { try check(.ackWait, found, in: ackWaitMs, "ms") }
     }
 
     /// A slash would make one queue's keys a prefix of another's.

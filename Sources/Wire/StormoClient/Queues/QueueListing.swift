@@ -73,6 +73,7 @@ struct QueueListing: Sendable {
                 }
             }
             (info.isPaused, info.deadClosed) = (queue.definition.policy.isPaused, queue.letters?.count ?? 0)
+            if queue.definition.ownership.handsOverLetters { info.deadOpenMax = 0 }
             if info.deadOpen > 0 { info.deadOpenMax = queue.lettersMax(in: survey[queue.definition.deadLetterTopic]) }
             described.append(info)
         }

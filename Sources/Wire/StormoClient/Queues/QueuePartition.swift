@@ -29,12 +29,12 @@ struct QueuePartition: Sendable {
     }
 
     /// When retention has removed the offset, it returns only the ends of the log.
-    func fetch(from offset: Offset, bytesMax: Int, waitMs: UInt32 = 0) async throws(ClientError)
+    func fetch(from offset: Offset, bytesMax: Int) async throws(ClientError)
         -> QueueResponse.Fetched
     {
         do throws(ClientError) {
             let found = try await client.fetch(
-                definition.topic, partition: index, offset: offset, bytesMax: bytesMax, waitMs: waitMs,
+                definition.topic, partition: index, offset: offset, bytesMax: bytesMax,
                 incarnation: definition.topicID)
             return .init(
                 items: found.records.map { .init(offset: $0.position.offset, record: $0.record) },

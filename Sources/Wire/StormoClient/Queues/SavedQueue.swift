@@ -20,6 +20,8 @@ package struct SavedQueue: Sendable {
     private var closedLetters: [UInt8]?
 
     package var topic: String { definition.topic }
+    /// Whether the restored queue deletes the settled records of its topic.
+    package var ownsTopic: Bool { definition.policy.ownsTopic }
     /// Where the restored queue sends its dead letters.
     package var deadLetterTopic: String { definition.deadLetterTopic }
     /// Nil when the topic was deleted before the backup.
@@ -98,6 +100,7 @@ package struct SavedQueue: Sendable {
         }
         var attached = definition
         attached.topicID = topic
+        try await OwnedTopic(client: client, name: definition.topic).markRestored(for: target, attached)
         let condition: Condition = existing.map { .version($0.version) } ?? .absent
         let answer = try await inCluster { () throws(ClientError) in
             if let closedLetters {

@@ -12,7 +12,11 @@ extension StormoClient {
     public func createQueue(
         _ name: String, _ configuration: QueueConfiguration, from start: OffsetQuery = .earliest
     ) async throws(QueueError) -> Bool {
-        try await QueueDirectory(client: self).create(name, configuration, from: start) { $0 = configuration }
+        try await QueueDirectory(client: self).create(name, configuration, from: start) { existing in
+            let labels = (existing.attributes, existing.tags)
+            existing = configuration
+            (existing.attributes, existing.tags) = labels
+        }.isNew
     }
 
     /// The same, but compares only the topic and the settings that `configure` sets, so an operator's other changes stay.
@@ -26,7 +30,7 @@ extension StormoClient {
         return try await QueueDirectory(client: self).create(name, configuration, from: start) {
             $0.topic = topic
             configure(&$0)
-        }
+        }.isNew
     }
 
     /// Returns all queues with their backlogs, in the order of their names.
@@ -47,10 +51,17 @@ extension StormoClient {
         try await QueueDirectory(client: self).alter(name, isPaused: isPaused, change)
     }
 
-    /// Deletes a queue and ends its waiting receives. Its topic and its dead letters stay. Returns false when it did not exist.
+    /// Deletes a queue and ends its waiting receives. Returns false when it did not exist. A topic that the queue owns goes with
+    /// it, and so do its delayed records. Other topics and the dead letters stay. After a `cluster` error, repeat the call.
     @discardableResult
     public func deleteQueue(_ name: String) async throws(QueueError) -> Bool {
         try await QueueDirectory(client: self).delete(name)
+    }
+
+    /// Drops all ready, in-flight and delayed messages, and the scheduled ones if the queue owns its topic. Dead letters stay.
+    /// A message that arrives during the call may be dropped too. After a `cluster` error, repeat the call.
+    public func purgeQueue(_ name: String) async throws(QueueError) {
+        try await QueueDirectory(client: self).purge(name)
     }
 
     /// Moves a queue to a position, in one partition or in all, and returns the positions. Every record from there on is delivered

@@ -10,6 +10,8 @@ final class Router: Sendable {
     let engine: RouterEngine
     let topicDirectory: TopicDirectory
     let queues = QueueEngines()
+    let signals: QueueSignals
+    let scheduledCounts = ScheduledCounts()
     let detours = TransactionDetours()
     let permits = FormatPermits()
     let executor: LoopExecutor
@@ -20,6 +22,7 @@ final class Router: Sendable {
         engine = RouterEngine(
             configuration: configuration, logger: logger, eventLoop: MultiThreadedEventLoopGroup.singleton.next())
         executor = LoopExecutor(engine.eventLoop)
+        signals = QueueSignals(router: engine)
         topicDirectory = TopicDirectory(engine: engine)
         publisher = Publisher(engine: engine, directory: topicDirectory, executor: executor)
         fetcher = Fetcher(engine: engine, directory: topicDirectory)

@@ -99,6 +99,11 @@ final class TopicDirectory: Sendable {
         }
     }
 
+    /// Drops the description of another incarnation, whose primaries may not have heard of its deletion yet.
+    func forget(_ name: String, unless id: TopicID?) {
+        state.withLock { if $0.topics[name]?.info.id != id { $0.topics[name] = nil } }
+    }
+
     /// The topic of a name with every primary's word on its partitions, made when it does not exist and `creating` is
     /// given; nil when it does not exist.
     func topic(_ name: String, creating configuration: TopicConfiguration?) async throws(ClientError) -> TopicInfo? {
@@ -166,7 +171,7 @@ final class TopicDirectory: Sendable {
     }
 
     /// A topic whose partitions are new, once each of them has its primary: that takes a moment. As it is when it takes longer.
-    private func led(_ topic: TopicInfo) async -> TopicInfo {
+    func led(_ topic: TopicInfo) async -> TopicInfo {
         var topic = topic
         let deadline = NIODeadline.now() + .milliseconds(ClientLimits.primariesWaitMs)
         while topic.partitions.contains(where: { $0.extent == nil }), NIODeadline.now() < deadline {

@@ -20,7 +20,9 @@ public struct Forward: Hashable, Sendable {
         guard let type = MessageType(rawValue: requestType), type.isForwardable else {
             throw .invalid(
                 field: "type of the forwarded request", found: "\(requestType)",
-                expected: "that of produce, fetch, offsetRequest, describeTopics or extentsRequest")
+                expected:
+                    "that of produce, fetch, offsetRequest, changeInterests, signalRequest, describeTopics or extentsRequest"
+            )
         }
         let result: Result<Message, WireError> = requestBody.withUnsafeBytes { bytes in
             do throws(WireError) { return .success(try Message(type, body: bytes)) } catch { return .failure(error) }
@@ -45,7 +47,7 @@ extension MessageType {
     /// Whether `forward` may carry it: the requests about partitions that only their primary can answer.
     public var isForwardable: Bool {
         switch self {
-        case .produce, .fetch, .offsetRequest, .describeTopics, .extentsRequest: true
+        case .produce, .fetch, .offsetRequest, .describeTopics, .extentsRequest, .changeInterests, .signalRequest: true
         default: false
         }
     }

@@ -18,6 +18,7 @@ extension MessageType {
         case .featuresRequest, .featureReport: .featureReports
         case .clockRequest, .clockReading, .confirmClocks: .fourthRelease
         case .extentsRequest, .extents: .fourthRelease
+        case .changeInterests, .signalRequest, .signals, .deleteIncarnation: .fourthRelease
         case .compactRequest: .storageCompaction
         case .transact, .transacted, .hold, .held, .release, .publishTagged: .transactions
         case .pin, .pinned, .keepPin, .unpin, .scanPin, .fetchPin, .pinnedLog: .backupPins

@@ -79,6 +79,12 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
     case subscribed = 74
     case changedKeys = 75
 
+    // Queues.
+    case changeInterests = 76
+    case signalRequest = 77
+    case signals = 78
+    case deleteIncarnation = 79
+
     // Topics, between primary and follower.
     case append = 80
     case appended = 81
@@ -148,13 +154,15 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
         switch self {
         // generated: bodies
         case .clusterRequest, .statsRequest, .peersRequest, .featuresRequest, .compactRequest, .pin, .keepPin,
-            .unpin, .fetchPin, .offsetRequest, .offsetAnswer, .elected, .subscribed, .reconfigured, .logQuery,
-            .logState, .batchQuery, .spaceReport, .ringRequest, .rangesTransferred, .done, .diskProbe,
-            .diskProbed, .clockRequest, .clockReading, .confirmClocks, .repairRequest, .repairStatus, .ping,
-            .pong, .reachRequest, .aboutRequest, .eventsRequest, .historyRequest, .countRequest, .traceRequest:
+            .unpin, .fetchPin, .offsetRequest, .offsetAnswer, .elected, .subscribed, .signalRequest,
+            .reconfigured, .logQuery, .logState, .batchQuery, .spaceReport, .ringRequest, .rangesTransferred,
+            .done, .diskProbe, .diskProbed, .clockRequest, .clockReading, .confirmClocks, .repairRequest,
+            .repairStatus, .ping, .pong, .reachRequest, .aboutRequest, .eventsRequest, .historyRequest,
+            .countRequest, .traceRequest:
             64
         case .hello, .challenge, .proof, .welcome, .error, .scanPin, .watchRequest, .hold, .electPrimary,
-            .subscribe, .changeRing, .forgetMember, .rangeRequest, .treeRequest, .marks, .tapRequest:
+            .subscribe, .deleteIncarnation, .changeRing, .forgetMember, .rangeRequest, .treeRequest, .marks,
+            .tapRequest:
             4_096
         case .gossip:
             1_048_576
@@ -164,9 +172,9 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
             1_052_672
         case .clusterState, .stats, .peers, .featureReport, .pinned, .pinnedLog, .readAnswer, .writeRequest,
             .writeAnswer, .scanAnswer, .watchAnswer, .transact, .transacted, .publishTagged, .topics, .produce,
-            .fetched, .forward, .accept, .accepted, .replicaState, .replicaPage, .changedKeys, .append,
-            .batchCopies, .bootstrapRequest, .ringState, .ringPlan, .rangePage, .tree, .collect, .collected,
-            .reach, .about, .events, .history, .tapped, .counts, .spans:
+            .fetched, .forward, .accept, .accepted, .replicaState, .replicaPage, .changedKeys, .changeInterests,
+            .signals, .append, .batchCopies, .bootstrapRequest, .ringState, .ringPlan, .rangePage, .tree,
+            .collect, .collected, .reach, .about, .events, .history, .tapped, .counts, .spans:
             16_777_216
         // end of generated
         }

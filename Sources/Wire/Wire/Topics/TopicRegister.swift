@@ -1,11 +1,25 @@
 /// A topic's own register: its life and how it is kept.
 package struct TopicRegister: Hashable, Sendable {
+    /// The queue whose settled messages the primaries delete (docs/adr/0062-a-queue-owns-its-topic.md).
+    package struct Owner: Hashable, Sendable {
+        package let queue: String
+        /// The queue's incarnation.
+        package let id: UInt64
+
+        package init(queue: String, id: UInt64) { (self.queue, self.id) = (queue, id) }
+    }
+
+    /// Precedes the owner in the stored form. Releases before 0.4.0 stop reading there.
+    private static let ownerVersion: UInt8 = 1
+
     /// Its name.
     package var name: String
     /// Its life.
     package var id: TopicID
     /// How it is kept.
     package var configuration: TopicConfiguration
+    /// Nil for a topic that any number of queues may read.
+    package var owner: Owner?
 
     /// The register of a topic.
     package static func key(_ name: String) -> Key { SystemKeys.topic.key("\(name)") }
@@ -13,10 +27,11 @@ package struct TopicRegister: Hashable, Sendable {
     /// What the registers of all topics begin with.
     package static let keyPrefix = SystemKeys.topic.prefix
 
-    package init(name: String, id: TopicID, configuration: TopicConfiguration) {
+    package init(name: String, id: TopicID, configuration: TopicConfiguration, owner: Owner? = nil) {
         self.name = name
         self.id = id
         self.configuration = configuration
+        self.owner = owner
     }
 
     /// The bytes kept in the register.
@@ -25,6 +40,11 @@ package struct TopicRegister: Hashable, Sendable {
         writer.text(name)
         writer.integer(id.rawValue)
         configuration.encode(into: &writer)
+        if let owner {
+            writer.integer(Self.ownerVersion)
+            writer.text(owner.queue)
+            writer.integer(owner.id)
+        }
         return writer.bytes
     }
 
@@ -35,7 +55,13 @@ package struct TopicRegister: Hashable, Sendable {
             guard let name = try? reader.text("topic"), let id: UInt64 = try? reader.integer("topic id"),
                 let configuration = try? TopicConfiguration(from: &reader)
             else { return nil }
-            return TopicRegister(name: name, id: TopicID(id), configuration: configuration)
+            var topic = TopicRegister(name: name, id: TopicID(id), configuration: configuration)
+            if reader.remaining > 0, (try? reader.integer("version")) == Self.ownerVersion,
+                let queue = try? reader.text("owner"), let queueID: UInt64 = try? reader.integer("owner's id")
+            {
+                topic.owner = Owner(queue: queue, id: queueID)
+            }
+            return topic
         }
         guard let read else { return nil }
         self = read

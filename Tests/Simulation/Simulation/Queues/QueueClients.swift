@@ -5,10 +5,10 @@ import Wire
 enum QueueStep {
     /// A gateway's step is void once its run has crashed.
     enum OfGateway {
-        case serve(QueueRequest, sinceMs: UInt64)
+        case serve(QueueRequest)
         case tick(atMs: UInt64)
         case verify
-        /// A watch is a read that repeats.
+        /// Reads that repeat stand in for the nodes' signals. Each change is signalled once.
         case watch
         /// The deadline of a receive has passed.
         case expect(receive: UInt64)
@@ -36,7 +36,8 @@ struct SimulatedGateway {
     var run = 0
     var scheduler: QueueScheduler
     var timerMs: UInt64?
-    var isWatching = false
+    /// What was last signalled; nil while the scheduler wants no signals.
+    var signalled: (end: Offset, version: Ballot)?
     var calls: [Int: Call] = [:]
     /// The worker of each receive.
     var receives: [UInt64: Int] = [:]
@@ -104,6 +105,10 @@ struct QueueClients {
     /// Whether the cluster has no room for dead letters, and for copies.
     var refuses = (letters: false, copies: false)
     var requests = 0
+    /// The primary may have deleted the records of an owning queue up to here.
+    var freedEnd: Offset = 0
+    /// The end of the log at the first purge.
+    var purgedEnd: Offset = 0
     var endsMs: UInt64 = 0
     var isOver = false
 }

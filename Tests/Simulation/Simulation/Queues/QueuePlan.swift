@@ -67,6 +67,7 @@ extension Scenario {
             limits.transactions = CoreLimits.Transactions()
             (limits.transactions.slots, limits.transactions.overdueMs) = (4, limits.operationTimeoutMs / 2)
         }
+        plan.policy.ownsTopic = plan.cleanup != .compaction && dice.chance(0.35)
         queues = plan
     }
 }

@@ -51,8 +51,8 @@ extension Simulator {
 
     func go(_ step: QueueStep.OfGateway, at index: Int, _ plan: QueuePlan) {
         switch step {
-        case .serve(let request, let sinceMs):
-            guard let response = serve(request, sinceMs: sinceMs, at: index, plan), survives(index, plan) else {
+        case .serve(let request):
+            guard let response = serve(request, plan), survives(index, plan) else {
                 return
             }
             handle(.response(partition: 0, response), at: index, plan)
@@ -63,7 +63,16 @@ extension Simulator {
         case .verify:
             handle(.configure(queueDefinition(plan), partitions: 1), at: index, plan)
             handle(.verified, at: index, plan)
-        case .watch: if queues.gateways[index].isWatching { call(.watch, .read, at: index, plan) }
+        case .watch:
+            guard let signalled = queues.gateways[index].signalled else { return }
+            call(.watch, .read, at: index, plan)
+            queues.gateways[index].signalled?.end = queues.log.end
+            if signalled.end != queues.log.end {
+                handle(.signal(partition: 0, .highWatermark(queues.log.end)), at: index, plan)
+            }
+            if queues.gateways[index].scheduler.definition != queueDefinition(plan) {
+                handle(.configure(queueDefinition(plan), partitions: 1), at: index, plan)
+            }
         case .expect(let number):
             if queues.gateways[index].receives[number] != nil { fail("deadlines", "a receive is not answered in time") }
         }
@@ -99,10 +108,10 @@ extension Simulator {
             case .settled(let number, let result): recordSettlement(number, stale: try? result.get(), at: index, plan)
             case .request(_, .round(let request)): startRound(request, at: index, plan)
             case .request(_, .readState): call(.readState, .read, at: index, plan)
-            case .request(_, let request): soon(step(.serve(request, sinceMs: cluster.nowMs), of: index), plan)
+            case .request(_, let request): soon(step(.serve(request), of: index), plan)
             case .verify: soon(step(.verify, of: index), plan)
-            case .watch(let isNeeded):
-                queues.gateways[index].isWatching = isNeeded
+            case .follow(let isNeeded):
+                queues.gateways[index].signalled = isNeeded ? (0, .zero) : nil
                 soon(step(.watch, of: index), plan)
             case .wake(let atMs):
                 guard atMs > cluster.nowMs || queues.gateways[index].timerMs != nil else {
@@ -127,6 +136,9 @@ extension Simulator {
             let id = handout.delivery
             guard handout.record == queues.log.record(at: id.offset), let planned = queues.leases[id] else {
                 return fail("answers", "offset \(id.offset) has another's record, or no lease")
+            }
+            if queues.policy.ownsTopic, QueueToken.isAlone(id.token) {
+                fail("batches", "offset \(id.offset) of an owning queue goes alone")
             }
             statistics.add(.operations, "messages delivered")
             queues.history.deliveries.append(
@@ -156,21 +168,17 @@ extension Simulator {
 
     // MARK: The log and the attachments
 
-    /// Returns nil if there is no response, or none yet.
-    private func serve(_ request: QueueRequest, sinceMs: UInt64, at index: Int, _ plan: QueuePlan) -> QueueResponse? {
+    /// Returns nil if there is no response.
+    private func serve(_ request: QueueRequest, _ plan: QueuePlan) -> QueueResponse? {
         let log = queues.log
         func maybe<Value>(_ value: Value) -> Result<Value, QueueFault> {
             isStormy && queues.dice.chance(plan.crashes) ? .failure(.failed(Refusal())) : .success(value)
         }
         switch request {
-        case .fetch(let offset, _, let waitMs):
-            if offset == log.end, cluster.nowMs < sinceMs + UInt64(waitMs) {
-                soon(step(.serve(request, sinceMs: sinceMs), of: index), plan)
-                return nil
-            }
-            let all = log.firstOffset..<log.end
+        case .fetch(let offset, _):
+            let all = max(log.firstOffset, queues.freedEnd)..<log.end
             let range = offset..<(all.contains(offset) ? min(log.end, offset + queues.dice.pick(1...20)) : offset)
-            return .fetched(maybe(.init(items: log.items(in: range), offsets: range, log: all)), isPoll: waitMs > 0)
+            return .fetched(maybe(.init(items: log.items(in: range), offsets: range, log: all)))
         case .load(let wanted):
             return .loaded(maybe(wanted.prefix(queues.dice.pick(1...9)).map { ($0, queues.attachments[$0]) }))
         case .chore(let number, .publish, _) where queues.refuses.letters,
@@ -311,7 +319,6 @@ extension Simulator {
         var response: QueueResponse?
         if let cell = try? cell.get(), case .value(let bytes) = cell.content, let state = try? QueueState(bytes) {
             observe(state, version: cell.version)
-            response = .changed(bytes, version: cell.version)
         }
         switch call {
         case .round(let settlements, let planned, let written):
@@ -324,13 +331,19 @@ extension Simulator {
             response = .round(outcome)
         case .readLetters: break
         case .readState: response = .state(cell)
-        case .watch: self.plan(.queue(step(.watch, of: index)), inMs: queues.dice.pick(20...200))
+        case .watch:
+            self.plan(.queue(step(.watch, of: index)), inMs: queues.dice.pick(20...200))
+            guard let version = try? cell.get()?.version, version > queues.gateways[index].signalled?.version ?? version
+            else { break }
+            queues.gateways[index].signalled?.version = version
+            handle(.signal(partition: 0, .version(version)), at: index, plan)
         }
         if let response { handle(.response(partition: 0, response), at: index, plan) }
     }
 
     private func observe(_ state: QueueState, version: Ballot) {
         if version > queues.latest.version { queues.latest = (state, version) }
+        if queues.policy.ownsTopic { freeLog(before: state.settledEnd) }
         if state.dead > queues.history.published.count {
             fail("dead letters", "\(state.dead) are settled, and \(queues.history.published.count) are published")
         }

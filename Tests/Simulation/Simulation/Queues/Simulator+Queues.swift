@@ -4,7 +4,7 @@ import Wire
 
 /// The producer, the workers and the operator of a queue, and the checks of its progress.
 extension Simulator {
-    private static let slowMs: UInt64 = 3_600_000
+    static let slowMs: UInt64 = 3_600_000
 
     func startQueues() {
         guard let plan = scenario.queues else { return }
@@ -116,7 +116,7 @@ extension Simulator {
         queues.held[worker].append(delivery)
     }
 
-    private func send(_ verdict: QueueVerdict, _ delivery: QueueDelivery, through gateway: Int, _ plan: QueuePlan) {
+    func send(_ verdict: QueueVerdict, _ delivery: QueueDelivery, through gateway: Int, _ plan: QueuePlan) {
         let number = nextQueueRequest()
         queues.gateways[gateway].settlements[number] = (queues.history.settlements.count, nil)
         queues.history.settlements.append(.init(id: delivery, verdict: verdict, sent: stamp()))
@@ -130,6 +130,9 @@ extension Simulator {
         guard let plan = scenario.queues else { return }
         let end = queues.log.end
         if drain(plan, but: 0, "liveness") { checkProgress(plan) }
+        if failures.isEmpty { checkPurge(plan) }
+        if failures.isEmpty { checkLateAck(plan) }
+        if failures.isEmpty { checkWakeByNack(plan) }
         queues.isOver = true
         statistics.add(.checked, "queues")
         let skewMs = scenario.limits.clockDriftMaxMs
@@ -210,7 +213,7 @@ extension Simulator {
             nowMs: cluster.nowMs + VirtualCluster.wallOffsetMs)
     }
 
-    private func drain(_ plan: QueuePlan, but unsettled: UInt64, _ check: String) -> Bool {
+    func drain(_ plan: QueuePlan, but unsettled: UInt64, _ check: String) -> Bool {
         let perMessageMs = 4 * plan.pauseMaxMs + scenario.limits.operationTimeoutMs / 4
         let withinMs =
             5_000 + 4 * (plan.ackWaitMs + plan.patienceMs) + (backlog(plan).ready + backlog(plan).delayed + 10)

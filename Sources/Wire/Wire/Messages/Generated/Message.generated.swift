@@ -103,8 +103,9 @@ public enum Message: Hashable, Sendable {
     indirect case electPrimary(ElectPrimary)
     /// The node will be the primary.
     indirect case elected(Elected)
-    /// Asks a node to pass a `produce`, `fetch`, `offsetRequest`, `describeTopics` or `extentsRequest` to another
-    /// node, which the client cannot reach, and to return its answer.
+    /// Asks a node to pass a `produce`, `fetch`, `offsetRequest`, `changeInterests`, `signalRequest`,
+    /// `describeTopics` or `extentsRequest` to another node, which the client cannot reach, and to return its
+    /// answer.
     indirect case forward(Forward)
     /// Phase 1 of Paxos: asks a replica to refuse accepts below a ballot.
     indirect case prepare(Prepare)
@@ -130,6 +131,14 @@ public enum Message: Hashable, Sendable {
     case subscribed(Subscribed)
     /// Keys for which the replica has accepted something, to those with an interest.
     indirect case changedKeys(ChangedKeys)
+    /// Changes what a node signals to a session.
+    indirect case changeInterests(ChangeInterests)
+    /// Waits for the signals of a session.
+    indirect case signalRequest(SignalRequest)
+    /// What has changed since the session's previous response.
+    indirect case signals(Signals)
+    /// Deletes the topic with this id, or its remaining partitions, and never a later topic of the same name.
+    indirect case deleteIncarnation(DeleteIncarnation)
     /// Ships batches to a follower; without batches it is a heartbeat that reports the high watermark.
     indirect case append(Append)
     /// A follower's response to an `append`.
@@ -299,6 +308,10 @@ public enum Message: Hashable, Sendable {
         case .subscribe: .subscribe
         case .subscribed: .subscribed
         case .changedKeys: .changedKeys
+        case .changeInterests: .changeInterests
+        case .signalRequest: .signalRequest
+        case .signals: .signals
+        case .deleteIncarnation: .deleteIncarnation
         case .append: .append
         case .appended: .appended
         case .reconfigured: .reconfigured
@@ -416,6 +429,10 @@ public enum Message: Hashable, Sendable {
         case .subscribe(let body): body.encode(into: &writer)
         case .subscribed(let body): body.encode(into: &writer)
         case .changedKeys(let body): body.encode(into: &writer)
+        case .changeInterests(let body): body.encode(into: &writer)
+        case .signalRequest(let body): body.encode(into: &writer)
+        case .signals(let body): body.encode(into: &writer)
+        case .deleteIncarnation(let body): body.encode(into: &writer)
         case .append(let body): body.encode(into: &writer)
         case .appended(let body): body.encode(into: &writer)
         case .reconfigured(let body): body.encode(into: &writer)
@@ -533,6 +550,10 @@ public enum Message: Hashable, Sendable {
         case .subscribe: self = .subscribe(try Subscribe(from: &reader))
         case .subscribed: self = .subscribed(try Subscribed(from: &reader))
         case .changedKeys: self = .changedKeys(try ChangedKeys(from: &reader))
+        case .changeInterests: self = .changeInterests(try ChangeInterests(from: &reader))
+        case .signalRequest: self = .signalRequest(try SignalRequest(from: &reader))
+        case .signals: self = .signals(try Signals(from: &reader))
+        case .deleteIncarnation: self = .deleteIncarnation(try DeleteIncarnation(from: &reader))
         case .append: self = .append(try Append(from: &reader))
         case .appended: self = .appended(try Appended(from: &reader))
         case .reconfigured: self = .reconfigured(try Reconfigured(from: &reader))
