@@ -108,14 +108,15 @@ function showSummary(queue) {
     setText(byId("queue-name"), queue.name);
     setText(byId("queue-settings"), [
         queue.paused && "paused",
-        `topic ${queue.topic}`,
+        `${queue.owns_topic ? "owns topic" : "topic"} ${queue.topic}`,
         queue.ordered && "ordered by key",
-        queue.max_attempts === 1 ? "1 attempt" : `${number(queue.max_attempts)} attempts`,
+        queue.max_attempts === 1 ? "1 attempt" : `${queue.max_attempts ? number(queue.max_attempts) : "unlimited"} attempts`,
         `ack wait ${duration(queue.ack_wait_sec * 1_000)}`,
         queue.max_run_sec ? `time limit ${duration(queue.max_run_sec * 1_000)}` : "no time limit",
     ].filter(Boolean).join(" · "));
     setText(byId("pause"), queue.paused ? "Resume" : "Pause");
     byId("pause").hidden = !mayWrite();
+    byId("purge").hidden = !mayWrite() || queue.owns_topic && !may("write", "topic", queue.topic);
     byId("all-letters").hidden = !mayWrite() || queue.dead_open === 0;
     for (const chart of charts) chart.show(samples.samples(queue.name), serverNow(), samples.spanMs(queue.name, serverNow()));
 }
@@ -168,6 +169,12 @@ function closeLetters(button, action, id) {
     });
 }
 
+async function purge({ name, owns_topic }) {
+    const jobs = owns_topic ? "ready, running, delayed and scheduled jobs" : "ready, running and delayed jobs";
+    if (!await confirmed(`Drop all ${jobs} of ${name}? This cannot be undone.`, "Purge")) return;
+    await call("POST", `${pathOf(name)}/purge`, { timeoutMs: ACTION_TIMEOUT_MS });
+}
+
 byId("queues").addEventListener("click", (event) => {
     if (!event.target.matches("a") || event.ctrlKey || event.metaKey || event.shiftKey) return;
     event.preventDefault();
@@ -179,6 +186,7 @@ byId("dead").addEventListener("click", ({ target }) => target.dataset.id && clos
 byId("retry-all").addEventListener("click", ({ target }) => closeLetters(target, "redrive"));
 byId("discard-all").addEventListener("click", ({ target }) => closeLetters(target, "discard"));
 byId("pause").addEventListener("click", ({ target }) => act(target, () => call("PATCH", pathOf(shown.name), { body: { paused: !shown.paused } })));
+byId("purge").addEventListener("click", ({ target }) => act(target, () => purge(shown)));
 addEventListener("popstate", () => polling.now());
 // The next user of this browser may have fewer grants.
 session.addEventListener("change", () => {

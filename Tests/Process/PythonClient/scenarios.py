@@ -249,6 +249,15 @@ def table(n):
             Step("alter_queue", n, paused=True, max_run=math.inf, gives={"paused": True, "max_run_sec": None}),
             Step("reject", n, Kept("second"), "no", gives=[]),
         ],
+        "a queue owns its topic, and is purged": [
+            Step("create_queue", n, n, owns_topic=True, max_attempts=math.inf),
+            Step("publish", n, "x"),
+            Step("describe_queue", n, gives={"owns_topic": True, "max_attempts": 0, "ready": 1}, soon=True),
+            Step("purge_queue", n),
+            Step("receive", n, gives=[]),
+            Step("delete_queue", n),
+            Step("create_queue", n, n, raises="NotFound"),
+        ],
         "a worker settles each job by its outcome": [
             *queue_of(n, "fine", "raise", "retry", "reject", "ack raise", "commit", "conflict", max_attempts=1),
             Step("work", n, limit=7, gives={"peak": 1}),

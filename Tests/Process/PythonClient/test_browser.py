@@ -133,6 +133,9 @@ def test_the_queues_page_on_a_phone_with_limited_grants(phone, gateway, other, q
     expect_counts(22, 0)
     expect(phone, "#backlog-chart b", ["22", "0", "1"])
     expect(phone, "#dead .empty", ["There are no dead letters."])
+    click("#purge")
+    click("#confirm")
+    expect_counts(0, 0)
     click("#pause")
     expect(phone, "#pause", ["Resume"])
     assert other.describe_queue("page-mail")["paused"]

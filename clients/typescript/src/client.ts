@@ -246,6 +246,11 @@ export class Client implements Pick<Operations, keyof Operations & keyof Client>
     return await queues.deleteQueue.apply(this, args);
   }
 
+  async purgeQueue(...args: Parameters<typeof queues.purgeQueue>): ReturnType<typeof queues.purgeQueue> {
+    refuseOptions("purgeQueue", args, 1);
+    return await queues.purgeQueue.apply(this, args);
+  }
+
   peek<T = Value>(...args: Parameters<typeof queues.peek<T>>): ReturnType<typeof queues.peek<T>> {
     refuseOptions("peek", args, 2);
     return (queues.peek<T>).apply(this, args);

@@ -1,7 +1,7 @@
 import { ClientClosed, Refused } from "./errors.ts";
 import { Delivery, type Job } from "./jobs.ts";
 import type { Document } from "./json.ts";
-import { EXTENSIONS_PER_ACK_WAIT, Lease } from "./leases.ts";
+import { EXTENSIONS_PER_ACK_WAIT, FALLBACK_ACK_WAIT, Lease } from "./leases.ts";
 import { BATCH_MAX, describeQueue, messageOf, sendReceipts, sendReceive } from "./queues.ts";
 import { CLEANUP_MAX, type Session } from "./session.ts";
 import { after, now, onAbort, PAUSE_MAX, sleep } from "./time.ts";
@@ -122,7 +122,7 @@ export class Holdings {
     let shortest = Infinity;
     for (const name of this.#queues) {
       const queue = await describeQueue.call({ session: this.#session }, name, { signal: this.#stopped.signal });
-      shortest = Math.min(shortest, queue.ack_wait_sec);
+      shortest = Math.min(shortest, queue.ack_wait_sec || FALLBACK_ACK_WAIT);
     }
     return shortest;
   }

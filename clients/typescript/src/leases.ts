@@ -1,4 +1,6 @@
 export const EXTENSIONS_PER_ACK_WAIT = 3;
+/** Seconds for which a worker holds its jobs if the queue's own ack wait is zero. */
+export const FALLBACK_ACK_WAIT = 30;
 /** The rest of the ack wait covers the delay of a delivery. */
 const USABLE_SHARE = 0.9;
 

@@ -13,6 +13,7 @@ const ackWait = orNull(seconds(0.1, DAY / 2));
 const retryDelay = seconds(0, 7 * DAY);
 const finiteRun = seconds(0.1, 7 * DAY);
 const maxRun = orNull((name, value) => value === Infinity || finiteRun(name, value));
+const maxAttempts = orNull((name, value) => value === Infinity || count(10_000)(name, value));
 const start = oneOf("earliest", "latest");
 
 const backoff = orNull((name, steps) => {
@@ -66,8 +67,8 @@ export const putSchedule = { ...content, cron: text, timeZone: text, missed: one
 // These members are not options, so no error lists them.
 for (const rules of [publish, record]) Object.defineProperties(rules, { delay: { value: notNow }, at: { value: notNow } });
 
-const settings = { ackWait, maxAttempts: orNull(count(10_000)), backoff, deadLetterTopic: text, maxRun };
-export const createQueue = { ...settings, start, ordered: flag };
+const settings = { ackWait, maxAttempts, backoff, deadLetterTopic: text, maxRun };
+export const createQueue = { ...settings, start, ordered: flag, ownsTopic: flag };
 export const alterQueue = { ...settings, paused: flag };
 export const receive = { limit: count(BATCH_MAX), wait: seconds(0, 60), ackWait, signal };
 export const retry = { delay: retryDelay };

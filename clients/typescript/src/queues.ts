@@ -42,7 +42,7 @@ export interface PeekedMessage<T = Value> {
 export interface QueueSettings {
   /** Seconds in which a worker must settle or extend a message. Default: 30. */
   ackWait?: number;
-  /** Default: 5. */
+  /** Default: 5. A queue that owns its topic also takes Infinity. */
   maxAttempts?: number;
   /** Seconds before each further attempt; the last one repeats. Default: 1, 10 and 60. */
   backoff?: readonly number[];
@@ -79,6 +79,7 @@ export interface Queue {
   lost: number;
   oldest_ready_age_sec: number | null;
   topic_deleted: boolean;
+  owns_topic?: boolean;
 }
 
 /** Returns a text that the gateway accepts, for any reason. An error becomes its name and message. */
@@ -106,7 +107,7 @@ function pathOf(queue: string): string {
 function settingsDocument(settings: QueueSettings): Document {
   return {
     ack_wait_sec: settings.ackWait,
-    max_attempts: settings.maxAttempts,
+    max_attempts: settings.maxAttempts === Infinity ? 0 : settings.maxAttempts,
     backoff_sec: settings.backoff,
     dead_letter_topic: settings.deadLetterTopic,
     max_run_sec: settings.maxRun === Infinity ? null : settings.maxRun,
@@ -116,14 +117,16 @@ function settingsDocument(settings: QueueSettings): Document {
 /**
  * Creates a queue on an existing topic. Throws Conflict if the queue exists and one of the given settings differs.
  * With `ordered`, the records of one key are handed out one at a time.
+ * With `ownsTopic`, the queue creates the topic, which keeps only unsettled messages.
  */
 export async function createQueue(
   this: Connected,
   queue: string,
   topic: string,
-  options: QueueSettings & { start?: "earliest" | "latest"; ordered?: boolean } = {},
+  options: QueueSettings & { start?: "earliest" | "latest"; ordered?: boolean; ownsTopic?: boolean } = {},
 ): Promise<void> {
-  const body = { ...settingsDocument(options), topic, from: options.start, ordered: options.ordered };
+  const { start, ordered, ownsTopic } = options;
+  const body = { ...settingsDocument(options), topic, from: start, ordered, owns_topic: ownsTopic };
   await this.session.call("PUT", pathOf(queue), "repeatable", { body });
 }
 
@@ -138,9 +141,14 @@ export async function describeQueue(this: Connected, queue: string, { signal }: 
   return await this.session.call("GET", pathOf(queue), "read", { signal }) as Queue;
 }
 
-/** Deletes a queue. Its topic and its dead letters stay. */
+/** Deletes a queue. Its dead letters stay, and so does its topic unless the queue owns it. */
 export async function deleteQueue(this: Connected, queue: string): Promise<void> {
   await this.session.call("DELETE", pathOf(queue), "keyed");
+}
+
+/** Drops all ready, in-flight and delayed messages, and the scheduled ones if the queue owns its topic. */
+export async function purgeQueue(this: Connected, queue: string): Promise<void> {
+  await this.session.call("POST", `${pathOf(queue)}/purge`, "keyed");
 }
 
 /** Yields the messages in one state without taking them. */

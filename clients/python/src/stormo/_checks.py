@@ -27,7 +27,7 @@ def check_seconds(name: str, seconds: float | None, bounds: tuple[float, float])
         raise ValueError(f"{name} must be a number of seconds from {low}{upper}, not {seconds}")
 
 
-def check_count(name: str, count: int, highest: int) -> None:
+def check_count(name: str, count: float, highest: int) -> None:
     if count not in range(1, highest + 1):
         raise ValueError(f"{name} must be a whole number from 1 to {highest}, not {count!r}")
 

@@ -8,7 +8,7 @@ from ._checks import ACK_WAIT, ANY_DURATION, check_number, check_seconds
 from ._effects import Plan
 from ._errors import ClientClosed, Refused, StormoError
 from ._jobs import Job, Progress, Settlement
-from ._leases import EXTENSIONS_PER_ACK_WAIT, Lease
+from ._leases import EXTENSIONS_PER_ACK_WAIT, FALLBACK_ACK_WAIT, Lease
 from ._queues import BATCH_MAX, describe_queue, message_fields, send_receipts, send_receive
 from ._session import Session, log
 
@@ -31,7 +31,7 @@ def shortest_ack_wait(session: Session, queues: list[str]) -> Plan[float]:
     shortest = math.inf
     for name in queues:
         queue = yield from session.outlast(f"the queue {name}", partial(describe_queue, session, name))
-        shortest = min(shortest, queue["ack_wait_sec"])
+        shortest = min(shortest, queue["ack_wait_sec"] or FALLBACK_ACK_WAIT)
     return shortest
 
 

@@ -4,6 +4,8 @@ import math
 from collections.abc import Callable
 
 EXTENSIONS_PER_ACK_WAIT = 3
+# Seconds for which a worker holds its jobs if the queue's own ack wait is zero.
+FALLBACK_ACK_WAIT = 30
 # The rest of the ack wait covers the delay of a delivery.
 USABLE_SHARE = 0.9
 

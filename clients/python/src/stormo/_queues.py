@@ -67,14 +67,16 @@ def _path(queue: str) -> str:
 
 
 def _settings(
-    ack_wait: float | None, attempts: int | None, backoff: Sequence[float] | None, dead_letters: str | None, max_run: float | None
+    ack_wait: float | None, attempts: float | None, backoff: Sequence[float] | None, dead_letters: str | None, max_run: float | None
 ) -> Document:
     steps = None if backoff is None else list(backoff)
     check_seconds("ack_wait", ack_wait, ACK_WAIT)
     check_seconds("max_run", None if max_run == math.inf else max_run, MAX_RUN)
     for step in steps or []:
         check_seconds("a step of backoff", step, RETRY_DELAY)
-    if attempts is not None:
+    if attempts == math.inf:
+        attempts = 0
+    elif attempts is not None:
         check_count("max_attempts", attempts, ATTEMPTS_MAX)
     body = present(ack_wait_sec=ack_wait, max_attempts=attempts, backoff_sec=steps, dead_letter_topic=dead_letters)
     return body | ({"max_run_sec": None} if max_run == math.inf else present(max_run_sec=max_run))
@@ -87,20 +89,22 @@ def create_queue(
     *,
     start: Literal["earliest", "latest"] | None = None,
     ack_wait: float | None = None,
-    max_attempts: int | None = None,
+    max_attempts: float | None = None,
     backoff: Sequence[float] | None = None,
     ordered: bool = False,
     dead_letter_topic: str | None = None,
     max_run: float | None = None,
+    owns_topic: bool = False,
 ) -> Plan[None]:
     """Creates a queue on an existing topic. Raises Conflict if the queue exists and differs in `ordered` or a given setting.
 
     By default a worker has 30 s to settle a message, and a message gets 5 attempts with a backoff of 1, 10 and 60 s.
     With `ordered`, the records of one key are handed out one at a time. An attempt fails after `max_run` seconds.
+    With `owns_topic`, the queue creates the topic, which keeps only unsettled messages, and `max_attempts` may be `math.inf`.
     """
     check_choice("start", start, "earliest", "latest")
     body = _settings(ack_wait, max_attempts, backoff, dead_letter_topic, max_run)
-    body |= present(topic=topic, ordered=ordered, **{"from": start})
+    body |= present(topic=topic, ordered=ordered, owns_topic=owns_topic or None, **{"from": start})
     yield from session.call(Request("PUT", _path(queue), Safety.REPEATABLE, body))
 
 
@@ -110,8 +114,13 @@ def describe_queue(session: Session, queue: str) -> Plan[dict[str, Any]]:
 
 
 def delete_queue(session: Session, queue: str) -> Plan[None]:
-    """Deletes a queue. Its topic and its dead letters stay."""
+    """Deletes a queue. Its dead letters stay, and so does its topic unless the queue owns it."""
     yield from session.call(Request("DELETE", _path(queue), Safety.KEYED))
+
+
+def purge_queue(session: Session, queue: str) -> Plan[None]:
+    """Drops all ready, in-flight and delayed messages, and the scheduled ones if the queue owns its topic."""
+    yield from session.call(Request("POST", f"{_path(queue)}/purge", Safety.KEYED))
 
 
 def alter_queue(
@@ -119,7 +128,7 @@ def alter_queue(
     queue: str,
     *,
     ack_wait: float | None = None,
-    max_attempts: int | None = None,
+    max_attempts: float | None = None,
     backoff: Sequence[float] | None = None,
     dead_letter_topic: str | None = None,
     max_run: float | None = None,
