@@ -126,7 +126,7 @@ package struct Node {
             let isIdle =
                 context.ring != nil && context.ring?.next == nil && coordinator.operations.count == 0
                 && context.time.standing.isKnown && !isReadOnly && disk.isIdle && replica.isIdle && repair.isIdle
-                && rollback.isIdle(context) && context.space.isIdle
+                && rollback.isIdle(context) && context.space.isIdle && !topics.hasWaitingMoves
                 && !scrubber.isRunning && transactions.isIdle && !pins.isPausing
             let dueMs = min(context.nowMs + context.limits.idleTickMs, partitions.nextTickMs, watches.nextTickMs)
             nextTickMs = isIdle ? min(dueMs, timers.nextTickMs) : 0

@@ -64,6 +64,16 @@ import Wire
         #expect(pace.chunkBytes == 16 << 10)
     }
 
+    @Test func `small partitions share a chunk, and a large one has it alone`() {
+        var pace = CatchUpPace()
+        let other = PartitionID(topic: TopicID(1), index: 1)
+        pace.sent(partition, end: 1, bytes: 100, nowMs: 0)
+        #expect(pace.room(for: other, nowMs: 0) == pace.chunkBytes - 100)
+        #expect(pace.room(for: other, nowMs: 1) == nil)
+        pace.sent(other, end: 1, bytes: pace.chunkBytes / 2, nowMs: 0)
+        #expect(pace.room(for: partition, nowMs: 0) == nil)
+    }
+
     @Test func goesOnAfterAChunkWasLost() {
         var pace = CatchUpPace()
         pace.sent(partition, end: 1, nowMs: 0)

@@ -10,15 +10,16 @@ struct CatchUpThrottle {
     mutating func refill(nowMs: UInt64) { budget.refill(nowMs: Int64(nowMs)) }
 
     /// The bytes of the chunk that a node may be sent now; nil while it has to wait.
-    mutating func allowance(of node: NodeID, nowMs: UInt64, patienceMs: UInt64) -> Int? {
-        guard budget.hasTokens, paces[node, default: CatchUpPace()].maySend(nowMs: nowMs, patienceMs: patienceMs)
-        else { return nil }
-        return paces[node]?.chunkBytes
+    mutating func allowance(of node: NodeID, for id: PartitionID, nowMs: UInt64, patienceMs: UInt64) -> Int? {
+        guard budget.hasTokens else { return nil }
+        let isFree = paces[node, default: CatchUpPace()].maySend(nowMs: nowMs, patienceMs: patienceMs)
+        return isFree ? paces[node]?.chunkBytes : paces[node]?.room(for: id, nowMs: nowMs)
     }
 
     mutating func recordSent(_ batches: [RecordBatch], of id: PartitionID, to node: NodeID, nowMs: UInt64) {
-        budget.spend(Double(batches.reduce(0) { $0 + $1.encodedCount }))
-        if let last = batches.last { paces[node]?.sent(id, end: last.endOffset, nowMs: nowMs) }
+        let bytes = batches.reduce(0) { $0 + $1.encodedCount }
+        budget.spend(Double(bytes))
+        if let last = batches.last { paces[node]?.sent(id, end: last.endOffset, bytes: bytes, nowMs: nowMs) }
     }
 
     mutating func recordAcknowledged(_ id: PartitionID, end: Offset, by node: NodeID, nowMs: UInt64, bytesMax: Int) {
@@ -36,7 +37,7 @@ struct CatchUpThrottle {
 struct CatchUpPace {
     /// Bytes of the next chunk.
     private(set) var chunkBytes = chunkBytesMin
-    private var sent: (partition: PartitionID, end: Offset, atMs: UInt64)?
+    private var sent: (partition: PartitionID, end: Offset, bytes: Int, atMs: UInt64)?
     private var resumeMs: UInt64 = 0
     /// What a chunk takes however small it is: the way there and back, and a sync. In 64ths of a millisecond.
     private var least: UInt64?
@@ -55,8 +56,16 @@ struct CatchUpPace {
         return sent == nil && nowMs >= resumeMs
     }
 
-    /// A chunk of a partition's records up to `end` was sent.
-    mutating func sent(_ partition: PartitionID, end: Offset, nowMs: UInt64) { sent = (partition, end, nowMs) }
+    /// The bytes that another partition may add to a chunk that began just now, so that small partitions share a round trip.
+    func room(for partition: PartitionID, nowMs: UInt64) -> Int? {
+        guard let sent, sent.atMs == nowMs, sent.partition != partition, sent.bytes < chunkBytes / 2 else { return nil }
+        return chunkBytes - sent.bytes
+    }
+
+    /// A partition's records up to `end` were sent. The acknowledgement of a chunk's last records ends it.
+    mutating func sent(_ partition: PartitionID, end: Offset, bytes: Int = 0, nowMs: UInt64) {
+        sent = (partition, end, (sent?.bytes ?? 0) + bytes, nowMs)
+    }
 
     /// The node has a partition's records up to `end` on its disk.
     mutating func acknowledged(_ partition: PartitionID, end: Offset, nowMs: UInt64, bytesMax: Int) {

@@ -19,9 +19,15 @@ extension PartitionReplicas {
     }
 
     /// Reads the configuration, unless that is on its way.
-    mutating func load(_ id: PartitionID, _ context: inout NodeContext) {
-        guard case .follower(let follower)? = partitions[id]?.role, !follower.isLoading, follower.comparison == nil
+    mutating func load(_ id: PartitionID, _ context: inout NodeContext) { load(id, .requested, &context) }
+
+    mutating func load(_ id: PartitionID, _ priority: PartitionTurns.Priority, _ context: inout NodeContext) {
+        guard let partition = partitions[id], case .follower(let follower) = partition.role, !follower.isLoading,
+            follower.comparison == nil
         else { return }
+        follower.awaitsTurn = !acquireTurn(for: partition, priority, context)
+        guard !follower.awaitsTurn else { return }
+        follower.doubtsSinceMs = nil
         follower.isLoading = true
         follower.nextLoadMs = context.nowMs + context.limits.operationTimeoutMs / 4
         context.readConfiguration(of: id, for: .partition(id, .load))
@@ -69,6 +75,7 @@ extension PartitionReplicas {
         follower.isLoading = false
         let id = partition.id
         guard case .read(let accepted) = result else {
+            follower.keepsTurnUntilMs = context.nowMs + limits.appendHeartbeatMs
             if case .failed(let code, let detail) = result { refuseWaiting(partition, code, detail, &context) }
             return
         }
@@ -282,6 +289,7 @@ extension PartitionReplicas {
         guard let partition = partitions[id], let primary = partition.primary else { return }
         report(.info, "\(context.identity.name) is no longer primary of", id, ": \(reason)", context)
         partition.role = .follower(Follower(nextLoadMs: context.nowMs + context.limits.operationTimeoutMs / 4))
+        wake(.one(id))
         for produce in primary.produces {
             context.refuse(
                 produce.channel, produce.request, .outcomeUnknown,
@@ -327,6 +335,7 @@ extension PartitionReplicas {
         var configuration = present
         configuration.primary = successor
         partition.follower?.hear(from: successor, nowMs: context.nowMs)
+        partition.follower?.keepsTurnUntilMs = context.nowMs + limits.appendHeartbeatMs
         context.write(
             configuration, of: partition.id, over: version, for: .partition(partition.id, .nominate(successor)))
     }

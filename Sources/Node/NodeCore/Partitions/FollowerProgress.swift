@@ -15,6 +15,8 @@ struct FollowerProgress {
     var isProbing = true
     var lastSentMs: UInt64 = 0
     var lastAnsweredMs: UInt64
+    /// Since when an answer is expected: the first append after the last answer, or the end of a rest.
+    var askedMs: UInt64?
     /// What the last append said, and since when all appends have said that.
     var announced: (highWatermark: Offset, firstOffset: Offset, sinceMs: UInt64) = (.max, 0, 0)
     /// Whether its heartbeats are suspended (`PartitionReplicas.mayRest`).
@@ -34,7 +36,14 @@ struct FollowerProgress {
     /// Ends a rest. Its silence counts from now on.
     mutating func wake(nowMs: UInt64) {
         guard isResting else { return }
-        (isResting, lastAnsweredMs) = (false, nowMs)
+        (isResting, lastAnsweredMs, askedMs) = (false, nowMs, nowMs)
+    }
+
+    /// Appends in flight may be lost, so the search for the offset where the logs agree begins again at `end`.
+    mutating func restartProbing(at end: Offset, nowMs: UInt64) {
+        (next, inFlightBytes, isProbing, lastSentMs) = (end, 0, true, 0)
+        // A follower that has restarted has to see the heartbeats again before it expects silence.
+        announced.sinceMs = nowMs
     }
 
     mutating func recordSent(_ append: Append, nowMs: UInt64) {
@@ -42,6 +51,7 @@ struct FollowerProgress {
         if let last = append.batches.last { next = last.endOffset }
         inFlightBytes += append.batches.reduce(0) { $0 + $1.encodedCount }
         lastSentMs = nowMs
+        askedMs = askedMs ?? nowMs
         if announced.highWatermark != append.highWatermark || announced.firstOffset != append.firstOffset {
             announced = (append.highWatermark, append.firstOffset, nowMs)
         }

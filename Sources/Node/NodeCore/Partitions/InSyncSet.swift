@@ -12,10 +12,10 @@ extension PartitionReplicas {
         let fewest = max(configuration.minInSync, partition.isDamaged ? 2 : 1)
         for member in primary.configuration.inSync where member.node != context.identity.id {
             guard let follower = primary.followers.first(where: { $0.node == member.node }) else { continue }
-            let isSilent = follower.isSilent(for: limits.inSyncTimeoutMs, nowMs: now)
+            let isSilent = isSilent(follower, for: inSyncTimeoutMs(of: follower, primary, context), context)
             let isOther = follower.logID != member.logID && follower.logID != 0
             let isSlow =
-                context.peers.isWithdrawn(follower.node) || holdsUp(follower, primary, fewest: fewest, nowMs: now)
+                context.peers.isWithdrawn(follower.node) || holdsUp(follower, primary, fewest: fewest, context)
             if isSilent || isOther || isSlow, configuration.inSync.count > fewest {
                 configuration.inSync.removeAll { $0 == member }
             }
@@ -24,9 +24,11 @@ extension PartitionReplicas {
             let member = LogMember(node: follower.node, logID: follower.logID)
             guard !configuration.inSync.contains(member),
                 !context.peers.isWithdrawn(follower.node) || configuration.inSync.count < fewest,
+                // The longer timeout of an idle partition must not bring back a follower that a publish has just removed.
+                !isSilent(follower, for: limits.inSyncTimeoutMs, context),
                 // It has reached the high watermark only because it holds that back.
-                !holdsUp(follower, primary, fewest: fewest, nowMs: now),
-                now < follower.lastAnsweredMs + limits.inSyncTimeoutMs,
+                !holdsUp(follower, primary, fewest: fewest, context),
+                now < follower.lastAnsweredMs + inSyncTimeoutMs(of: follower, primary, context),
                 follower.acknowledged >= primary.highWatermark || Mutation.joinsBelowWatermark.isOn,
                 follower.acknowledged >= primary.electionEnd || Mutation.joinsBelowElectionEnd.isOn,
                 follower.acknowledged + UInt64(limits.producesWaitingMax) >= end
@@ -39,12 +41,16 @@ extension PartitionReplicas {
         guard configuration != primary.configuration || !primary.proposed.isEmpty else {
             return restOnPreferred(partition, primary, &context)
         }
+        guard acquireTurn(for: partition, primary.isReady ? .background : .requested, context) else { return }
         propose(partition, primary, configuration, &context)
     }
 
-    /// Whether a follower that answers has lacked records for too long which enough other members have.
-    private func holdsUp(_ follower: FollowerProgress, _ primary: Primary, fewest: Int, nowMs: UInt64) -> Bool {
-        guard let owed = follower.owed, nowMs >= owed.sinceMs + limits.inSyncLagMs else { return false }
+    /// Whether a follower that answers has lacked records for twice its timeout which enough other members have.
+    private func holdsUp(_ follower: FollowerProgress, _ primary: Primary, fewest: Int, _ context: NodeContext) -> Bool
+    {
+        guard let owed = follower.owed,
+            context.nowMs >= owed.sinceMs + 2 * inSyncTimeoutMs(of: follower, primary, context)
+        else { return false }
         return 1 + primary.configuration.inSync.count { primary.acknowledged(by: $0) >= owed.end } >= fewest
     }
 

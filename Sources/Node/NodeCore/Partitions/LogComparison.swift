@@ -81,7 +81,8 @@ extension PartitionReplicas {
         guard let comparison = follower.comparison else { return }
         guard comparison.awaited.isEmpty || context.nowMs >= comparison.deadlineMs else {
             guard context.nowMs >= comparison.nextQueryMs else { return }
-            follower.comparison?.nextQueryMs = context.nowMs + limits.appendHeartbeatMs
+            follower.comparison?.nextQueryMs =
+                context.nowMs + (hasManyPartitions ? limits.appendResendMs / 2 : limits.appendHeartbeatMs)
             let query = LogQuery(partition: partition.id, round: comparison.round)
             for member in comparison.awaited { context.send(.logQuery(query), to: member.node) }
             return

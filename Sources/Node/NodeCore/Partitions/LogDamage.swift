@@ -19,6 +19,7 @@ extension PartitionReplicas {
         }
         guard !partition.isDamaged else { return true }
         partition.isDamaged = true
+        wake(.one(partition.id))
         if partition.repair == nil { counters.logsDamaged += 1 }
         context.note(
             .error,

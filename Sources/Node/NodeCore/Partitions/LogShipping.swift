@@ -11,7 +11,7 @@ extension PartitionReplicas {
         guard let end = partition.log?.end, context.peers.isConnected(primary.followers[index].node) else { return }
         let follower = primary.followers[index]
         if follower.isProbing {
-            guard context.nowMs >= follower.lastSentMs + limits.appendHeartbeatMs || follower.lastSentMs == 0
+            guard context.nowMs >= heartbeatDueMs(follower, primary) || follower.lastSentMs == 0
             else {
                 return
             }
@@ -33,7 +33,9 @@ extension PartitionReplicas {
         {
             let allowance =
                 isThrottled
-                ? catchUp.allowance(of: follower.node, nowMs: context.nowMs, patienceMs: limits.appendResendMs) : .max
+                ? catchUp.allowance(
+                    of: follower.node, for: partition.id, nowMs: context.nowMs, patienceMs: limits.appendResendMs)
+                : .max
             guard let allowance else {
                 counters.catchUpsThrottled += 1
                 return beat(index, partition, primary, &context)
@@ -73,7 +75,7 @@ extension PartitionReplicas {
 
     /// A follower that is not sent the next batch now must not pass for dead.
     private mutating func beat(_ index: Int, _ partition: Partition, _ primary: Primary, _ context: inout NodeContext) {
-        guard context.nowMs >= primary.followers[index].lastSentMs + limits.appendHeartbeatMs else { return }
+        guard context.nowMs >= heartbeatDueMs(primary.followers[index], primary) else { return }
         send([], to: index, partition, primary, &context)
     }
 
@@ -104,20 +106,6 @@ extension PartitionReplicas {
         return log.producers.last(below: previousEnd)
     }
 
-    /// What was in flight may be lost: looks again for where the logs agree.
-    mutating func restartShipping(
-        _ partition: Partition, _ primary: Primary, _ index: Int, _ context: inout NodeContext
-    ) {
-        guard let end = partition.log?.end else { return }
-        primary.followers[index].next = end
-        primary.followers[index].inFlightBytes = 0
-        primary.followers[index].isProbing = true
-        // A follower that has restarted has to see the heartbeats again before it expects silence.
-        primary.followers[index].announced.sinceMs = context.nowMs
-        primary.followers[index].lastSentMs = 0
-        ship(partition, primary, index, &context)
-    }
-
     /// A follower has answered.
     mutating func receive(_ appended: Appended, from node: NodeID, _ context: inout NodeContext) {
         guard let partition = partitions[appended.partition], let primary = partition.primary,
@@ -135,7 +123,8 @@ extension PartitionReplicas {
             follower.logID = appended.logID
             follower.acknowledged = 0
         }
-        follower.lastAnsweredMs = context.nowMs
+        (follower.lastAnsweredMs, follower.askedMs) = (context.nowMs, nil)
+        if hasManyPartitions { heartbeats.recordAnswer(of: node, nowMs: context.nowMs) }
         if appended.matched {
             follower.take(acknowledged: min(appended.end, end))
             catchUp.recordAcknowledged(
@@ -213,13 +202,16 @@ extension PartitionReplicas {
         if primary.followers[index].isResting {
             let dueMs = Self.nextMultiple(of: limits.restHeartbeatMs, afterMs: primary.followers[index].lastSentMs)
             if now < dueMs, mayRest(primary.followers[index], of: partition, primary, context) { return }
-            primary.followers[index].wake(nowMs: now)
+            let node = primary.followers[index].node
+            primary.followers[index].wake(
+                nowMs: context.peers.isConnected(node) ? now : heartbeats.recordDisconnection(of: node, nowMs: now))
         }
         let follower = primary.followers[index]
         if follower.acknowledged < follower.next, now >= follower.lastAnsweredMs + limits.appendResendMs,
             now >= follower.lastSentMs + limits.appendResendMs
         {
-            restartShipping(partition, primary, index, &context)
+            primary.followers[index].restartProbing(at: partition.log?.end ?? 0, nowMs: now)
+            ship(partition, primary, index, &context)
         } else if follower.next < partition.log?.end ?? 0 || follower.isProbing {
             ship(partition, primary, index, &context)
         } else if context.peers.isConnected(follower.node) {

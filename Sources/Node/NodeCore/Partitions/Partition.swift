@@ -117,6 +117,12 @@ final class Follower {
     var leaderlessSinceMs: UInt64?
     /// Whether the configuration is being read.
     var isLoading = false
+    /// Whether it will be read in the partition's next turn.
+    var awaitsTurn = false
+    /// A turn lasts until this time after a failed read, and after a nomination unless the successor is heard earlier.
+    var keepsTurnUntilMs: UInt64 = 0
+    /// Since when a living primary has been unexpectedly silent without a read of the configuration.
+    var doubtsSinceMs: UInt64?
     /// When it may be read again.
     var nextLoadMs: UInt64 = 0
     /// The comparison of logs that precedes an election, while it runs.
@@ -136,6 +142,8 @@ final class Follower {
         leader = node
         leaderHeardMs = nowMs
         leaderlessSinceMs = nil
+        doubtsSinceMs = nil
+        keepsTurnUntilMs = 0
     }
 }
 

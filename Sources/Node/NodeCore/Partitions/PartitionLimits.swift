@@ -3,8 +3,13 @@ extension CoreLimits {
     package struct Partitions: Sendable {
         /// A follower that has not acknowledged for this time, in milliseconds, leaves the in-sync set.
         package var inSyncTimeoutMs: UInt64 = 300
-        /// So does one that acknowledges, and lags behind the primary's disk by this time, in milliseconds.
-        var inSyncLagMs: UInt64 { 2 * inSyncTimeoutMs }
+        /// The same among many partitions, for a connected follower for which no publish waits.
+        var idleInSyncTimeoutMs: UInt64 { 10 * inSyncTimeoutMs }
+        /// Partitions that may have a turn at a time (`PartitionTurns`): enough to fill frames and syncs, and few enough that a slow
+        /// host serves them well within an operation's timeout.
+        package var turnsMax = 256
+        /// For this time after its last record, in milliseconds, a partition gets its turn before the others.
+        var recentPublishMs: UInt64 { 5_000 }
         /// How often a primary sends its high watermark to idle followers, in milliseconds.
         package var appendHeartbeatMs: UInt64 = 100
         /// A follower that has had everything for this time, in milliseconds, rests: the membership watches over it in place of the

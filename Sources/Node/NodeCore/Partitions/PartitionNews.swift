@@ -14,8 +14,9 @@ struct PartitionNews {
         let sentence: Sentence
         let firstMs: UInt64
         var lastMs: UInt64
-        /// Topics in the order of their first partition.
-        var topics: [String]
+        var topics: Set<String>
+        /// The first of them, which the line names.
+        var named: [String]
         /// The partitions to which it has happened.
         var labels: Set<String>
         /// How often it has happened, to whichever partition.
@@ -42,12 +43,16 @@ struct PartitionNews {
         let sentence = Sentence(level: level, before: before, after: after)
         guard let index = entries.firstIndex(where: { $0.sentence == sentence }) else {
             return entries.append(
-                Entry(sentence: sentence, firstMs: nowMs, lastMs: nowMs, topics: [topic], labels: [label]))
+                Entry(
+                    sentence: sentence, firstMs: nowMs, lastMs: nowMs, topics: [topic], named: [topic], labels: [label])
+            )
         }
         entries[index].lastMs = nowMs
         entries[index].times += 1
         entries[index].labels.insert(label)
-        if !entries[index].topics.contains(topic) { entries[index].topics.append(topic) }
+        if entries[index].topics.insert(topic).inserted, entries[index].named.count < Self.topicsMax {
+            entries[index].named.append(topic)
+        }
     }
 
     /// The next line whose time has come.
@@ -66,7 +71,7 @@ struct PartitionNews {
     private static func words(_ entry: Entry) -> String {
         let often = entry.times > entry.labels.count ? ", \(entry.times) times" : ""
         guard entry.labels.count > 1 else { return "partition \(entry.labels.first ?? "")\(often)" }
-        var names = entry.topics.prefix(topicsMax).joined(separator: ", ")
+        var names = entry.named.joined(separator: ", ")
         let others = entry.topics.count - topicsMax
         if others > 0 { names += others == 1 ? " and 1 other topic" : " and \(others) other topics" }
         return "\(entry.labels.count) partitions (\(names))\(often)"

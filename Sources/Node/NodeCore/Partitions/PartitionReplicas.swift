@@ -9,6 +9,8 @@ struct PartitionReplicas {
     let limits: CoreLimits.Partitions
     private(set) var partitions = PartitionTable()
     private var visits = PartitionVisits()
+    var turns: PartitionTurns
+    var heartbeats = HeartbeatPace()
     /// Set when the node is about to stop.
     private(set) var isLeaving = false
     var counters = CoreCounters.Partitions()
@@ -24,6 +26,7 @@ struct PartitionReplicas {
     /// The partitions that the store has found on disk.
     init(_ context: NodeContext) {
         limits = context.limits.partitions
+        turns = PartitionTurns(turnsMax: limits.turnsMax)
         catchUp = CatchUpThrottle(bytesPerSecond: limits.catchUpBytesPerSecond)
         compactor = LogCompactor(bytesPerSecond: limits.compactionBytesPerSecond)
         pacer = PublishPacer(limits: context.limits)
@@ -48,10 +51,11 @@ struct PartitionReplicas {
     /// partitions that are another node's, or nobody's.
     mutating func forgetIfForeign(_ id: PartitionID) {
         guard let partition = partitions[id], partition.log == nil, partition.waiting.isEmpty,
-            case .follower(let follower) = partition.role, !follower.isLoading, follower.isReplica != true
+            case .follower(let follower) = partition.role, !follower.isLoading, !follower.awaitsTurn,
+            follower.isReplica != true
         else { return }
         partitions.remove(id)
-        visits.forget(id)
+        turns.release(id)
     }
 
     /// The identity of this node's copy of a partition, also of one that it does not have yet.
@@ -88,6 +92,7 @@ struct PartitionReplicas {
     /// After a rollback, gives every log a new id, so that no in-sync set counts it until it has caught up. The records stay: they
     /// may be the last copy, and a primary needs to ship only the rest.
     mutating func leaveInSyncSets(_ context: inout NodeContext) {
+        wake(.all)
         for partition in partitions.all {
             stepDown(partition.id, because: "its data directory was rolled back", &context)
             guard var facts = partition.log?.facts else { continue }
@@ -153,43 +158,73 @@ struct PartitionReplicas {
         // A slice at a time when there are many, so that a tick stays short; each has its turn within the time of a
         // heartbeat.
         let countMax = max(limits.tickPartitionsMin, partitionCount / limits.tickTurns + 1)
-        for id in visits.takeDue(of: partitions.all.lazy.map(\.id), countMax: countMax, nowMs: context.nowMs) {
+        for id in visits.takeRested(of: partitions.all.lazy.map(\.id), nowMs: context.nowMs) {
             guard let partition = partitions[id] else { continue }
-            saveHighWatermark(of: partition, context)
-            switch partition.role {
-            case .primary: tickPrimary(partition, &context)
-            case .follower(let follower) where follower.comparison != nil:
-                continueComparison(partition, follower, &context)
-            case .follower(let follower) where !follower.isLoading:
-                tickFollower(partition, follower, &context)
-                reviewTopic(of: partition, follower, &context)
-            case .follower, .candidate: break
-            }
-            if partitions[id] != nil { visits.record(id, restsUntilMs: restsUntilMs(partition, context)) }
+            turns.enqueue(id, hasManyPartitions && isPublishing(partition, context) ? .publishing : .background)
+        }
+        for id in visits.takeAwake(countMax: countMax, nowMs: context.nowMs) { visit(id, &context) }
+        for _ in 0..<countMax {
+            guard !context.isAwaitingMarks || !hasManyPartitions, let id = turns.grantNext() else { break }
+            visit(id, &context)
+        }
+        heartbeats.adapt(toAwake: hasManyPartitions ? visits.awakeCount : 0, turnsMax: limits.turnsMax)
+    }
+
+    private mutating func visit(_ id: PartitionID, _ context: inout NodeContext) {
+        guard let partition = partitions[id] else { return turns.release(id) }
+        saveHighWatermark(of: partition, context)
+        switch partition.role {
+        case .primary: tickPrimary(partition, &context)
+        case .follower(let follower) where follower.comparison != nil:
+            continueComparison(partition, follower, &context)
+        case .follower(let follower) where !follower.isLoading:
+            tickFollower(partition, follower, &context)
+            reviewTopic(of: partition, follower, &context)
+        case .follower, .candidate: break
+        }
+        guard partitions[id] != nil else { return }
+        let endMs = restsUntilMs(partition, context)
+        if endMs != nil || !needsTurn(partition, context) { turns.release(id) }
+        visits.record(id, restsUntilMs: endMs)
+        if endMs != nil, let fetchEndMs = partition.primary?.fetches.lazy.map(\.untilMs).min() {
+            visits.wake(id, atMs: fetchEndMs)
         }
     }
 
     /// A replica without a living primary looks at the configuration: it may be its turn.
     private mutating func tickFollower(_ partition: Partition, _ follower: Follower, _ context: inout NodeContext) {
+        if follower.awaitsTurn { return load(partition.id, .background, &context) }
         guard context.ring != nil, !context.isAwaitingMarks, follower.isReplica ?? (partition.log != nil),
-            context.nowMs >= follower.nextLoadMs,
-            // After a start, or a death, there may be more to read than may be in flight: clients have a share too.
-            context.hasRoomForBackgroundWork
-        else { return }
-        if let leader = follower.leader, leader != context.identity.id {
-            let isSilent = context.nowMs >= follower.leaderHeardMs + context.limits.operationTimeoutMs
-            guard isSilent && !expectsSilence(follower, context) || context.cannotLead(leader) else { return }
+            !expectsSilence(follower, context)
+        else {
+            follower.doubtsSinceMs = nil
+            return
         }
-        load(partition.id, &context)
+        follower.doubtsSinceMs = follower.doubtsSinceMs ?? context.nowMs
+        guard context.nowMs >= loadDueMs(follower, context), context.hasRoomForBackgroundWork else { return }
+        load(partition.id, .background, &context)
+    }
+
+    /// When a follower that does not expect silence reads the configuration. Among many partitions, a living primary that is silent
+    /// most likely waits for its turn.
+    func loadDueMs(_ follower: Follower, _ context: NodeContext) -> UInt64 {
+        guard let leader = follower.leader, leader != context.identity.id, !context.cannotLead(leader) else {
+            return follower.nextLoadMs
+        }
+        let patientUntilMs = hasManyPartitions ? (follower.doubtsSinceMs ?? context.nowMs) + limits.restVisitMs : 0
+        return max(follower.nextLoadMs, follower.leaderHeardMs + context.limits.operationTimeoutMs, patientUntilMs)
     }
 
     mutating func peerCameUp(_ node: NodeID, _ context: inout NodeContext) {
+        heartbeats.recordConnection(of: node)
         for partition in partitions.all {
             guard let primary = partition.primary, let index = primary.followers.firstIndex(where: { $0.node == node })
             else { continue }
             // The follower may have restarted from an older image, without records that it had acknowledged.
             primary.followers[index].acknowledged = 0
-            restartShipping(partition, primary, index, &context)
+            primary.followers[index].askedMs = nil
+            primary.followers[index].restartProbing(at: partition.log?.end ?? 0, nowMs: context.nowMs)
+            if !hasManyPartitions { ship(partition, primary, index, &context) }
         }
     }
 
@@ -207,7 +242,9 @@ struct PartitionReplicas {
     // MARK: What the node sees
 
     /// When the next tick is due, by the monotonic clock; 0 while a log is compacted or repaired, or publishes are paced.
-    var nextTickMs: UInt64 { compactor.isIdle && repairs.isIdle && pacer.isIdle ? visits.dueMs : 0 }
+    var nextTickMs: UInt64 {
+        compactor.isIdle && repairs.isIdle && pacer.isIdle && turns.waitingCount == 0 ? visits.dueMs : 0
+    }
 
     var hasPacedPublishes: Bool { !pacer.isIdle }
 
@@ -221,13 +258,23 @@ struct PartitionReplicas {
 
     /// What this node is to its partitions.
     var gauges: [NodeStatistics.Item] {
-        func count(_ isCounted: (Partition) -> Bool) -> UInt64 { UInt64(partitions.all.count(where: isCounted)) }
+        var (led, underReplicated, inConflict, damaged): (UInt64, UInt64, UInt64, UInt64) = (0, 0, 0, 0)
+        for partition in partitions.all {
+            if partition.isDamaged { damaged += 1 }
+            switch partition.role {
+            case .primary(let primary):
+                led += 1
+                if primary.isUnderReplicated { underReplicated += 1 }
+            case .follower(let follower), .candidate(let follower): if follower.refusedEpoch != nil { inConflict += 1 }
+            }
+        }
         return [
-            .init(name: "partitions_led", value: count(\.isPrimary)),
-            .init(name: "partitions_under_replicated", value: count { $0.primary?.isUnderReplicated == true }),
-            .init(name: "logs_in_conflict", value: count { $0.follower?.refusedEpoch != nil }),
+            .init(name: "partitions_led", value: led),
+            .init(name: "partitions_under_replicated", value: underReplicated),
+            Statistic.partitionsWaiting.item(turns.waitingCount),
+            .init(name: "logs_in_conflict", value: inConflict),
             .init(name: "records_damaged", value: damagedRecords),
-            .init(name: "logs_damaged", value: count(\.isDamaged)),
+            .init(name: "logs_damaged", value: damaged),
         ] + pacer.gauges
     }
 }

@@ -4,7 +4,8 @@ import Wire
 /// the membership does not see, until the next publish or heartbeat. No acknowledgement depends on it.
 ///
 /// Nothing on the wire announces it. The primary stops its heartbeats after `restAfterMs` of equal ones, and the follower expects
-/// that after half of that time.
+/// that after half of that time. Since the fourth release a follower expects it after the first one, so that a primary with many
+/// partitions need not repeat any.
 extension PartitionReplicas {
     /// Whether a primary may suspend its heartbeats to a follower. One of an older version would take the silence for a failure.
     func mayRest(_ follower: FollowerProgress, of partition: Partition, _ primary: Primary, _ context: NodeContext)
@@ -12,16 +13,24 @@ extension PartitionReplicas {
     {
         guard let log = partition.log, follower.acknowledged == log.end, primary.highWatermark == log.end,
             follower.announced.highWatermark == log.end, follower.announced.firstOffset == log.facts.firstOffset,
-            context.nowMs - follower.announced.sinceMs >= limits.restAfterMs, !follower.isProbing
+            !follower.isProbing,
+            context.nowMs - follower.announced.sinceMs >= limits.restAfterMs || restsAtOnce(follower.node, context)
         else { return false }
         return context.peers.isAvailable(follower.node) && !context.peers.isOlder(follower.node)
             && primary.configuration.inSync.contains(LogMember(node: follower.node, logID: follower.logID))
     }
 
+    /// A read-only primary needs the repeated heartbeats to find a successor that has room.
+    private func restsAtOnce(_ node: NodeID, _ context: NodeContext) -> Bool {
+        hasManyPartitions && context.peers.has(.fourthRelease, at: node) && context.store.readOnlyReason == nil
+    }
+
     /// Whether the silence of a follower's primary is expected.
     func expectsSilence(_ follower: Follower, _ context: NodeContext) -> Bool {
         guard let leader = follower.leader, let sinceMs = follower.idleSinceMs else { return false }
-        return follower.leaderHeardMs - sinceMs >= limits.restAfterMs / 2 && context.peers.isAvailable(leader)
+        let hasSettled =
+            follower.leaderHeardMs - sinceMs >= limits.restAfterMs / 2 || context.peers.has(.fourthRelease, at: leader)
+        return hasSettled && context.peers.isAvailable(leader)
             && context.nowMs < follower.leaderHeardMs + 2 * limits.restHeartbeatMs + context.limits.operationTimeoutMs
     }
 
@@ -33,12 +42,14 @@ extension PartitionReplicas {
         }
         switch partition.role {
         case .primary(let primary):
-            guard primary.isResting, !partition.isDamaged, !isLeaving, !context.isWithdrawn else { return nil }
-            return primary.fetches.reduce(min(nextMs, primary.nextReviewMs)) { min($0, $1.untilMs) }
+            guard primary.isResting(context), !partition.isDamaged, !isLeaving, !context.isWithdrawn else { return nil }
+            return min(nextMs, primary.nextReviewMs)
         case .follower(let follower):
             let isReplica = follower.isReplica ?? (partition.log != nil)
             guard !follower.isLoading, follower.comparison == nil else { return nil }
-            return !isReplica || expectsSilence(follower, context) ? nextMs : nil
+            if !isReplica || follower.awaitsTurn || expectsSilence(follower, context) { return nextMs }
+            guard hasManyPartitions, !needsTurn(partition, context) else { return nil }
+            return min(nextMs, loadDueMs(follower, context))
         case .candidate: return nil
         }
     }
@@ -60,8 +71,7 @@ extension NodeInput {
     /// Operations on keys must disturb no partition: reviews of topics make some all the time.
     var disturbed: Disturbed {
         switch self {
-        case .tick, .durable, .loaded, .channelClosed, .requests, .answers: .none
-        case .answer(_, _, let message): message.type == .marks ? .all : .none
+        case .tick, .durable, .loaded, .channelClosed, .requests, .answer, .answers: .none
         case .request(_, _, _, let message): message.disturbed
         case .peerUp, .peerFeatures, .peerDown, .member, .seeds, .forgotten, .leaving: .all
         }
@@ -72,7 +82,7 @@ extension InternalMessage {
     var disturbed: Disturbed {
         switch self {
         case .result(_, .partition(_, .learn), _): .none
-        case .result(_, .partition(let id, _), _): .one(id)
+        case .result(_, .partition(let id, _), _), .damagedBatches(let id, _, _): .one(id)
         case .message(let message), .request(_, let message): message.disturbed
         case .result(_, .election, _), .elect: .all
         default: .none
@@ -83,26 +93,28 @@ extension InternalMessage {
 extension Message {
     fileprivate var disturbed: Disturbed {
         switch self {
-        case .readRequest, .writeRequest, .scanRequest, .watchRequest, .changedKeys, .ringRequest, .clusterRequest,
-            .describeTopics, .diskProbed, .batchQuery, .batchCopies, .transact, .hold, .release, .spaceReport:
-            .none
         case .produce(let produce): .one(produce.partition)
         case .publishTagged(let tagged): .one(tagged.partition)
         case .offsetRequest(let ask): .one(ask.partition)
         case .fetch(let fetch): .one(fetch.partition)
-        case .changeInterests, .signalRequest: .none
-        case .pin, .keepPin, .unpin, .scanPin, .fetchPin, .extentsRequest: .none
+        case .logState(let state): .one(state.partition)
         case .append(let append): .one(append.partition)
         case .appended(let appended): .one(appended.partition)
         case .reconfigured(let reconfigured): .one(reconfigured.partition)
-        default: isOfEpoch ? .none : .all
+        default: .none
         }
     }
 }
 
 extension Primary {
-    var isResting: Bool {
-        followers.allSatisfy(\.isResting) && produces.isEmpty && !isChanging && proposed.isEmpty && !isHandingOver
+    /// A disconnected replica outside the in-sync set needs nothing until it connects, which wakes all partitions.
+    func isResting(_ context: NodeContext) -> Bool {
+        let areFollowersIdle = followers.allSatisfy { follower in
+            follower.isResting
+                || !context.peers.isConnected(follower.node)
+                    && !configuration.inSync.contains { $0.node == follower.node }
+        }
+        return areFollowersIdle && produces.isEmpty && !isChanging && proposed.isEmpty && !isHandingOver
             && configuration.target.isEmpty && check.isIdle
     }
 }

@@ -23,7 +23,7 @@ extension PartitionReplicas {
         // One read is for all partitions of the topic here; one that is under way may be too old for whom is due now.
         guard topicReviews.inFlight.insert(topic).inserted else { return }
         let nextMs =
-            primary.isResting && context.nowMs - primary.beganMs >= limits.restAfterMs
+            primary.isResting(context) && context.nowMs - primary.beganMs >= limits.restAfterMs
             ? Self.nextMultiple(of: limits.topicReviewMs, afterMs: context.nowMs) : context.nowMs + limits.topicReviewMs
         for sibling in partitions.all(of: topic) { sibling.primary?.nextReviewMs = nextMs }
         context.start(

@@ -10,7 +10,9 @@ struct PartitionBalancer {
         /// A page of partitions.
         case partitions
         /// A target that was written, for the partition's primary to hear of.
-        case target(PartitionID, primary: NodeID)
+        indirect case target(MoveQueue.Move)
+        /// The configuration of a partition that moves.
+        case progress(PartitionID)
     }
 
     /// A partition that was found.
@@ -28,22 +30,36 @@ struct PartitionBalancer {
     var factors: [TopicID: Int] = [:]
     /// The partitions so far.
     var found: [Found] = []
+    var moves = MoveQueue()
+    /// The ring under which the moves were planned.
+    var plannedEpoch = Epoch.none
+    /// Looks that are left out under that ring, because the last one found many partitions and nothing to do.
+    var looksToSkip = 0
+
+    /// One look is left out per page of partitions, up to this number.
+    static let skipsMax = 5
 }
 
 extension TopicAdmin {
-    /// Begins a look when it is this node's turn.
+    /// Whether planned moves wait, so that the node needs every tick.
+    var hasWaitingMoves: Bool { balancer.moves.hasWaiting }
+
+    /// Continues the planned moves, and begins a look when it is this node's turn. No move starts during a look, which would miss it.
     mutating func tickBalancer(_ context: inout NodeContext) {
-        guard let ring = context.ring, limits.balanceIntervalMs > 0, !balancer.isLooking,
-            context.nowMs >= balancer.nextMs
-        else {
-            return
-        }
+        guard let ring = context.ring, limits.balanceIntervalMs > 0, !balancer.isLooking else { return }
+        guard context.nowMs >= balancer.nextMs else { return advanceMoves(&context) }
+        guard !balancer.moves.isBusy else { return }
         let isFirst = balancer.nextMs == 0
         balancer.nextMs = context.nowMs + limits.balanceIntervalMs
         // Not at once: nodes that start together come and go.
         guard !isFirst else { return }
         let first = ring.members.first { $0.id == context.identity.id || context.peers.state(of: $0.id) == .alive }
-        guard first?.id == context.identity.id, context.hasRoomForBackgroundWork else { return }
+        guard first?.id == context.identity.id else { return balancer.moves.dropWaiting() }
+        if balancer.looksToSkip > 0, balancer.plannedEpoch == context.epoch {
+            balancer.looksToSkip -= 1
+            return
+        }
+        guard context.hasRoomForBackgroundWork else { return }
         balancer.isLooking = true
         balancer.factors = [:]
         balancer.found = []
@@ -82,11 +98,15 @@ extension TopicAdmin {
                 return listForBalance(PartitionConfiguration.keyPrefix(nil), after: after, .partitions, &context)
             }
             setTargets(&context)
-        case (.target(let id, let primary), .written(let answer)):
-            if answer.applied { context.send(.reconfigured(Reconfigured(partition: id)), to: primary) }
+        case (.target(let move), .written(let answer)): finishTarget(of: move, answer, &context)
+        case (.target(let move), _): balancer.moves.checkLater(move.partition.id, nowMs: context.nowMs)
+        case (.progress(let id), .read(let found))
+        where PartitionConfiguration(in: found?.cell)?.isMoving(context) != true:
+            balancer.moves.finish(id)
+            if context.nowMs < balancer.nextMs { advanceMoves(&context) }
+        case (.progress(let id), _): balancer.moves.checkLater(id, nowMs: context.nowMs)
         default:
             // Too few nodes answered: another time.
-            if case .target = step { return }
             balancer.isLooking = false
         }
     }
@@ -100,23 +120,69 @@ extension TopicAdmin {
                 id: entry.id, replicas: entry.configuration.wanted, factor: balancer.factors[entry.id.topic] ?? 1)
         }
         let moving = found.filter { !$0.configuration.target.isEmpty }
-        let movesMax = limits.partitionMovesMax - min(limits.partitionMovesMax, moving.count)
         // Their primaries may not have heard of it: the news was lost, or there was another primary then.
         for entry in moving {
             context.send(.reconfigured(Reconfigured(partition: entry.id)), to: entry.configuration.primary)
         }
         // A replica that restarted knows only of partitions that it has records of.
-        for entry in found { context.post(.callForPrimary(entry.id, entry.configuration)) }
-        let changes = PartitionPlacement.changes(of: present, over: places(context), movesMax: movesMax)
-        for change in changes {
-            guard let entry = found.first(where: { $0.id == change.id }) else { continue }
-            var configuration = entry.configuration
-            configuration.target = change.replicas == configuration.replicas ? [] : change.replicas
-            counters.targetsSet += 1
-            context.write(
-                configuration, of: change.id, over: entry.version,
-                for: .balance(.target(change.id, primary: configuration.primary)))
+        let leaderless = found.filter { $0.configuration.epoch == 0 || context.cannotLead($0.configuration.primary) }
+        for entry in leaderless { context.post(.callForPrimary(entry.id, entry.configuration)) }
+        let changes = Dictionary(PartitionPlacement.changes(of: present, over: places(context), movesMax: .max)) {
+            first, _ in first
         }
+        let planned = found.compactMap { entry in
+            changes[entry.id].map { MoveQueue.Move(partition: entry, replicas: $0) }
+        }
+        // A running move has its place already, and may never end without its new target.
+        for move in planned where move.partition.configuration.isMoving(context) { writeTarget(of: move, &context) }
+        balancer.moves = MoveQueue(
+            waiting: planned.filter { !$0.partition.configuration.isMoving(context) },
+            running: moving.filter { $0.configuration.isMoving(context) }.map(\.id), nowMs: context.nowMs)
+        balancer.plannedEpoch = context.epoch
+        let isSettled = planned.isEmpty && moving.isEmpty && leaderless.isEmpty
+        balancer.looksToSkip = isSettled ? min(found.count / WireLimits.scanItemsMax, PartitionBalancer.skipsMax) : 0
+        advanceMoves(&context)
+        if hasWaitingMoves { balancer.nextMs = context.nowMs + limits.balanceIntervalMs }
+    }
+
+    private mutating func advanceMoves(_ context: inout NodeContext) {
+        if hasWaitingMoves, balancer.plannedEpoch != context.epoch {
+            balancer.moves.dropWaiting()
+            balancer.nextMs = context.nowMs
+        }
+        while let move = balancer.moves.startNext(movesMax: limits.partitionMovesMax, nowMs: context.nowMs) {
+            let present = move.partition.configuration
+            let needed = move.replicas.filter { !present.replicas.contains($0) } + [present.primary]
+            // Moves that wait for a dead node would all begin at its return. A later look plans them again.
+            if needed.contains(where: context.isDead) {
+                balancer.moves.finish(move.partition.id)
+            } else {
+                writeTarget(of: move, &context)
+            }
+        }
+        guard hasWaitingMoves else { return }
+        for id in balancer.moves.takeDueChecks(nowMs: context.nowMs) {
+            context.readConfiguration(of: id, for: .balance(.progress(id)))
+        }
+    }
+
+    private mutating func writeTarget(of move: MoveQueue.Move, _ context: inout NodeContext) {
+        var configuration = move.partition.configuration
+        configuration.target = move.replicas == configuration.replicas ? [] : move.replicas
+        counters.targetsSet += 1
+        context.write(configuration, of: move.partition.id, over: move.partition.version, for: .balance(.target(move)))
+    }
+
+    private mutating func finishTarget(of move: MoveQueue.Move, _ answer: WriteAnswer, _ context: inout NodeContext) {
+        let (id, planned) = (move.partition.id, move.partition.configuration)
+        if answer.applied { context.announceConfiguration(of: id, to: [planned.primary]) }
+        guard !answer.applied, let cell = answer.current, let present = PartitionConfiguration(in: cell),
+            present.target.isEmpty, present.replicas == planned.wanted
+        else { return balancer.moves.checkLater(id, nowMs: context.nowMs) }
+        // Only the primary or the in-sync set has changed since the look, so the plan still holds.
+        balancer.moves.finish(id)
+        let partition = PartitionBalancer.Found(id: id, configuration: present, version: cell.version)
+        balancer.moves.append(MoveQueue.Move(partition: partition, replicas: move.replicas))
     }
 
     /// The nodes that may have replicas: those that are in the ring and stay in it.
@@ -125,5 +191,14 @@ extension TopicAdmin {
         return PartitionPlacement.places(of: ring.layout).filter {
             ring.next?.member($0.node) != nil || ring.next == nil
         }
+    }
+}
+
+extension PartitionConfiguration {
+    /// Whether a move is under way that counts against the limit. One that only waits for dead nodes must not hold up the others.
+    fileprivate func isMoving(_ context: NodeContext) -> Bool {
+        guard !target.isEmpty, !context.isDead(primary) else { return false }
+        let behind = target.filter { node in !inSync.contains { $0.node == node } }
+        return behind.isEmpty || !behind.allSatisfy(context.isDead)
     }
 }

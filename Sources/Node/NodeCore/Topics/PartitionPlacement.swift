@@ -92,8 +92,8 @@ package struct PartitionPlacement {
         placement.balanceLeaderships()
         var changes: [(id: PartitionID, replicas: [NodeID])] = []
         for (partition, replicas) in zip(partitions, placement.plan) where replicas != partition.replicas {
+            guard changes.count < movesMax else { break }
             changes.append((partition.id, replicas))
-            if changes.count == movesMax { break }
         }
         return changes
     }

@@ -139,7 +139,8 @@ enum NodeSettings {
         "Partitions of topics that are moved at the same time when nodes join, leave or are replaced.")
     static let balanceInterval = Setting.duration(
         .node, "balance-interval", default: "10s", in: 100...86_400_000,
-        "How often the placement of all partitions of topics is checked.")
+        "How often the placement of all partitions of topics is checked. Thousands that are in place are checked up to six times less often."
+    )
     static let topicReview = Setting.duration(
         .node, "topic-review", default: "10s", in: 100...86_400_000,
         "How often retention runs and changed topic settings are picked up."

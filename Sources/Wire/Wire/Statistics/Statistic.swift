@@ -11,7 +11,7 @@ package struct Statistic: Sendable {
     }
 
     /// Every declared statistic.
-    package static let all = ofClocks + ofSignals + ofStorage + ofTransactions
+    package static let all = ofClocks + ofPartitions + ofSignals + ofStorage + ofTransactions
 
     /// Returns the entry of a node's report.
     package func item(_ value: some BinaryInteger) -> NodeStatistics.Item {

@@ -78,6 +78,7 @@ package final class Simulator: ClusterObserver {
         }
         // The other seeds stand for a rolling upgrade, during which no batch is deferred.
         if features.contains(.transactions), scenario.seed % 3 != 0 { features.insert(.fourthRelease) }
+        if scenario.limits.partitions.turnsMax == 1, scenario.seed % 3 != 0 { features.insert(.fourthRelease) }
         if !features.isEmpty { cluster.features = features.union(.rollback) }
         cluster.tracesDetails = true
         cluster.batchesFrames = scenario.batchesFrames

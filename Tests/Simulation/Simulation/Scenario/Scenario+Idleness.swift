@@ -12,5 +12,7 @@ extension Scenario {
         limits.partitions.restAfterMs = isOn ? dice.pick(20...200) : .max
         limits.partitions.restHeartbeatMs = dice.pick(200...1_000)
         limits.partitions.restVisitMs = isOn ? dice.pick(20...200) : 0
+        // Two partitions are then many, and wait for each other.
+        if isOn, workload == .logs, dice.chance(0.5) { limits.partitions.turnsMax = 1 }
     }
 }
