@@ -48,7 +48,11 @@ struct RecordRoutes {
         let client = services.client
         switch (call.attempt, call.idempotencyNumber) {
         case (nil, nil): return await client.publishEach(toExisting: topic, records)
-        case (nil, let number?): return await client.publishOnce(topic, records, producerID: number)
+        case (nil, let number?):
+            guard let since = call.unfinishedSince, since != .zero else {
+                return await client.publishOnce(topic, records, producerID: number)
+            }
+            return await client.publishAgain(topic, records, producerID: number, firstSentMs: since.time.milliseconds)
         case (.first(let id)?, _):
             return await client.publish(topic, records, producerID: id.producerID(of: call.identity), within: id.window)
         case (.retry(let id)?, _):

@@ -47,6 +47,13 @@ extension StormoClient {
         await router.publisher.publishOnce(topic, records, producerID: producerID, within: window)
     }
 
+    /// Repeats a `publishOnce` that began at `firstSentMs` of the cluster's time, however many producers have published since.
+    package func publishAgain(_ topic: String, _ records: [Record], producerID: UInt64, firstSentMs: UInt64) async
+        -> PublishOutcome
+    {
+        await router.publisher.publishOnce(topic, records, producerID: producerID, firstSentMs: firstSentMs)
+    }
+
     /// Finds the records of such an attempt in the topic, and appends the missing ones. See ``LostPublish`` for `rank`.
     package func retryPublish(
         _ topic: String, _ records: [Record], producerID: UInt64, rank: Int?, after window: WriteWindow

@@ -19,9 +19,13 @@ struct BatchSearch {
     }
 
     /// Returns the producer's batch, or nil if it is missing or so recent that the primary recognises it.
-    mutating func run(asking primary: (Message) async throws(ClientError) -> Message) async throws(ClientError) -> RecordBatch? {
+    mutating func run(asking primary: (Message) async throws(ClientError) -> Message) async throws(ClientError)
+        -> RecordBatch?
+    {
         let request = OffsetRequest(partition: partition, query: .time(sinceMs))
-        guard case .offsetAnswer(let log) = try await primary(.offsetRequest(request)) else { throw Router.unexpectedAnswer }
+        guard case .offsetAnswer(let log) = try await primary(.offsetRequest(request)) else {
+            throw Router.unexpectedAnswer
+        }
         searchedTo = max(searchedTo, log.offset)
         var end = log.highWatermark
         while searchedTo + Self.harmlessRecordsMax <= end {

@@ -327,7 +327,10 @@ final class Publisher: Sendable {
     // MARK: Sending
 
     /// See `StormoClient.publishOnce`.
-    func publishOnce(_ topic: String, _ records: [Record], producerID: UInt64, within window: WriteWindow? = nil) async
+    func publishOnce(
+        _ topic: String, _ records: [Record], producerID: UInt64, within window: WriteWindow? = nil,
+        firstSentMs: UInt64? = nil
+    ) async
         -> PublishOutcome
     {
         guard !records.isEmpty else { return PublishOutcome(places: []) }
@@ -347,7 +350,7 @@ final class Publisher: Sendable {
         let routes = LostPublish.routes(of: records, producerID: producerID, partitions: routing.partitions)
         let parts = await pipelined(routes, inFlightMax: routes.count) { route in
             let partition = PartitionID(topic: routing.id, index: route.partition)
-            return await self.part(of: records, route.records, topic, partition, producerID, window)
+            return await self.part(of: records, route.records, topic, partition, producerID, window, firstSentMs)
         }
         var positions = Array(repeating: RecordPosition(partition: 0, offset: 0), count: records.count)
         var failures: [PublishOutcome.Failure] = []
@@ -375,23 +378,28 @@ final class Publisher: Sendable {
 
     private func part(
         of records: [Record], _ places: [Int], _ topic: String, _ partition: PartitionID, _ producerID: UInt64,
-        _ window: WriteWindow?
+        _ window: WriteWindow?, _ firstSentMs: UInt64?
     ) async -> Part {
         let result: Result<Offset, ClientError>
         do throws(ClientError) {
             let batch = try Self.batch(places.map { records[$0] }, producerID: producerID, sequence: 0)
-            result = .success(try await append(batch, topic, partition, within: window))
+            result = .success(try await append(batch, topic, partition, within: window, firstSentMs: firstSentMs))
         } catch { result = .failure(error) }
         return Part(partition: partition.index, places: places, result: result)
     }
 
     /// Appends a batch that has its producer's number, and returns the offset of its first record.
-    func append(_ batch: RecordBatch, _ topic: String, _ partition: PartitionID, within window: WriteWindow? = nil)
+    func append(
+        _ batch: RecordBatch, _ topic: String, _ partition: PartitionID, within window: WriteWindow? = nil,
+        firstSentMs: UInt64? = nil
+    )
         async throws(ClientError) -> Offset
     {
         let timeoutMs = window == nil ? engine.configuration.publishTimeoutMs : engine.configuration.operationTimeoutMs
         let deadline = NIODeadline.now() + .milliseconds(Int64(timeoutMs))
-        return try await deliver(batch, topic, partition, deadline: deadline, refusalDeadline: deadline, window: window)
+        return try await deliver(
+            batch, topic, partition, deadline: deadline, refusalDeadline: deadline, window: window,
+            firstSentMs: firstSentMs)
     }
 
     /// Publishes the groups as this client's next batch of the partition, and returns the offset of its first record.
@@ -435,13 +443,35 @@ final class Publisher: Sendable {
     /// `refusalDeadline`. Once the batch may be in the log, retries go on until `deadline`, and a failure is `outcomeUnknown`.
     private func deliver(
         _ batch: RecordBatch, _ topic: String, _ partition: PartitionID, deadline: NIODeadline,
-        refusalDeadline: NIODeadline, window: WriteWindow? = nil
+        refusalDeadline: NIODeadline, window: WriteWindow? = nil, firstSentMs: UInt64? = nil
     ) async throws(ClientError) -> Offset {
         let request = Message.produce(Produce(partition: partition, batch: batch))
         var doubt: ClientError?
         var pause = RetryPause(deadline: deadline)
+        var search =
+            batch.sequence == 0
+            ? BatchSearch(for: batch.producerID, in: partition, sinceMs: earliestAppendMs(firstSentMs)) : nil
         while true {
-            do throws(ClientError) { return try await attempt(request, topic, partition, pause, window) } catch {
+            do throws(ClientError) {
+                if doubt != nil || firstSentMs != nil {
+                    let found = try await search?.run { [pause] question throws(ClientError) in
+                        guard NIODeadline.now() < deadline else {
+                            throw .outcomeUnknown("partition \(partition.index) could not be searched in time")
+                        }
+                        return try await attempt(question, topic, partition, pause, nil)
+                    }
+                    if let found {
+                        guard found.count == batch.count else {
+                            throw .refused(.sequenceGap, "another batch has this producer id")
+                        }
+                        return found.baseOffset
+                    }
+                }
+                guard case .produced(let answer) = try await attempt(request, topic, partition, pause, window) else {
+                    throw Router.unexpectedAnswer
+                }
+                return answer.baseOffset
+            } catch {
                 switch error {
                 case .outcomeUnknown:
                     doubt = error
@@ -457,10 +487,16 @@ final class Publisher: Sendable {
         }
     }
 
-    /// Sends a batch to the primary as it is known now.
+    /// The earliest time that a primary's clock can show when it appends a batch sent at `sentMs`, or now.
+    private func earliestAppendMs(_ sentMs: UInt64?) -> UInt64 {
+        let sentMs = sentMs ?? engine.clock.now().milliseconds
+        return sentMs - min(sentMs, 2 * engine.configuration.clockDriftMaxMs)
+    }
+
+    /// Sends a request to the primary as it is known now.
     private func attempt(
         _ request: Message, _ topic: String, _ partition: PartitionID, _ pause: RetryPause, _ window: WriteWindow?
-    ) async throws(ClientError) -> Offset {
+    ) async throws(ClientError) -> Message {
         guard let info = try await directory.info(topic) else {
             // Not all nodes hear of a new topic at the same moment.
             throw .refused(.unknownTopic, "topic '\(topic)' is gone; nothing was published")
@@ -474,12 +510,9 @@ final class Publisher: Sendable {
                 throw .refused(
                     .notPrimary, "partition \(partition.index) of topic '\(topic)' has no primary at present")
             }
-            guard
-                case .produced(let answer) = try await engine.send(
-                    request, to: .primary(primary), safety: .once,
-                    timeoutMs: min(pause.leftMs, engine.configuration.operationTimeoutMs), within: window)
-            else { throw Router.unexpectedAnswer }
-            return answer.baseOffset
+            return try await engine.send(
+                request, to: .primary(primary), safety: .once,
+                timeoutMs: min(pause.leftMs, engine.configuration.operationTimeoutMs), within: window)
         } catch {
             // A silent primary may have a successor by now: it is asked for again. One that is busy is the primary still.
             if case .overloaded = error { throw error }
