@@ -47,6 +47,19 @@ def kill_group(server):
         os.killpg(server.pid, signal.SIGKILL)
 
 
+def write_nats_settings(folder, name, port, route, routes):
+    """Returns the configuration file of a JetStream server that syncs every write."""
+    settings = {
+        "server_name": name,
+        "listen": f"127.0.0.1:{port}",
+        "jetstream": {"store_dir": str(folder / name), "sync_interval": "always"},
+        "cluster": {"name": "peers", "listen": f"127.0.0.1:{route}", "routes": [f"nats://127.0.0.1:{to}" for to in routes]},
+    }
+    path = folder / f"{name}.conf"
+    path.write_text(json.dumps(settings, indent=1))
+    return path
+
+
 class System:
     """`start` launches the servers, and closing `stack` stops them.
 
@@ -190,14 +203,7 @@ class Nats(DrivenSystem):
         ports = free_ports(6)
         self.ports = {f"n{index}": port for index, port in enumerate(ports[:3])}
         for (name, port), route in zip(self.ports.items(), ports[3:], strict=True):
-            settings = {
-                "server_name": name,
-                "listen": f"127.0.0.1:{port}",
-                "jetstream": {"store_dir": str(self.folder / name), "sync_interval": "always"},
-                "cluster": {"name": "peers", "listen": f"127.0.0.1:{route}", "routes": [f"nats://127.0.0.1:{to}" for to in ports[3:]]},
-            }
-            (self.folder / f"{name}.conf").write_text(json.dumps(settings, indent=1))
-            self.launch(program, "-c", f"{name}.conf")
+            self.launch(program, "-c", write_nats_settings(self.folder, name, port, route, ports[3:]))
         # A key-value bucket is a stream that keeps the last message of each subject.
         self.create("KV_bench", subjects=["$KV.bench.>"], max_msgs_per_subject=1, discard="new", allow_rollup_hdrs=True, deny_delete=True)
         self.create("records", subjects=["records"])
