@@ -52,6 +52,26 @@ import Wire
         #expect(scene.batches(of: audit)?.batches.count == 70)
     }
 
+    @Test(arguments: [[0], [1], [2], [0, 1, 2]])
+    func `a healthy partition takes transactions right after a stall`(stalled: [Int]) throws {
+        let scene = try auditedScene().scene
+        var (isPublishing, barriers) = (false, 0)
+        scene.cluster.syncMs = 20...20
+        scene.cluster.stall = { _, _, _, message in
+            if case .append(let append) = message, !append.batches.isEmpty { isPublishing = true }
+            if message.type == .accept, message.roundKey?.description.contains("deferred") == true { barriers += 1 }
+            return message.type == .append ? 5 : 0
+        }
+        _ = scene.send(.transact(scene.increment([Key("a")], publishing: true)))
+        #expect(scene.cluster.run(forMs: 1_000) { isPublishing })
+        for node in stalled { scene.cluster.pause(node, forMs: 1_200) }
+        scene.cluster.run(forMs: 1_200)
+        #expect(scene.ask(.transact(scene.increment([Key("a")], publishing: true)))?.transacted?.isPending == false)
+        #expect(scene.log()?.records.count == 3)
+        // The coordinator cannot tell a stalled primary from a sick one, but it notices its own stall.
+        if stalled.count == 3 { #expect(barriers == 0) }
+    }
+
     @Test func `deferred batches keep their format, and end with their topic`() throws {
         let (scene, audit, _) = try auditedScene()
         var request = scene.increment([Key("a")], publishing: true)

@@ -22,6 +22,9 @@ struct PlanCompletion {
     private var deadlineMs: UInt64
     /// When the batches that are still open are deferred.
     private let deferralMs: UInt64
+    private var tickedMs: UInt64
+    /// After a stall of this node, the primaries get until this time to respond.
+    private var graceEndMs: UInt64 = 0
     private var deferred: [PublishTagged] = []
     private var stages: ArraySlice<Stage> = [.publishing, .releasing, .freeing]
     /// The items of the first stage that have not succeeded, and those among them that wait for their retry.
@@ -42,6 +45,7 @@ struct PlanCompletion {
         deadlineMs = context.nowMs + context.limits.operationTimeoutMs
         deferralMs =
             TransactionMutation.batchesNeverDeferred.isOn ? .max : context.nowMs + context.limits.transactions.overdueMs
+        tickedMs = context.nowMs
         attempt = decision.attempt
         plan = decision.plan ?? TransactionPlan()
         if TransactionMutation.releaseBeforePublish.isOn { stages.swapAt(0, 1) }
@@ -100,6 +104,8 @@ struct PlanCompletion {
 
     /// Time ends only retries, so a slow cluster still gets through all stages.
     mutating func tick(_ primaries: PrimaryCalls, _ context: inout NodeContext) -> End? {
+        let stallMs = context.limits.transactions.overdueMs / 2
+        if context.nowMs > exchange(&tickedMs, with: context.nowMs) + stallMs { graceEndMs = context.nowMs + stallMs }
         if stages.first == .publishing, isDeferralDue(primaries, context), context.mayDeferBatches {
             (deferred, failed) = (open.map { plan.publishes[$0] }, [])
             stages = [.deferring, .raisingBarriers] + stages.dropFirst()
@@ -117,7 +123,7 @@ struct PlanCompletion {
     private func isDeferralDue(_ primaries: PrimaryCalls, _ context: NodeContext) -> Bool {
         guard context.nowMs >= deferralMs else { return false }
         return context.nowMs - deferralMs >= 2 * context.limits.operationTimeoutMs
-            || !unpublished.allSatisfy { primaries.isAdvancing($0, context) }
+            || context.nowMs >= graceEndMs && !unpublished.allSatisfy { primaries.isAdvancing($0, context) }
     }
 
     private var outcomeKeys: [Key] { plan.releases.map(\.key).filter { SystemKeys($0) == .outcome } }
