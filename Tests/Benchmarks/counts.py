@@ -18,7 +18,16 @@ import tempfile
 import time
 
 from count_systems import FAILURES, WORKER_WAIT_SECONDS, JetStream, Stormo, until_done
-from figures_kit import PAGE, absolute, groups, machine, markdown, number, positive, progress
+from figures_kit import (
+    PAGE,
+    absolute,
+    groups,
+    machine,
+    markdown,
+    number,
+    positive,
+    progress,
+)
 from queue_kit import cpu_seconds, prepare_process
 
 BLOCK = re.compile(r"(?s)(?<=<!-- bench-counts begin -->\n).*?(?=<!-- bench-counts end -->)")
