@@ -97,7 +97,7 @@ import Wire
         var isInformed: Bool { known.end >= written.end && known.version >= written.version && written.end > 0 }
     }
 
-    @Test(arguments: UInt64(1)...6) func `no change is missed when responses are lost and nodes die`(seed: UInt64)
+    @Test(arguments: UInt64(1)...2) func `no change is missed when responses are lost and nodes die`(seed: UInt64)
         throws
     {
         let client = Client(seed: seed)

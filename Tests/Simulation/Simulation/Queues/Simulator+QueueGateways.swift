@@ -66,7 +66,7 @@ extension Simulator {
         case .watch:
             guard let signalled = queues.gateways[index].signalled else { return }
             call(.watch, .read, at: index, plan)
-            queues.gateways[index].signalled?.end = queues.log.end
+            queues.gateways[index].signalled = (queues.log.end, signalled.version)
             if signalled.end != queues.log.end {
                 handle(.signal(partition: 0, .highWatermark(queues.log.end)), at: index, plan)
             }
