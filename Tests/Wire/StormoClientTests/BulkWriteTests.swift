@@ -1,6 +1,8 @@
 import NIOCore
+import Synchronization
 import Testing
 import Wire
+import WireTransport
 
 @testable import StormoClient
 
@@ -23,6 +25,22 @@ import Wire
 
     @Test func `a bulk write waits for up to four timeouts, and each attempt has time for its response`() {
         #expect(retries(of: Key("k"), bytes: 1 << 20) == 8)
+    }
+
+    @Test func `sixteen writers outlast an overload that is longer than their timeout`() async throws {
+        let cluster = try await FakeCluster.start(1)
+        try await cluster.withClient({ $0.operationTimeoutMs = 3_000 }) { client in
+            let endMs = SystemClock.monotonicMs + 3_100
+            cluster.nodes[0].script { [refusal = cluster.nodes[0].refusal(.overloaded)] message in
+                message.type == .writeRequest && SystemClock.monotonicMs < endMs ? .answer(refusal) : nil
+            }
+            let value = [UInt8](repeating: 1, count: BulkWrite.bytesMin)
+            try await withThrowingDiscardingTaskGroup { group in
+                for writer in 0..<16 { group.addTask { try await client.put(Key("\(writer)"), value) } }
+            }
+        }
+        #expect(cluster.store.state.withLock { $0.writes } == 16)
+        await cluster.stop()
     }
 
     @Test func `small writes and those of system keys keep their deadline`() {
