@@ -57,14 +57,55 @@ struct MeterFileCorpusTests {
         if let kwh = expected.exportedKwh { #expect(floor.exportedKwh == kwh, "\(expected.file)") }
         if let kw = expected.latestKw { #expect(readings.last?.kw == kw, "\(expected.file)") }
         guard let wanted = expected.kwhByUtcHour, !wanted.isEmpty else { return }
-        let samples = readings.compactMap { reading in
-            reading.registerKwh.map { RegisterSamples.Sample(atMs: reading.timestampMs, kwh: $0, kw: reading.kw ?? 0) }
-        }
+        let samples = readings.reduce(into: MeterSamples()) { $0.insert($1, atMs: $1.timestampMs) }
         var hours: [String: Double] = [:]
-        for quarter in EnergyCurve(RegisterSamples(samples)).quarters() {
+        for quarter in EnergyCurve(samples.drawn).quarters() {
             hours[String(EnergyTime.text(quarter.startMs).prefix(13)), default: 0] += quarter.kwh
         }
         #expect(agree(hours, wanted), "\(expected.file): \(hours.sorted { $0.key < $1.key })")
+    }
+
+    @Test func noMemberOfAnArchiveHidesAnother() throws {
+        let refusal = #expect(throws: MeterFileRefusal.self) { try read("samples/alike-names.zip", [:]) }
+        for (member, kwh) in [("%e4%ee%ec.csv", 4.0), ("%f6%e5%f5.csv", 8), ("a.csv", 12), ("a.csv (4)", 16)] {
+            #expect(refusal?.description.contains(member) == true)
+            #expect(try read("samples/alike-names.zip", ["member": member]).summary.floors[0].kwh == kwh)
+        }
+    }
+
+    private func hour(_ number: Int) -> String { EnergyTime.text(1_769_990_400_000 + Int64(number) * 3_600_000) }
+
+    @Test(arguments: [false, true])
+    func tablesSideBySideKeepTheirOwnTimes(daysComeFirst: Bool) throws {
+        let rows = (0..<72).map { row in
+            let (hours, days) = ("\(hour(row));1.5", row < 3 ? "\(hour(24 * row));\(40 - row)" : ";")
+            return daysComeFirst ? "\(days);\(hours)\n" : "\(hours);\(days)\n"
+        }
+        let text = "Start;Usage (kWh);Start;Usage (kWh)\n" + rows.joined()
+        let days = try ["column 2", "column 4"].map {
+            try MeterFiles.read(text, ["usage": $0]).summary.floors[0].days.map(\.kwh)
+        }
+        #expect((daysComeFirst ? days : days.reversed()) == [[40, 39, 38], [36, 36, 36]])
+        #expect(MeterFiles.refusal(text).contains("--time"))
+        #expect(MeterFiles.refusal(text, ["usage": "column 2+column 4"]).contains("name the columns of one"))
+    }
+
+    @Test func repeatedTimesAreOneTable() throws {
+        let text =
+            "Start;Import (kWh);Start;Export (kWh)\n"
+            + (0..<24).map { "\(hour($0));\(1 + $0 % 2);\(hour($0));0.5\n" }.joined()
+        #expect(try MeterFiles.read(text).summary.totals == "36.0 kWh, 12.0 kWh exported")
+    }
+
+    @Test func mergedCellsCountForTheRowsBelow() throws {
+        func rows(_ meter: String, _ wh: Int) -> String {
+            (0..<24).map { "\($0 == 0 ? meter : ";");\(hour($0));\(wh)\n" }.joined()
+        }
+        let text = "Meter ID;Unit;Start;Consumption\n" + rows("X1001;Wh", 500)
+        #expect(try MeterFiles.read(text).summary.floors[0].kwh == 12)
+        let two = text + rows("X1002;Wh", 250)
+        #expect(MeterFiles.refusal(two).contains("2 meters"))
+        #expect(try MeterFiles.read(two, ["select": "X1002"]).summary.floors[0].kwh == 6)
     }
 
     @Test func exportAndASagOfOnePhaseAreKept() throws {

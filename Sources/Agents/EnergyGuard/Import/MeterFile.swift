@@ -107,7 +107,7 @@ package struct MeterFile: Sendable {
                 throw MeterFileRefusal("the file is not a workbook: leave out --sheet")
             }
             return try Self(options, nowMs: nowMs, progress: progress) {
-                try record(source, format, $0, nowMs: nowMs, progress: report)
+                try FileRecorders(options: $0, nowMs: nowMs).record(source, format, progress: report)
             }
         }
         let all = try Workbook(source).sheets
@@ -122,7 +122,7 @@ package struct MeterFile: Sendable {
             let rows = try sheet.head().count
             do {
                 let file = try Self(options, nowMs: nowMs, progress: progress) {
-                    try record(sheet, $0, progress: report)
+                    try FileRecorders(options: $0, nowMs: nowMs).record(sheet, progress: report)
                 }
                 found.append((sheet.name, rows, .success(file)))
             } catch let refusal as MeterFileRefusal { found.append((sheet.name, rows, .failure(refusal))) }
@@ -138,65 +138,5 @@ package struct MeterFile: Sendable {
                 choices)
         }
         return try read.result.get()
-    }
-
-    private static func record(
-        _ source: ByteSource, _ format: FileFormat, _ options: MeterFileOptions, nowMs: Int64,
-        progress: ByteSource.Progress
-    ) throws -> Recording {
-        if format == .xml {
-            return try GreenButtonRecorder.record(source, floor: floor(ofFixedFormat: options), progress: progress)
-                .selecting(options)
-        }
-        let lines = TextLines(source)
-        // Lines of plain JSON with unknown names are a table, and lines with a topic are not.
-        let isText = format == .text
-        if !options.namesColumns || isText, options[.floorColumn] == nil,
-            CaptureRecorder.recognizes(lines, orScript: isText)
-        {
-            guard let floor = options.floor else { throw MeterFileRefusal.withoutFloor }
-            if let recording = try CaptureRecorder.record(
-                lines, floor: floor, options: options, nowMs: nowMs, progress: progress)
-            {
-                return try recording.selecting(options)
-            }
-            guard format == .json else {
-                throw MeterFileRefusal(
-                    "the messages have no times: capture them with mosquitto_sub -F '%I %t %p', or pipe them in as they arrive"
-                )
-            }
-        }
-        guard format == .json else { return try record(DelimitedText(source), options, progress: progress) }
-        let rows = try JSONRows(JSONDocuments(source)) { try progress($0 / 3) }
-        return try record(rows, options) { try progress((1 + 2 * $0) / 3) }
-    }
-
-    private static func record(_ rows: some RowSource, _ options: MeterFileOptions, progress: ByteSource.Progress)
-        throws -> Recording
-    {
-        let head = try rows.head()
-        if head.first?[1].uppercased() == "NEM13" {
-            throw MeterFileRefusal(
-                "the file is NEM13, a format of occasional register readings that is not read: ask for NEM12 interval data"
-            )
-        }
-        if HomeAssistantRecorder.recognizes(head) {
-            return try HomeAssistantRecorder.record(
-                rows, floor: floor(ofFixedFormat: options), options: options, progress: progress)
-        }
-        if NEM12Recorder.recognizes(head) {
-            return try NEM12Recorder.record(rows, floor: floor(ofFixedFormat: options), progress: progress).selecting(
-                options)
-        }
-        let table = try Table(rows, marks: options.decimal) { try progress($0 / 2) }
-        return try TableRecorder.record(table, options: options) { try progress((1 + $0) / 2) }
-    }
-
-    private static func floor(ofFixedFormat options: MeterFileOptions) throws(MeterFileRefusal) -> Int {
-        guard !options.namesColumns else {
-            throw MeterFileRefusal("the file's format defines its fields: leave out the flags that name columns")
-        }
-        guard let floor = options.floor else { throw .withoutFloor }
-        return floor
     }
 }

@@ -3,6 +3,8 @@ import CMinizip
 /// A ZIP archive whose entries are inflated in chunks, within ``TableLimits/expandedBytes(ofArchiveBytes:)``.
 package struct ZipArchive: Sendable {
     private struct Entry {
+        /// In small letters, and unique: a repeated name ends in the number of its entry.
+        var path: String
         var position: unz64_file_pos
         var size: Int
         /// See ``ZipArchive/zip64Fields(ofEntryAt:in:)``.
@@ -10,7 +12,9 @@ package struct ZipArchive: Sendable {
     }
 
     private let source: ByteSource
-    private var entries: [String: Entry] = [:]
+    private var entries: [Entry] = []
+    /// The index of each entry by its path.
+    private var places: [String: Int] = [:]
 
     /// Reads the archive's directory.
     package init(_ source: ByteSource) throws {
@@ -37,12 +41,21 @@ package struct ZipArchive: Sendable {
                 guard count <= TableLimits.archiveEntries else {
                     throw FileProblem("the archive has more than \(TableLimits.archiveEntries) entries")
                 }
-                let text = String(decoding: name.prefix { $0 != 0 }.map(UInt8.init(bitPattern:)), as: UTF8.self)
-                entries[text.lowercased()] = Entry(position: position, size: size, fields: fields)
+                var path = Self.path(name.prefix { $0 != 0 }.map(UInt8.init(bitPattern:)))
+                while places[path] != nil { path += " (\(count))" }
+                places[path] = entries.count
+                entries.append(Entry(path: path, position: position, size: size, fields: fields))
                 status = unzGoToNextFile(handle)
             }
             guard status == UNZ_END_OF_LIST_OF_FILE else { throw Self.damaged }
         }
+    }
+
+    /// An archive does not name its code page, so a name that is not UTF-8 has its bytes beyond ASCII as `%e0`.
+    private static func path(_ name: [UInt8]) -> String {
+        if let text = String(validating: name, as: UTF8.self) { return text.lowercased() }
+        let pieces: [String] = name.map { $0 < 0x80 ? String(Unicode.Scalar($0)) : "%" + String($0, radix: 16) }
+        return pieces.joined().lowercased()
     }
 
     private static let sizeOffset = 24
@@ -86,10 +99,12 @@ package struct ZipArchive: Sendable {
     }
 
     /// The paths of all entries, in small letters and sorted.
-    package var paths: [String] { entries.keys.sorted() }
+    package var paths: [String] { entries.map(\.path).sorted() }
 
     /// Whether an entry has this path, in any case.
-    package func contains(_ path: String) -> Bool { entries[path.lowercased()] != nil }
+    package func contains(_ path: String) -> Bool { entry(at: path) != nil }
+
+    private func entry(at path: String) -> Entry? { places[path.lowercased()].map { entries[$0] } }
 
     /// The inflated bytes of an entry.
     package func contents(of path: String) -> some ChunkSource { Contents(archive: self, path: path) }
@@ -105,7 +120,7 @@ package struct ZipArchive: Sendable {
 
     /// MiniZip inflates no more than the directory declares, and the checksum then exposes an entry that is longer.
     private func scan(_ path: String, progress: ByteSource.Progress, _ body: ([UInt8]) throws -> Bool) throws {
-        guard var entry = entries[path.lowercased()] else { throw FileProblem("the file is damaged: it lacks \(path)") }
+        guard var entry = entry(at: path) else { throw FileProblem("the file is damaged: it lacks \(path)") }
         try Self.withHandle(source, fields: entry.fields) { handle in
             guard unzGoToFilePos64(handle, &entry.position) == UNZ_OK, unzOpenCurrentFile(handle) == UNZ_OK else {
                 throw Self.damaged

@@ -13,6 +13,9 @@ struct TableRecorder {
 
     private let table: Table
     private let options: MeterFileOptions
+    /// See ``SideTables``.
+    private let own: [TableColumn]
+    private var merged: MergedCells
     private let times: TimeLayout
     private let layout: ValueLayout
     /// The conditions of `--select`. One without a column may be met in any.
@@ -49,8 +52,14 @@ struct TableRecorder {
             throw MeterFileRefusal(
                 "the numbers of \(column.name.cited) have a decimal \(proven.rawValue): leave out --decimal")
         }
-        times = try TimeLayout(table, options: options, findings: &findings)
-        layout = try ValueLayout(table, times: times, options: options)
+        own = try SideTables.columns(of: table, options: options)
+        if own.count < table.columns.count {
+            findings.understood.append(
+                "Of the tables side by side, the one from column \(own[0].index + 1) on is read.")
+        }
+        times = try TimeLayout(table, own: own, options: options, findings: &findings)
+        layout = try ValueLayout(table, own: own, times: times, options: options)
+        merged = MergedCells(table, layout: layout)
         guard !layout.values.isEmpty else {
             throw MeterFileRefusal(
                 "no column holds electrical energy or power; the columns are \(table.columns.map(\.name).cited): name one with --energy, --usage or --power"
@@ -83,6 +92,9 @@ struct TableRecorder {
         if let problem = table.problem(in: row, extraCells: surplus) {
             return recording.findings.skip(line: line, problem)
         }
+        guard own.count == table.columns.count || own.contains(where: { !row[$0.index].isEmpty }) else { return }
+        var row = row
+        merged.fill(&row)
         guard
             conditions.allSatisfy({ column, value in
                 column.map { row[$0].lowercased() == value.lowercased() }

@@ -20,8 +20,9 @@ struct TimeLayout {
     /// Whether an end date is the last day of its interval, and not the day after it.
     private var includesEndDate = false
 
-    init(_ table: Table, options: MeterFileOptions, findings: inout Findings) throws {
-        let found = StampColumns.all(in: table.columns, isNamed: false)
+    /// `own` are the columns that belong together, where tables stand side by side.
+    init(_ table: Table, own: [TableColumn]? = nil, options: MeterFileOptions, findings: inout Findings) throws {
+        let found = StampColumns.all(in: own ?? table.columns, isNamed: false)
         let named = try options[.time].map { StampColumns.all(in: try table.columns(of: .time, $0), isNamed: true) }
         let candidates = Self.finest(named ?? found)
         guard
@@ -33,7 +34,7 @@ struct TimeLayout {
         }
         (start, zone) = (first, options.zone)
         indices = Set((found + (named ?? [])).flatMap(\.columns).map(\.index))
-        if start.clock == nil, !start.date[0].dates.hasTimeOfDay { slots = DaySlots(table.columns) }
+        if start.clock == nil, !start.date[0].dates.hasTimeOfDay { slots = DaySlots(own ?? table.columns) }
         order = try DateOrderRule(table: table, options: options, hasSlots: slots != nil).order(
             of: start, findings: &findings)
         let times = table.sample.compactMap {

@@ -27,7 +27,7 @@ struct ValueLayout {
     /// Whether a title above the table is just a word such as `Gas`.
     private let isOfOtherMedium: Bool
 
-    init(_ table: Table, times: TimeLayout, options: MeterFileOptions) throws {
+    init(_ table: Table, own: [TableColumn], times: TimeLayout, options: MeterFileOptions) throws {
         preamble = table.preamble.map { $0.joined(separator: " ") }
         let titles = table.preamble.joined().map(Words.init).filter { $0.list.count == 1 }
         isOfOtherMedium =
@@ -48,7 +48,7 @@ struct ValueLayout {
         let taken = times.indices.union(
             values.map(\.column.index) + (times.slots?.columns.map(\.index) ?? []) + [floor?.index ?? -1])
         var numeric: [TableColumn] = []
-        for column in table.columns where !taken.contains(column.index) && column.filled > 0 {
+        for column in own where !taken.contains(column.index) && column.filled > 0 {
             if Self.namesMeters(column, sample: table.sample) {
                 meters.append(column)
             } else if 10 * column.numbers >= column.filled, !Self.isOBIS(column) {
