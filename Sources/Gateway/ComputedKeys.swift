@@ -10,6 +10,8 @@ package protocol ComputedKeys: Sendable {
     func mayReplace(_ key: Key) -> Bool
     /// The value that stands for what is stored under such a key: JSON; nil to leave it as it is.
     func replacement(of key: Key) async throws -> [UInt8]?
+    /// Whether a transaction may use such a key all the same. It sees only what is stored under it.
+    func allowsTransactions(on key: Key) -> Bool
     /// Throws when a value makes no sense to the application under a key that it reads.
     func check(_ value: [UInt8], for key: Key) throws(Problem)
 }
@@ -19,6 +21,8 @@ extension ComputedKeys {
     package func mayReplace(_ key: Key) -> Bool { false }
     /// Every value is left as it is.
     package func replacement(of key: Key) async throws -> [UInt8]? { nil }
+    /// No transaction may.
+    package func allowsTransactions(on key: Key) -> Bool { false }
     /// Everything makes sense.
     package func check(_ value: [UInt8], for key: Key) throws(Problem) {}
 }

@@ -74,7 +74,9 @@ struct TransactionRoutes {
 
     /// A node would see another value of a computed key than `GET /kv` returns.
     private func requireStored(_ key: Key) throws(Problem) {
-        guard services.computedKeys.mayCompute(key) else { return }
+        guard services.computedKeys.mayCompute(key),
+            !services.computedKeys.contains(where: { $0.allowsTransactions(on: key) })
+        else { return }
         throw .conflict("computed_key", "\(key) is computed when it is read, so a transaction cannot use it")
     }
 

@@ -166,6 +166,42 @@ import Wire
         #expect(outcomes == [true, false])
     }
 
+    @Test func `long files are stored in batches, under live readings and newer files`() async throws {
+        let store = EnergyStore(client: cluster, logger: Logger(label: "imports"))
+        let importer = Importer(cluster: cluster, target: target, settings: store.settings, logger: store.logger)
+        func powers() async throws -> [Double?] {
+            try await store.readings(floor: 1, limit: 5, untilMs: Self.time(hour: 1_001)).map(\.reading.kw)
+        }
+        let liveKey = EnergyKeys.reading(floor: 1, timestampMs: Self.time(hour: 999))
+        let live = ReadingDocument(Reading(piano: 1, kw: 9, timestampMs: Self.time(hour: 999)))
+        try await cluster.put(liveKey, live.encoded(), ttlMs: nil, consistency: .quorum)
+        let older = try await importer.run(file(hours: 0...1_100, kw: 1))
+        let short = try await importer.run(file(hours: 998...1_000, kw: 3))
+        let newer = try await importer.run(file(hours: 900...998, kw: 2))
+        #expect(cluster.keys(prefix: EnergyKeys.floorPrefix(1)).count == 7)
+        #expect(try await powers() == [1, 3, 9, 2, 2])
+        #expect(try await store.index(floor: 1) == (601...1_100).map { EnergyTime.text(Self.time(hour: $0)) })
+        let keys = EnergyComputedKeys(energy: store)
+        let early = Reading(piano: 1, kwh: 5, kw: 1, timestampMs: Self.time(hour: 5))
+        #expect(
+            try await keys.replacement(of: EnergyKeys.reading(floor: 1, timestampMs: early.timestampMs))
+                == ReadingDocument(early).encoded())
+        #expect(try await keys.replacement(of: liveKey) == nil)
+        try await importer.undo(id: newer.id)
+        #expect(try await powers() == [1, 3, 9, 3, 1])
+        for id in [older.id, short.id] { try await importer.undo(id: id) }
+        #expect(cluster.keys(prefix: "") == [liveKey.description])
+    }
+
+    @Test func `a batch of version 1 keeps every value`() throws {
+        let stored = Array(#"{"values":"AQADAAUAAAAGAAkACwADAA0AAAAP","version":1}"#.utf8)
+        let reading = Reading(
+            piano: 1, kwh: 2, kw: -3, amp: 4, volt: 5, phases: [.init(kw: 6, volt: 7)], timestampMs: 1)
+        for bytes in [stored, StoredJSON.encode(ReadingBatch([reading]))] {
+            #expect(try ReadingBatch(storedBytes: bytes).readings(floor: 1, in: 0...1) == [reading])
+        }
+    }
+
     @Test func `an undo that dies at any step is finished by the next`() async throws {
         for operation in 0... {
             let world = ImporterTests()

@@ -103,13 +103,15 @@ struct DetectorMemory: Sendable {
         floors[floor]?.backlog.alerts.count ?? 0 < settings.alertsStoredTogetherMax
     }
 
-    /// Counts the leading readings that fit into their floors' backlogs.
+    /// Counts the leading readings that fit into their floors' backlogs. The past of a file raises no alerts, and is
+    /// learned in the batches in which it was published.
     func fittingCount(of readings: ArraySlice<ReceivedReading>) -> Int {
         var counts: [Int: Int] = [:]
         return readings.prefix { received in
             let floor = received.reading.piano
             counts[floor, default: 0] += 1
-            return counts[floor, default: 0] <= settings.evaluatedAtOnceMax
+            let limit = received.raisesAlerts ? settings.evaluatedAtOnceMax : settings.publishBatchMax
+            return counts[floor, default: 0] <= limit
                 && floors[floor]?.backlog.isFull(settings) != true
         }.count
     }
@@ -130,10 +132,15 @@ struct DetectorMemory: Sendable {
         return missing
     }
 
+    /// A reading that raises no alerts is compared with the patterns only to end one.
+    private func needsPatterns(_ received: ReceivedReading) -> Bool {
+        received.raisesAlerts || engine.state(floor: received.reading.piano)?.alertTypes.isEmpty == false
+    }
+
     /// Returns a reading's time if it is the floor's newest and the engine lacks the patterns of that time.
     private func timeWithoutPatterns(of received: ReceivedReading) -> Int64? {
         let (floor, atMs) = (received.reading.piano, min(received.reading.timestampMs, received.receivedMs))
-        guard !engine.knowsPatterns(floor: floor, atMs: atMs) else { return nil }
+        guard needsPatterns(received), !engine.knowsPatterns(floor: floor, atMs: atMs) else { return nil }
         return atMs > engine.state(floor: floor)?.clock.lastMs ?? .min ? atMs : nil
     }
 
@@ -145,6 +152,9 @@ struct DetectorMemory: Sendable {
         guard admit(received) else { return }
         if let baseline = baselines[floor], let atMs = timeWithoutPatterns(of: received) {
             baselines.updateValue(installPatterns(floor: floor, from: baseline, atMs: atMs), forKey: floor)
+        }
+        if !needsPatterns(received), received.reading.timestampMs > engine.state(floor: floor)?.clock.lastMs ?? .min {
+            engine.forgetPatterns(floor: floor)
         }
         noteSource(of: received)
         // After an outage thousands of meters return at once. Overloads must not wait until each return is stored.

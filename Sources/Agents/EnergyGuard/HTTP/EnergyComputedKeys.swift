@@ -4,15 +4,20 @@ import StormoClient
 import Wire
 
 /// `energy:p1:index` and the like: the times of a floor's newest readings, newest last, at most 500. And `energy:p1:latest` of floors
-/// whose newest readings are stored together.
+/// whose newest readings are stored together, and the keys of readings that were imported in batches.
 struct EnergyComputedKeys: ComputedKeys {
     let energy: EnergyStore
 
     func contains(_ key: Key) -> Bool { Self.floor(of: key, ending: ":index") != nil }
 
-    func mayReplace(_ key: Key) -> Bool { Self.floor(of: key, ending: ":latest") != nil }
+    func mayReplace(_ key: Key) -> Bool { Self.floor(of: key, ending: ":latest") != nil || Self.moment(of: key) != nil }
+
+    func allowsTransactions(on key: Key) -> Bool { Self.moment(of: key) != nil }
 
     func replacement(of key: Key) async throws -> [UInt8]? {
+        if let (floor, ms) = Self.moment(of: key) {
+            return try await energy.batchedReading(floor: floor, timestampMs: ms)?.encoded()
+        }
         guard let floor = Self.floor(of: key, ending: ":latest") else { return nil }
         return try await energy.latestFromPage(floor: floor)?.encoded()
     }
@@ -26,6 +31,15 @@ struct EnergyComputedKeys: ComputedKeys {
         var writer = JSONWriter(capacity: times.count * 32)
         writer.array { for time in times { $0.string(time) } }
         return writer.bytes
+    }
+
+    /// The floor and the time in the key of a reading.
+    private static func moment(of key: Key) -> (floor: Int, ms: Int64)? {
+        guard key.bytes.starts(with: "energy:p".utf8),
+            let time = key.description.split(separator: ":", maxSplits: 2).last,
+            let ms = EnergyTime.milliseconds(time), let floor = floor(of: key, ending: ":" + EnergyTime.text(ms))
+        else { return nil }
+        return (floor, ms)
     }
 
     private static func floor(of key: Key, ending suffix: String) -> Int? {

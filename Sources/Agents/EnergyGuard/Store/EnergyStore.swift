@@ -121,10 +121,18 @@ package final class EnergyStore: Sendable {
         return true
     }
 
-    /// A floor's reading of one moment, ms since 1970.
-    package func reading(floor: Int, timestampMs: Int64) async throws(ClientError) -> ReadingDocument? {
-        try await documents.read(ReadingDocument.self, at: EnergyKeys.reading(floor: floor, timestampMs: timestampMs))
+    /// A floor's reading of one moment, ms since 1970, if the visible one is in a ``ReadingBatch`` and not under its own key.
+    func batchedReading(floor: Int, timestampMs: Int64) async throws(ClientError) -> ReadingDocument? {
+        let stored = try await documents.value(at: EnergyKeys.reading(floor: floor, timestampMs: timestampMs))
+        let single = HistoryEntry(stored?.value).visible
+        guard stored == nil || single?.revision != nil else { return nil }
+        let visible = try await importedHistory.merging(
+            [single].compactMap(\.self), floor: floor, in: timestampMs...timestampMs, limit: 1
+        ).first
+        return visible == single ? nil : visible.map { ReadingDocument($0.reading) }
     }
+
+    private var importedHistory: ImportedHistory { ImportedHistory(cluster: cluster, settings: settings) }
 
     /// A floor's readings, newest first, at most `limit` (and at most 1,000). Bounds are inclusive, ms since 1970. Of a floor whose history is
     /// not kept there is only the newest one.
@@ -133,9 +141,19 @@ package final class EnergyStore: Sendable {
     ) async throws(ClientError) -> [ReadingDocument] {
         let limit = min(limit, settings.listMax)
         let items = try await history(floor: floor, limit: limit, sinceMs: sinceMs, untilMs: untilMs, keysOnly: false)
-        let kept = try items.map { item throws(ClientError) in
-            try documents.decode(ReadingDocument.self, VersionedValue(item.cell)?.value, item.key)
+        let singles = try items.map { item throws(ClientError) -> HistoryEntry.Layer? in
+            let bytes = VersionedValue(item.cell)?.value
+            try documents.requireFormat(of: bytes, at: item.key, upTo: ReadingDocument.formatVersion)
+            if let layer = HistoryEntry(bytes).visible { return layer }
+            // The store reports the damage.
+            return try documents.decode(ReadingDocument.self, bytes, item.key).map {
+                .init(reading: $0.reading, revision: nil)
+            }
         }.compactMap { $0 }
+        guard sinceMs ?? .min <= untilMs ?? .max else { return [] }
+        let kept = try await importedHistory.merging(
+            singles, floor: floor, in: (sinceMs ?? .min)...(untilMs ?? .max), limit: limit
+        ).map { ReadingDocument($0.reading) }
         guard kept.isEmpty, let newest = try await latestFromPage(floor: floor) else { return kept }
         let atMs = newest.reading.timestampMs
         return atMs >= sinceMs ?? .min && atMs <= untilMs ?? .max ? [newest] : []
@@ -145,7 +163,11 @@ package final class EnergyStore: Sendable {
     package func index(floor: Int) async throws(ClientError) -> [String] {
         let items = try await history(
             floor: floor, limit: settings.indexMax, sinceMs: nil, untilMs: nil, keysOnly: true)
-        return items.reversed().compactMap { EnergyKeys.timestampText(of: $0.key, floor: floor) }
+        let batched = try await importedHistory.merging([], floor: floor, in: 0...Int64.max, limit: settings.indexMax)
+        let times =
+            items.compactMap { EnergyKeys.timestampText(of: $0.key, floor: floor) }
+            + batched.map { EnergyTime.text($0.reading.timestampMs) }
+        return Set(times).sorted().suffix(settings.indexMax)
     }
 
     /// The newest readings within bounds, newest first.

@@ -9,7 +9,7 @@ struct HistoryEntry: Equatable {
     /// Imported readings that an entry keeps. Each monthly file adds one to `latest`.
     static let importedMax = 16
 
-    private struct Layer: Equatable {
+    struct Layer: Equatable {
         let reading: Reading
         /// Nil for a live reading.
         let revision: String?
@@ -33,6 +33,9 @@ struct HistoryEntry: Equatable {
 
     /// The reading that clients see.
     var reading: Reading? { layers.first?.reading }
+
+    /// That reading with its source.
+    var visible: Layer? { layers.first }
 
     /// Returns the stored value after an import has added its reading.
     static func adding(_ reading: Reading, revision: String, to stored: [UInt8]?) -> [UInt8]? {

@@ -30,10 +30,18 @@ struct ImportedHistory: Sendable {
     func add(_ readings: [Reading], revision: String) async throws(ClientError) {
         let retention = try await documents.read(HistoryRetention.self, at: HistoryRetention.key)
         let ttlMs = retention?.ttlMs ?? settings.historyTTLMs
-        let newest = Dictionary(readings.map { ($0.piano, $0) }) { _, later in later }
-        let writes: [(Key, Reading, UInt64?)] =
-            readings.map { (EnergyKeys.reading(floor: $0.piano, timestampMs: $0.timestampMs), $0, ttlMs) }
-            + newest.map { (EnergyKeys.latest(floor: $0), $1, nil) }
+        let floors = Dictionary(grouping: readings, by: \.piano).values
+        let batchMin = try await mayWriteBatches() ? ReadingBatch.readingsMin : .max
+        _ = try await pipelined(floors.filter { $0.count >= batchMin }, inFlightMax: settings.inFlightMax) {
+            own throws(ClientError) in
+            let name = ReadingBatch.Name(
+                floor: own[0].piano, span: own[0].timestampMs...own[own.count - 1].timestampMs, revision: revision)
+            try await documents.overwrite(name.key, with: ReadingBatch(own), ttlMs: ttlMs)
+        }
+        var writes: [(Key, Reading, UInt64?)] = floors.filter { $0.count < batchMin }.joined().map {
+            (EnergyKeys.reading(floor: $0.piano, timestampMs: $0.timestampMs), $0, ttlMs)
+        }
+        for newest in floors.compactMap(\.last) { writes.append((EnergyKeys.latest(floor: newest.piano), newest, nil)) }
         _ = try await pipelined(writes, inFlightMax: settings.inFlightMax) { key, reading, ttlMs throws(ClientError) in
             try await rewrite(key, from: nil, ttlMs: ttlMs) {
                 HistoryEntry.adding(reading, revision: revision, to: $0)
@@ -41,10 +49,52 @@ struct ImportedHistory: Sendable {
         }
     }
 
+    /// During a rolling upgrade, readings are stored singly, as the older gateways expect them.
+    private func mayWriteBatches() async throws(ClientError) -> Bool {
+        do { try await cluster.require(.readingBatches) } catch {
+            guard case .refused(.upgradeRequired, _) = error else { throw error }
+            return false
+        }
+        return true
+    }
+
+    /// Merges a floor's newest single readings within a span with those in batches. Returns up to `limit`, the newest first.
+    func merging(_ singles: [HistoryEntry.Layer], floor: Int, in span: ClosedRange<Int64>, limit: Int)
+        async throws(ClientError) -> [HistoryEntry.Layer]
+    {
+        var newest = singles
+        var pages = KeyPages(
+            cluster, prefix: ReadingBatch.Name.prefix(floor: floor), keysOnly: true, isDescending: true)
+        while let items = try await pages.next() {
+            for name in items.compactMap({ ReadingBatch.Name($0.key, floor: floor) }) {
+                let oldestMs = newest.count < limit ? span.lowerBound : newest.last?.reading.timestampMs ?? .max
+                guard name.span.upperBound >= oldestMs else { return newest }
+                guard name.span.overlaps(span), let batch = try await documents.read(ReadingBatch.self, at: name.key)
+                else { continue }
+                let added = batch.readings(floor: floor, in: span).suffix(limit).map {
+                    HistoryEntry.Layer(reading: $0, revision: name.revision)
+                }
+                var seen: Set<Int64> = []
+                let visible = (newest + added).sorted { $0.precedence > $1.precedence }.filter {
+                    seen.insert($0.reading.timestampMs).inserted
+                }
+                newest = Array(visible.prefix(limit))
+            }
+        }
+        return newest
+    }
+
     /// Removes a revision's readings of one floor, and restores those that they have hidden.
     func remove(_ part: ImportPart, revision: String, progress: (Int) -> Void) async throws(ClientError) {
         let latest = EnergyKeys.latest(floor: part.floor)
         try await remove(revision, from: latest, cluster.get(latest, consistency: .quorum))
+        var batches = KeyPages(cluster, prefix: ReadingBatch.Name.prefix(floor: part.floor), keysOnly: true)
+        while let items = try await batches.next() {
+            let own = items.filter { ReadingBatch.Name($0.key, floor: part.floor)?.revision == revision }
+            _ = try await pipelined(own, inFlightMax: settings.inFlightMax) { item throws(ClientError) in
+                try await cluster.delete(item.key, if: .none)
+            }
+        }
         let last = EnergyKeys.reading(floor: part.floor, timestampMs: part.span.upperBound)
         var pages = KeyPages(
             cluster, prefix: EnergyKeys.floorPrefix(part.floor),
