@@ -83,6 +83,15 @@ private struct Site {
         #expect(rows.map(\.current.bill?.total) == [29.2, 0])
     }
 
+    @Test func `a generator that starts later takes nothing from the days before`() throws {
+        var site = Site(tree: MeterTree(main: 1))
+        try site.meter(1, "2026-04-01", "2026-04-03") { hour, _ in hour >= 10 && hour < 14 ? -2 : 6 }
+        for (floor, from) in [(2, "2026-04-01"), (3, "2026-04-02")] {
+            try site.meter(floor, from, "2026-04-03") { hour, _ in hour >= 10 && hour < 14 ? -8 : 0 }
+        }
+        #expect(try site.rows("2026-04-01", "2026-04-03")[0].current.solar?.selfConsumedKwh == 80)
+    }
+
     @Test func `a February is compared with the whole February of a leap year`() throws {
         let site = Site()
         let range = try ReportRange(
@@ -235,12 +244,13 @@ private struct Site {
         let (first, second) = ("2024-05-06T00:00:00Z,2024-05-07T00:00:00Z", "2024-05-07T00:00:00Z,2024-05-08T00:00:00Z")
         #expect(
             ConsumptionTable.text(rows, of: part, periods: periods, zone: .utc).split(separator: "\r\n") == [
-                "\u{FEFF}kind,floor,name,parent,level,from,to,kwh,exported_kwh,complete",
-                #"meter,0,"Floor 0",,0,\#(first),48.0,,true"#, #"meter,0,"Floor 0",,0,\#(second),,,false"#,
-                #"rest,,"Unmetered rest","Floor 0",1,\#(first),36.0,,true"#,
-                #"rest,,"Unmetered rest","Floor 0",1,\#(second),,,false"#,
-                #"meter,1,"' =1,""è""","Floor 0",1,\#(first),12.0,,true"#,
-                #"meter,1,"' =1,""è""","Floor 0",1,\#(second),,,false"#,
+                "\u{FEFF}kind,floor,name,parent,level,from,to,kwh,exported_kwh,complete,quality",
+                #"meter,0,"Floor 0",,0,\#(first),48.0,,true,measured"#,
+                #"meter,0,"Floor 0",,0,\#(second),,,false,missing"#,
+                #"rest,,"Unmetered rest","Floor 0",1,\#(first),36.0,,true,measured"#,
+                #"rest,,"Unmetered rest","Floor 0",1,\#(second),,,false,missing"#,
+                #"meter,1,"' =1,""è""","Floor 0",1,\#(first),12.0,,true,measured"#,
+                #"meter,1,"' =1,""è""","Floor 0",1,\#(second),,,false,missing"#,
             ])
     }
 

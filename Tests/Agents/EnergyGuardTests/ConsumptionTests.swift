@@ -98,7 +98,9 @@ import Wire
     }
 
     @Test func `a backlog replaces the estimate of its gap`() {
-        func reading(_ minute: Int64) -> Sample { sample(minute, 100 + Double(max(0, minute - 120)) / 30) }
+        func reading(_ minute: Int64) -> Sample {
+            sample(minute, 100 + Double(max(0, minute - 120)) / 30, kw: minute > 120 ? 2 : 0)
+        }
         let estimated = periods(.hour, [0, 240].map(reading), minutes: 240)
         #expect(kwh(estimated) == [1, 1, 1, 1] && !estimated.contains(where: \.isComplete))
         let half = periods(.hour, [0, 60, 120, 240].map(reading), minutes: 240)
@@ -187,8 +189,9 @@ import Wire
 
     @Test func `an unmoved register is complete only if the meter reported`() {
         #expect(periods(.day, [sample(0, 5), sample(1_440, 5)]).map(\.isComplete) == [false])
-        let quiet = periods(.day, (0...96).map { sample($0 * 15, 5) })
+        let quiet = periods(.day, (0...96).map { sample($0 * 15, 5, kw: 0) })
         #expect(kwh(quiet) == [0] && quiet.map(\.isComplete) == [true])
+        #expect(periods(.day, (0...96).map { sample($0 * 15, 5, kw: 6) }).map(\.quality) == [.disputed])
         #expect(kwh(periods(.day, [])) == [nil])
     }
 

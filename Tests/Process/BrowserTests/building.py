@@ -86,7 +86,7 @@ def check_figures():
     # 24 hours by day, 23 at other times, and two days' share of the demand charge on 10 kW.
     expect("the bill", lambda: texts("#range-cost td"), ["€120.00", "€23.00", "€20.00", "€163.00"])
     lines = request("/building/consumption.csv?from=2024-03-31&to=2024-04-01&floor=11")[1].splitlines()[1:]
-    expect("the CSV file", lambda: lines, ["meter,11,\"'=<b>Servers</b>\",,0,2024-03-31T00:00:00+01:00,2024-04-01T00:00:00+02:00,46.0,,true"])
+    expect("the CSV file", lambda: lines, ["meter,11,\"'=<b>Servers</b>\",,0,2024-03-31T00:00:00+01:00,2024-04-01T00:00:00+02:00,46.0,,true,measured"])
     for query, status in [("from=2024-02-30", 422), ("from=2024-01-01&to=2025-01-01&by=15m", 422), ("floor=5", 404)]:
         expect(query, lambda query=query: request("/building/report?" + query)[0], status)
 
@@ -130,6 +130,22 @@ def check_new_prices():
     expect("the prices of both days", lambda: [line["price"] for line in office()["cost"]["lines"]], [0.5, 0.1, 0.5, 1])
 
 
+def check_review():
+    request("/readings", [
+        {"floor": 50, "kwh": 500.5 + 1.5 * quarter + 70 * (quarter > 40), "kw": 6, "timestamp": (START + timedelta(minutes=15 * quarter)).isoformat()}
+        for quarter in range(97)])
+
+    def day():
+        return [(node["kwh"], node["quality"]) for node in json.loads(request("/building/report?from=2024-03-30&to=2024-03-31&floor=50")[1]).get("nodes", [])]
+
+    expect("a day with a jump", day, [(144, "disputed")])
+    browser.open(PAGE + "?meter=50")
+    expect("the decisions", lambda: texts("#range-review button"), ["Accept", "Reject"])
+    on("#range-review button:last-child", "click()")
+    expect("the day with the register's own step", day, [(214, "measured")])
+    expect("whether the review is hidden", lambda: on("#range-review", "hidden"), True)
+
+
 with Browser(390, 900, flags=["--lang=en-US"]) as browser:
     expect, on, texts, enter = browser.expect, browser.on, browser.texts, browser.enter
     check_old_data()
@@ -139,4 +155,5 @@ with Browser(390, 900, flags=["--lang=en-US"]) as browser:
     check_zoom_and_report()
     check_corrections()
     check_new_prices()
+    check_review()
     sys.exit("\n".join(filter(is_fault, browser.messages)) or None)

@@ -22,10 +22,28 @@ extension Schema {
 
     fileprivate static let span: [Member] = [.required("from", moment), .required("to", moment)]
 
+    static let energyQuality = Member.required(
+        "quality", words(EnergyQuality.self), "Only `measured` energy is complete.")
+
+    private static var reviewItem: Schema {
+        let energy: [Member] = [
+            .required("kind", words(["energy"])), .required("kwh", number), .optional("exported_kwh", number),
+        ]
+        let correction = object(span + energy)
+        let members: [Member] = [
+            energyQuality, .required("cause", words(EnergyDoubt.Cause.self)),
+            .required("kwh", number, "The energy that the totals include for this time."),
+            .required("accept", correction, "The body for `POST /floors/{n}/corrections` that confirms it."),
+            .required(
+                "reject", correction.orNull, "The body that counts the other evidence instead; null if there is none."),
+        ]
+        return object(span + members)
+    }
+
     fileprivate static func report(_ rules: EnergySettings) -> Schema {
         let total: [Member] = [
             .required("kwh", number.orNull, "Null if unknown."), .optional("exported_kwh", number),
-            .required("complete", flag, "False if energy may be missing."),
+            .required("complete", flag, "False if energy may be missing or wrong."), energyQuality,
         ]
         let periods = Member.optional("periods", list(object(total)), "One total for each of the report's periods.")
         let line = object([
@@ -49,7 +67,7 @@ extension Schema {
             total + [
                 .required("solar", solar.orNull, "Null unless the node is a generator or has one under it."),
                 .required("base_load_kw", number.orNull, "The power that the load exceeds 95 % of the time."),
-                .required("peak", peak.orNull, "The highest quarter of an hour."),
+                .required("peak", peak.orNull, "The highest measured quarter of an hour."),
                 .required("cost", cost.orNull, "Null without a tariff or without data."),
                 .required("rest", object(total + [periods]).orNull, "The net energy that no sub-meter accounts for."),
                 .required("missing", list(floor(rules)), "The meters that have no data at all in the range."),
@@ -57,6 +75,10 @@ extension Schema {
         let comparison: [Member] = [
             .required("change", number.orNull, "The relative change against the same part of the previous period."),
             .required("previous", object(figures)), periods,
+            .required(
+                "review", list(reviewItem),
+                "Up to \(BuildingReport.reviewItemsMax) times in which the meter's energy is in doubt or missing."),
+            .required("review_count", count, "The number of all such times."),
         ]
         return object(
             span + [

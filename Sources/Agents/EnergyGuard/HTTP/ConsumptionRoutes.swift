@@ -34,7 +34,7 @@ struct ConsumptionRoutes {
         }
         let zone = energy.settings.rules.baseline.zone
         if MediaPreference(call.header(.accept)).asks(for: "text/csv", insteadOf: "application/json") {
-            return Self.csv(items, floor: floor, zone: zone)
+            return Self.csv(items, floor: floor, zone: zone, hasQuality: try call.query.flag("quality") ?? false)
         }
         return Response.object(capacity: 64 + items.count * 128) {
             $0.member("time_zone", zone.name)
@@ -47,6 +47,7 @@ struct ConsumptionRoutes {
                         $0.member("kwh", item.kwh.map(Self.rounded))
                         $0.member("complete", item.isComplete)
                         $0.member("exported_kwh", item.exportedKwh.map(Self.rounded))
+                        $0.member("quality", item.quality.rawValue)
                     }
                 }
             }
@@ -55,15 +56,16 @@ struct ConsumptionRoutes {
 
     private static func rounded(_ kwh: Double) -> Double { (kwh * 1_000).rounded() / 1_000 }
 
-    private static func csv(_ items: [Consumption], floor: Int, zone: CivilZone) -> Response {
+    private static func csv(_ items: [Consumption], floor: Int, zone: CivilZone, hasQuality: Bool) -> Response {
         // A script that expects five columns keeps working for every meter that does not export.
         let hasExport = items.contains { $0.exportedKwh != nil }
-        var text = "floor,from,to,kwh,complete\(hasExport ? ",exported_kwh" : "")\n"
+        var text = "floor,from,to,kwh,complete\(hasExport ? ",exported_kwh" : "")\(hasQuality ? ",quality" : "")\n"
         for item in items {
             let kwh = item.kwh.map { "\(rounded($0))" } ?? ""
             let exported = hasExport ? "," + (item.exportedKwh.map { "\(rounded($0))" } ?? "") : ""
+            let quality = hasQuality ? "," + item.quality.rawValue : ""
             let (from, to) = (EnergyTime.text(item.fromMs, zone: zone), EnergyTime.text(item.toMs, zone: zone))
-            text += "\(floor),\(from),\(to),\(kwh),\(item.isComplete)\(exported)\n"
+            text += "\(floor),\(from),\(to),\(kwh),\(item.isComplete)\(exported)\(quality)\n"
         }
         return Response.text(text, type: "text/csv; charset=utf-8")
     }
@@ -78,6 +80,7 @@ extension Operation {
                 .query(
                     "by", .words(ConsumptionPeriod.self),
                     "The period. Default: `day`. A response has at most 9,000 periods, or 100 years."),
+                .query("quality", .flag, "Adds the column `quality` to CSV."),
             ] + Parameter.span,
             answers: [
                 .json(
@@ -90,8 +93,8 @@ extension Operation {
                                     .required("from", .moment), .required("to", .moment),
                                     .required("kwh", .number.orNull, "Null if unknown."),
                                     .required(
-                                        "complete", .flag, "Whether the meter reported at both ends of the period."
-                                    ),
+                                        "complete", .flag, "Whether all energy of the period is measured."),
+                                    Schema.energyQuality,
                                     .required(
                                         "exported_kwh", .number.orNull, "Energy fed into the grid; null if unknown."),
                                 ]))),

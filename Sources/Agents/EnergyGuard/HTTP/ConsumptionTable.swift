@@ -15,11 +15,11 @@ enum ConsumptionTable {
         let times = periods.map {
             "\(EnergyTime.text($0.lowerBound, zone: zone)),\(EnergyTime.text($0.upperBound, zone: zone))"
         }
-        var text = "\u{FEFF}kind,floor,name,parent,level,from,to,kwh,exported_kwh,complete\r\n"
+        var text = "\u{FEFF}kind,floor,name,parent,level,from,to,kwh,exported_kwh,complete,quality\r\n"
         func append(_ totals: [LoadProfile.Total], of node: String) {
             for (time, total) in zip(times, totals) {
                 let energy = [total.kwh, total.exportedKwh].map { $0.map { "\($0.thousandths)" } ?? "" }
-                text += "\(node),\(time),\(energy[0]),\(energy[1]),\(total.isComplete)\r\n"
+                text += "\(node),\(time),\(energy[0]),\(energy[1]),\(total.isComplete),\(total.quality.rawValue)\r\n"
             }
         }
         for row in rows {

@@ -27,6 +27,8 @@ struct ReportDocument {
             write(row.current, restPeriods: row.restPeriods, itemized: row.visit.depth == 0, to: &writer)
             writer.member("change", row.change.map { ($0 * 10_000).rounded() / 10_000 })
             writer.optionalObject("previous", row.previous) { write($1, restPeriods: [], itemized: false, to: &$0) }
+            writer.objects("review", row.review) { write($1, to: &$0) }
+            writer.member("review_count", row.reviewCount)
             if !row.periods.isEmpty { writer.objects("periods", row.periods) { $0.members(of: $1) } }
         }
     }
@@ -59,6 +61,23 @@ struct ReportDocument {
         }
         writer.name("missing")
         writer.array { for floor in figures.missingFloors { $0.integer(floor) } }
+    }
+
+    private func write(_ item: ReviewItem, to writer: inout JSONWriter) {
+        writer.members(of: item.range, zone: range.zone)
+        writer.member("quality", item.quality.rawValue)
+        writer.member("cause", item.cause.rawValue)
+        writer.member("kwh", item.drawn.countedKwh.thousandths)
+        func writeCorrection(_ name: String, _ kwh: KeyPath<ReviewItem.Amount, Double>?) {
+            writer.optionalObject(name, kwh) { writer, kwh in
+                writer.member("kind", "energy")
+                writer.members(of: item.range, zone: range.zone)
+                writer.member("kwh", item.drawn[keyPath: kwh].thousandths)
+                if let exported = item.exported { writer.member("exported_kwh", exported[keyPath: kwh].thousandths) }
+            }
+        }
+        writeCorrection("accept", \.countedKwh)
+        writeCorrection("reject", item.stakeKwh.thousandths > 0 ? \.alternativeKwh : nil)
     }
 
     private func write(_ line: Bill.Line, to writer: inout JSONWriter) {
@@ -116,5 +135,6 @@ extension JSONWriter {
         member("kwh", total.kwh?.thousandths)
         if let kwh = total.exportedKwh { member("exported_kwh", kwh.thousandths) }
         member("complete", total.isComplete)
+        member("quality", total.quality.rawValue)
     }
 }

@@ -68,6 +68,8 @@ package struct MeterFileSummary: Encodable, Sendable {
     package var skipped = 0
     /// The readings whose register is missing or shows an error code.
     package var withoutRegister = 0
+    /// See ``MeterReadings/missing``.
+    var missing: [Int: [Range<Int64>]] = [:]
 }
 
 extension MeterFileSummary {
@@ -81,27 +83,34 @@ extension MeterFileSummary {
     /// Converts all rows once. `progress` receives the time of the latest reading.
     init(_ readings: MeterReadings, conversion: ReadingBuilder.Conversion, progress: (Reading) throws -> Void) throws {
         var readings = readings
+        let derivesPower = readings.derivesPower
         var batch = try readings.next()
         while let first = batch?.first {
             var floor = Floor(
                 floor: first.piano, fromMs: first.timestampMs, toMs: first.timestampMs, isSummed: conversion.isSummed,
                 isFromPower: conversion.form == .instantPower)
-            var (drawn, exported) = (DailyEnergy(zone: conversion.zone), DailyEnergy(zone: conversion.zone))
+            var energy = DailyEnergy(zone: conversion.zone, isSummed: conversion.isSummed)
             while let some = batch, let last = some.last, last.piano == floor.floor {
-                for reading in some {
-                    if let kwh = reading.registerKwh { drawn.add(kwh: kwh, kw: reading.kw, atMs: reading.timestampMs) }
-                    if let kwh = reading.exportedKwh {
-                        exported.add(kwh: kwh, kw: reading.kw, atMs: reading.timestampMs)
-                    }
+                for var reading in some {
+                    if derivesPower { reading.kw = nil }
+                    energy.add(reading)
                 }
                 (floor.readings, floor.toMs) = (floor.readings + some.count, last.timestampMs)
                 try progress(last)
                 batch = try readings.next()
             }
-            floor.setDays(drawn: drawn.finish(), exported: exported.finish())
+            energy.finish()
+            floor.setDays(drawn: energy.days[.drawn] ?? [:], exported: energy.days[.exported] ?? [:])
+            if let (count, firstMs) = energy.doubts, warnings.count < Findings.namedMax {
+                warnings.append(
+                    "The register of floor \(floor.floor) falls, jumps or stalls in \(count) of its quarter hours, first at "
+                        + "\(EnergyTime.text(firstMs, zone: conversion.zone)). The building's report lists them for review."
+                )
+            }
             floors.append(floor)
         }
-        (understood, warnings) = (readings.findings.understood, readings.findings.warnings)
+        (understood, warnings) = (readings.findings.understood, readings.findings.warnings + warnings)
+        missing = readings.missing
         (skipped, withoutRegister) = (readings.findings.skipped, readings.withoutRegister)
         if skipped > Findings.namedMax {
             warnings.append("\(skipped) lines are skipped in all, and their energy may be missing from the totals.")

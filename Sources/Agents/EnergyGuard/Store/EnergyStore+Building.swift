@@ -63,11 +63,7 @@ extension EnergyStore {
             let read = try await pipelined(visits, inFlightMax: visits.count) { visit throws(ClientError) in
                 guard let floor = visit.node.floor else { return MeterQuarters() }
                 var meter = MeterQuarters()
-                for span in spans {
-                    let found = try await self.quarters(floor: floor, in: span)
-                    meter.drawn += found.drawn
-                    meter.exported += found.exported
-                }
+                for span in spans { meter.append(try await self.quarters(floor: floor, in: span)) }
                 return meter
             }
             rows += zip(visits, read).map { report.add($0, quarters: $1) }

@@ -4,7 +4,7 @@ import { el } from "./dom.js";
 import { number } from "./format.js";
 import { serverNow } from "./api.js";
 import { clockOf, dateName, rangeName } from "./energy-dates.js";
-import { amount, drawnName, nodeName } from "./energy-figures.js";
+import { amount, drawnName, nodeName, qualityName } from "./energy-figures.js";
 
 /** The room that one label of the time axis needs, in pixels. */
 const LABEL_WIDTH = 72;
@@ -29,7 +29,7 @@ export class EnergyBars {
             title: ([item]) => rangeName(this.#report.periods[item.dataIndex]),
             label: ({ dataset, dataIndex, raw }) => (
                 `${dataset.label}: ${amount(raw === null ? null : raw * dataset.sign, this.#unit)}`
-                + (raw === null || dataset.totals[dataIndex].complete ? "" : " (incomplete)")),
+                + (raw === null || dataset.totals[dataIndex].complete ? "" : ` (${qualityName(dataset.totals[dataIndex])})`)),
         };
         // The default legend would take the colour of the first bar, which is pale if that period is incomplete.
         const generateLabels = (chart) => chart.data.datasets.map(({ label, legendColor }, datasetIndex) => (

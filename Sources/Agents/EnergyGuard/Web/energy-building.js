@@ -1,8 +1,9 @@
 // The building view: today and this month at a glance, and any range with its chart, its meters and its cost.
 
 import { byId, el, onThemeChange, setData, setText } from "./dom.js";
-import { send } from "./api.js";
+import { send, session } from "./api.js";
 import { poll } from "./poll.js";
+import { reviewSection } from "./energy-review.js";
 import { EnergyBars } from "./energy-bars.js";
 import { addDays, dateName, dateOf, following, lastDay, monthStart, rangeAround, rangeName, simplified, unitOf, widened } from "./energy-dates.js";
 import {
@@ -51,7 +52,7 @@ export class Building {
     constructor() {
         this.#setUpControls();
         this.#poll = poll("building", EVERY_MS, () => this.#refresh());
-        navigation.addEventListener("change", () => this.#reload());
+        for (const source of [navigation, session]) source.addEventListener("change", () => this.#reload());
         document.addEventListener("energy-data-changed", () => this.#reload());
         onThemeChange(() => this.useCharts(this.#Chart));
     }
@@ -148,6 +149,7 @@ export class Building {
         byId("range-by").value = report.by;
         byId("range-compare").value = chosen("compare") ?? "";
         byId("range-next").disabled = Date.parse(report.to) > Date.parse(this.#outline.now);
+        byId("range-review").replaceWith(Object.assign(reviewSection(report), { id: "range-review" }));
         byId("range-figures").replaceChildren(...keyFigures(report));
         const isOutside = dateOf(report.from) > this.#outline.days.last || lastDay(report) < this.#outline.days.first;
         showNotes([...gapNotes(report), ...(isOutside ? [link(DEFAULT_RANGE, "Show the newest data")] : [])]);

@@ -1,6 +1,7 @@
 // A floor in detail: its power with what is usual, its consumption, its week, and its name.
 
 import { byId, el, onThemeChange, setText } from "./dom.js";
+import { qualityName } from "./energy-figures.js";
 import { fixed, localTime, number } from "./format.js";
 import { call, get, serverNow, session } from "./api.js";
 import { PowerChart } from "./energy-chart.js";
@@ -185,9 +186,9 @@ async function showConsumption(place, floor, name, by, until = "") {
         const items = all.slice(Math.max(0, Math.min(all.length - 1, all.findIndex(({ kwh }) => typeof kwh === "number"))));
         csv.addEventListener("click", () => saveTable(floor, name, by, items));
         const most = Math.max(...items.map(({ kwh }) => kwh ?? 0), 0.001);
-        bars.replaceChildren(...items.map(({ from, kwh, complete }) => {
+        bars.replaceChildren(...items.map(({ from, kwh, complete, quality }) => {
             const known = typeof kwh === "number";
-            const text = known ? `${number(kwh, 2)} kWh${complete ? "" : ", in part"}` : "unknown";
+            const text = known ? `${number(kwh, 2)} kWh${complete ? "" : `, ${qualityName({ quality })}`}` : "unknown";
             const bar = el("div", {
                 class: known ? (complete ? "" : "partial") : "unknown", title: `${periodName(from, by)}: ${text}`,
             });
@@ -197,13 +198,13 @@ async function showConsumption(place, floor, name, by, until = "") {
         ends.replaceChildren(
             el("span", {}, periodName(items[0].from, by)), el("span", {}, items.some(({ kwh }) => typeof kwh === "number") ? `highest ${number(most, most < 10 ? 2 : 1)} kWh` : "nothing known"),
             el("span", {}, periodName(items.at(-1).from, by)));
-        numbers.replaceChildren(...items.toReversed().map(({ from, kwh, complete }) => el(
+        numbers.replaceChildren(...items.toReversed().map(({ from, kwh, complete, quality }) => el(
             "tr", {}, el("td", {}, periodName(from, by)),
             el("td", { class: "n" }, typeof kwh === "number" ? `${fixed(kwh, 2)} kWh` : "unknown"),
-            el("td", { class: "muted" }, complete || typeof kwh !== "number" ? "" : "in part"))));
+            el("td", { class: "muted" }, complete || typeof kwh !== "number" ? "" : qualityName({ quality })))));
         const [now, before] = items.toReversed();
         const shown = (item) => (
-            typeof item?.kwh === "number" ? `${number(item.kwh, 1)} kWh${item.complete ? "" : " in part"}` : "unknown");
+            typeof item?.kwh === "number" ? `${number(item.kwh, 1)} kWh${item.complete ? "" : ` (${qualityName(item)})`}` : "unknown");
         if (until) {
             setText(summary, `The last ${by} ${shown(now)}, the one before ${shown(before)}`);
             return;
@@ -241,8 +242,8 @@ function periodName(from, by) {
 function saveTable(floor, name, by, items) {
     // Spreadsheets would run a name that begins like a formula.
     const quoted = `"${(name ?? "").replace(/^[=+\-@\t\r]/, "'$&").replaceAll('"', '""')}"`;
-    const lines = ["floor,name,period,from,to,kwh,complete", ...items.map(({ from, to, kwh, complete }) => (
-        [floor, quoted, periodName(from, by), from, to, kwh ?? "", complete].join(",")))];
+    const lines = ["floor,name,period,from,to,kwh,complete,quality", ...items.map(({ from, to, kwh, complete, quality }) => (
+        [floor, quoted, periodName(from, by), from, to, kwh ?? "", complete, quality].join(",")))];
     const link = el("a", {
         href: URL.createObjectURL(new Blob([`${lines.join("\n")}\n`], { type: "text/csv" })), download: `floor-${floor}-${by}.csv`,
     });

@@ -61,8 +61,20 @@ export function changeChip(report, { change }) {
 
 const hasData = (figures) => figures.kwh !== null || figures.exported_kwh !== undefined;
 
+const qualityNotes = {
+    missing: "some of the time has no data",
+    estimated: "some of the energy is estimated",
+    disputed: "a meter's register contradicts other evidence",
+};
+const qualityNote = ({ quality }) => qualityNotes[quality] ?? qualityNotes.missing;
+
+/** The word for a total that is not complete. */
+export function qualityName({ quality }) {
+    return quality === "estimated" || quality === "disputed" ? quality : "incomplete";
+}
+
 export function incompleteChip(figures) {
-    return hasData(figures) && !figures.complete ? el("span", { class: "chip", title: "Some of this time has no data" }, "incomplete") : null;
+    return hasData(figures) && !figures.complete ? el("span", { class: "chip", title: qualityNote(figures) }, qualityName(figures)) : null;
 }
 
 /** The key figures of a report's first node, each with that of the previous period. */
@@ -122,7 +134,7 @@ export function gapNotes(report) {
     if (!report.nodes.some(hasData)) return ["There is no data in this range."];
     return [
         silent.length > 0 && `No data in this range from ${names}.${rests.length > 0 ? " Any energy used there is part of the unmetered rest." : ""}`,
-        hasData(node) && !node.complete && "The totals are incomplete: time without data is not estimated.",
+        hasData(node) && !node.complete && `The totals are incomplete: ${qualityNote(node)}.`,
         exceeded && `The meters under ${nodeName(exceeded)} show more than it does. Either the tree is wrong, or some generation has no meter.`,
     ].filter(Boolean);
 }
@@ -183,7 +195,7 @@ export function meterTable(report, title) {
         rows.length > 1 && "A meter includes the meters under it.",
         report.ongoing && "The change compares the same part of both periods.",
         report.currency && rows.length > 1 && "Only the whole building has standing and demand charges, and a sub-meter earns no export credit.",
-        table.querySelector("abbr") && "* Readings are missing or too far apart.",
+        table.querySelector("abbr") && "* Readings are missing, in doubt or too far apart.",
     ];
     return [el("div", { class: "table" }, table), el("p", { class: "footnote" }, notes.filter(Boolean).join(" "))];
 }

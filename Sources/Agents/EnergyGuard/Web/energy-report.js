@@ -3,6 +3,7 @@
 import { byId, el, setData } from "./dom.js";
 import { report as reportProblem, resolved } from "./problems.js";
 import { session } from "./api.js";
+import { reviewSection } from "./energy-review.js";
 import { EnergyBars } from "./energy-bars.js";
 import { loadOutline, selectedPart } from "./energy-building.js";
 import { dateName, monthStart, rangeAround, rangeName, timeName } from "./energy-dates.js";
@@ -52,6 +53,7 @@ export class MonthlyReport {
             el("header", {}, el("h1", {}, `Energy report, ${rangeName(report)}`), el("p", {}, names.join(" › "))),
             el("p", { class: "notes", hidden: notes.length === 0 }, notes.join(" ")),
             el("div", { class: "figures" }, ...keyFigures(report)),
+            reviewSection(report, { isPaper: true }),
             el("section", {}, el("h2", {}, "Energy per day"), chart),
             el("section", {}, el("h2", {}, "Meters"), ...meterTable(report, nodeName)),
             el("section", { hidden: !report.currency }, el("h2", {}, "Cost"), costTable(report)),

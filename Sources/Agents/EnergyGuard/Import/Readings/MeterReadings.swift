@@ -17,12 +17,20 @@ package struct MeterReadings: Sendable {
     /// The lines that were skipped so far, with those of reading the file.
     private(set) var findings: Findings
     private(set) var gaps = 0
+    /// By floor, the times without data. Those that begin and end in one quarter of an hour are joined, which bounds the list.
+    private(set) var missing: [Int: [Range<Int64>]] = [:]
     private(set) var withoutRegister = 0
 
     init(_ recording: Recording, plan: MeterPlan, findings: Findings, nowMs: Int64) {
         (self.recording, self.plan, self.findings, self.nowMs) = (recording, plan, findings, nowMs)
         floors = recording.floors[...]
         builder = ReadingBuilder(plan.conversion)
+    }
+
+    /// Whether the readings' power is computed from their register, and so is no evidence for it.
+    var derivesPower: Bool {
+        !plan.inputs.contains { $0.target == .power } && !plan.conversion.isExportOnly && plan.conversion.form != nil
+            && plan.conversion.intervals == nil
     }
 
     /// Returns up to 1,000 valid readings of one floor; nil at the end. It throws only if the temporary file cannot be read.
@@ -38,10 +46,7 @@ package struct MeterReadings: Sendable {
         if rows == nil, let floor = floors.popFirst() {
             rows = try MeterRows(floor: floor, of: recording, plan: plan)
             builder = ReadingBuilder(plan.conversion)
-            let hasPower = plan.inputs.contains { $0.target == .power }
-            meanPower =
-                !hasPower && !plan.conversion.isExportOnly && plan.conversion.form != nil
-                    && plan.conversion.intervals == nil ? MeanPower() : nil
+            meanPower = derivesPower ? MeanPower() : nil
         }
         var output = ReadingBuilder.Output()
         while rows != nil, output.readings.count + output.problems.count < Self.batchMax {
@@ -55,7 +60,19 @@ package struct MeterReadings: Sendable {
         }
         for problem in output.problems { findings.skip(line: problem.line, problem.reason) }
         gaps += output.gaps
+        if let floor = output.readings.first?.piano { for gap in output.missing { addMissing(gap, floor: floor) } }
         waiting = (meanPower?.filled(output.readings) ?? output.readings)[...]
+    }
+
+    private mutating func addMissing(_ gap: Range<Int64>, floor: Int) {
+        var fromMs = gap.lowerBound
+        if let last = missing[floor]?.last,
+            last.lowerBound / QuarterEnergy.lengthMs == gap.upperBound / QuarterEnergy.lengthMs
+        {
+            fromMs = last.lowerBound
+            missing[floor]?.removeLast()
+        }
+        missing[floor, default: []].append(fromMs..<gap.upperBound)
     }
 
     /// A missing register becomes the error code -1, which processes of release 0.1.0 understand too.

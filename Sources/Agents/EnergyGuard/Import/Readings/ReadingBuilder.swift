@@ -26,7 +26,7 @@ struct ReadingBuilder: Sendable {
         func warning(gaps: Int) -> String {
             let what =
                 intervals == nil ? "gaps of over \(PowerStep.gapMaxText) have no samples" : "intervals have no row"
-            return "\(gaps) \(what): they count as if nothing had been used."
+            return "\(gaps) \(what): their energy is missing from the totals."
         }
     }
 
@@ -37,6 +37,8 @@ struct ReadingBuilder: Sendable {
         var problems: [(line: Int, reason: String)] = []
         /// Intervals without a row, and longer times between samples of power. The register stands still in them.
         var gaps = 0
+        /// The times without data, in milliseconds since 1970.
+        var missing: [Range<Int64>] = []
     }
 
     private let conversion: Conversion
@@ -108,7 +110,12 @@ struct ReadingBuilder: Sendable {
         (reading.kwh, reading.exportedKwh, reading.timestampMs) = (kwh + max(0, drawn), nil, interval.upperBound)
         guard isValid(reading, line: row.line, nowMs: nowMs, &output) else { return }
         if lastMs != interval.lowerBound || !hasEmitted {
-            output.gaps += lastMs.map { (Int(interval.lowerBound - $0) + interval.count / 2) / interval.count } ?? 0
+            if let lastMs, case let count = (Int(interval.lowerBound - lastMs) + interval.count / 2) / interval.count,
+                count > 0
+            {
+                output.gaps += count
+                output.missing.append(lastMs..<interval.lowerBound)
+            }
             emit(withRegisters(reading, atMs: interval.lowerBound), to: &output)
         }
         kwh += max(0, drawn)
@@ -123,6 +130,7 @@ struct ReadingBuilder: Sendable {
                 (kwh, exportedKwh) = (kwh + step.drawnKwh, exportedKwh + step.exportedKwh)
             } else {
                 output.gaps += 1
+                output.missing.append(last.timestampMs..<reading.timestampMs)
             }
             reading.kw = now
         }
@@ -134,6 +142,9 @@ struct ReadingBuilder: Sendable {
         let mayRestart =
             lastMs.map { SeriesTraits.spansMidnight(from: $0, to: reading.timestampMs, zone: conversion.zone) } ?? true
         let midnightMs = ConsumptionPeriod.day.start(of: reading.timestampMs, zone: conversion.zone)
+        if let lastMs, lastMs < ConsumptionPeriod.day.start(of: midnightMs - 1, zone: conversion.zone) {
+            output.missing.append(lastMs..<midnightMs)
+        }
         if let last, last.timestampMs < midnightMs, midnightMs < reading.timestampMs,
             reading.kwh ?? .infinity < counters.kwh ?? 0
         {

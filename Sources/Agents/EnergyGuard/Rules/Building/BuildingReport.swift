@@ -44,7 +44,14 @@ package struct BuildingReport: Sendable {
         package var periods: [LoadProfile.Total] = []
         /// The rest in each period, where the node has both `periods` and a rest.
         package var restPeriods: [LoadProfile.Total] = []
+        /// The meter's doubts in the current range: up to ``BuildingReport/reviewItemsMax``, those with the most at stake first.
+        package var review: [ReviewItem] = []
+        /// Their number without that limit.
+        package var reviewCount = 0
     }
+
+    /// The most doubts that a report lists of one meter.
+    package static let reviewItemsMax = 50
 
     private struct Sum {
         var current = LoadProfile()
@@ -127,6 +134,13 @@ package struct BuildingReport: Sendable {
                 own.previous, rest: previousRest, output: own.output?.previous, in: range.previous,
                 elapsed: range.previous),
             change: change(of: own))
+        // Only a quarter that has ended can be corrected.
+        let endMs =
+            range.due == range.current ? range.current.upperBound : range.elapsed.upperBound - QuarterEnergy.lengthMs
+        let items = quarters.reviewItems(in: (.min..<endMs).clamped(to: range.current))
+        row.review = Array(
+            items.sorted { ($0.stakeKwh, $0.range.count) > ($1.stakeKwh, $1.range.count) }.prefix(Self.reviewItemsMax))
+        row.reviewCount = items.count
         if visit.depth <= periodsDepth {
             // A period that has not ended is incomplete, so nothing is excused as late here.
             row.periods = periods.map { own.current.total(in: $0, dueMs: .max) }

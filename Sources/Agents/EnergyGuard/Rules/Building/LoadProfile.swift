@@ -8,8 +8,11 @@ package struct LoadProfile: Equatable, Sendable {
         package var kwh: Double?
         /// Nil if no export was measured.
         package var exportedKwh: Double?
-        /// False if energy may be missing, or may belong to a neighbouring range.
-        package var isComplete: Bool
+        /// The worst quality of any energy that the total depends on.
+        package var quality: EnergyQuality
+
+        /// False if energy may be missing or wrong, or may belong to a neighbouring range.
+        package var isComplete: Bool { quality == .measured }
     }
 
     /// The quarter in which the most energy was drawn.
@@ -22,8 +25,6 @@ package struct LoadProfile: Equatable, Sendable {
         package var isComplete: Bool
     }
 
-    /// Readings this far apart still resolve a quarter of an hour; the extra minute allows for jitter.
-    private static let resolvingGapMs = QuarterEnergy.lengthMs + 60_000
     /// The share of quarters that lie under the base load, so that a short outage does not set it.
     private static let baseLoadShare = 0.05
     /// The fewest quarters from which a base load is derived.
@@ -73,12 +74,13 @@ package struct LoadProfile: Equatable, Sendable {
         return output
     }
 
-    /// Returns the part of the generators' output that this meter did not export, for the quarters that both know.
+    /// Returns the part of the generators' output that this meter did not export, for the quarters that it and any generator know.
     func retained(of output: LoadProfile) -> LoadProfile {
         var retained = output
-        retained.drawn =
-            exported.isEmpty || output.drawn.isEmpty
-            ? [] : output.drawn.adding(exported, sign: -1).filter { !$0.isPartial }
+        retained.drawn = output.drawn.adding(exported, sign: -1).filter {
+            let quarter = $0.startMs..<$0.startMs + 1
+            return exported.within(quarter).first?.isPartial == false && !output.drawn.within(quarter).isEmpty
+        }
         return retained
     }
 
@@ -89,21 +91,29 @@ package struct LoadProfile: Equatable, Sendable {
         }
         let (kwh, exportedKwh) = (sum(drawn, range).kwh, sum(exported, range).kwh)
         let due = (.min..<dueMs).clamped(to: range)
-        // A generator's meter may have no register of drawn energy.
-        let isCovered = due.isEmpty || sum(drawn.isEmpty ? exported : drawn, due).isComplete
+        // A generator's meter may have no register of drawn energy, although a correction states 0 kWh of it.
+        let leading = drawn.count < exported.count && drawn.allSatisfy { $0.kwh == 0 } ? exported : drawn
+        let hasData = missingFloors.isEmpty && (kwh ?? exportedKwh) != nil
         return Total(
             kwh: kwh, exportedKwh: exportedKwh,
-            isComplete: missingFloors.isEmpty && (kwh ?? exportedKwh) != nil && isCovered)
+            quality: max(
+                hasData ? .measured : .missing, due.isEmpty ? .measured : sum(leading, due).quality,
+                drawn.within(range).worstDoubt, exported.within(range).worstDoubt))
     }
 
-    /// Finds the highest quarter of a range; of equal ones, the first.
+    /// Finds the highest measured quarter of a range; of equal ones, the first. A meter that is read too rarely to have any gets
+    /// its highest mean between two readings, which the true peak cannot be below.
     func peak(in range: Range<Int64>, dueMs: Int64) -> Peak? {
-        guard let highest = drawn.within(range).max(by: { $0.kwh < $1.kwh - 1e-9 }) else { return nil }
+        let undoubted = drawn.within(range).filter { $0.doubt == nil }
+        let measured = undoubted.filter { $0.start != .estimated && $0.end != .estimated }
+        guard let highest = (measured.isEmpty ? undoubted : measured).max(by: { $0.kwh < $1.kwh - 1e-9 }) else {
+            return nil
+        }
         let due = drawn.within((.min..<dueMs).clamped(to: range))
         return Peak(
             kw: highest.kw, atMs: highest.startMs,
             isComplete: total(in: range, dueMs: dueMs).isComplete
-                && due.allSatisfy { $0.isResolved(byGapMs: Self.resolvingGapMs) })
+                && due.allSatisfy { $0.isResolved(byGapMs: QuarterEnergy.resolvingGapMs) })
     }
 
     /// Returns the power that the load stays above for 95 % of the measured time, in kW.
@@ -124,7 +134,9 @@ extension QuarterEnergy {
     fileprivate var kw: Double { kwh * 3_600_000 / Double(Self.lengthMs) }
 
     /// Whether the whole quarter is interpolated between readings that are at most `limitMs` apart.
-    func isResolved(byGapMs limitMs: Int64) -> Bool { start == .measured && end == .measured && gapMs ?? 0 <= limitMs }
+    func isResolved(byGapMs limitMs: Int64) -> Bool {
+        doubt == nil && start == .measured && end == .measured && gapMs ?? 0 <= limitMs
+    }
 }
 
 extension QuarterEnergy.Border {
@@ -134,15 +146,7 @@ extension QuarterEnergy.Border {
 extension [QuarterEnergy] {
     /// Returns the quarters that start within a range. The array must be ascending.
     func within(_ range: Range<Int64>) -> ArraySlice<QuarterEnergy> {
-        func firstIndex(from ms: Int64) -> Int {
-            var (low, high) = (0, count)
-            while low < high {
-                let middle = (low + high) / 2
-                if self[middle].startMs < ms { low = middle + 1 } else { high = middle }
-            }
-            return low
-        }
-        return self[firstIndex(from: range.lowerBound)..<firstIndex(from: range.upperBound)]
+        within(range) { $0.startMs }
     }
 
     /// Merges two ascending series. An empty series is no term of the sum; otherwise a quarter that one lacks is partial.
@@ -160,6 +164,7 @@ extension [QuarterEnergy] {
             quarter.kwh += sign * term.kwh
             (quarter.start, quarter.end) = (quarter.start.worse(term.start), quarter.end.worse(term.end))
             quarter.gapMs = Swift.max(quarter.gapMs ?? 0, term.gapMs ?? 0)
+            quarter.doubt = EnergyDoubt.sum(quarter.doubt, term.doubt)
             sum.append(quarter)
         }
         return sum

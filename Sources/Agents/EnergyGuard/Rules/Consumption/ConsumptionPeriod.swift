@@ -69,27 +69,25 @@ package struct Consumption: Equatable, Sendable {
     package var toMs: Int64
     /// kWh; nil when nothing is known of the period.
     package var kwh: Double?
-    /// Whether the meter reported from beginning to end.
-    package var isComplete: Bool
+    /// The worst quality of any energy that the sum depends on.
+    package var quality: EnergyQuality
     /// Energy fed into the grid, kWh; nil when nothing is known of it.
     package var exportedKwh: Double?
 
-    /// What was used in a period.
-    package init(fromMs: Int64, toMs: Int64, kwh: Double?, isComplete: Bool) {
-        self.fromMs = fromMs
-        self.toMs = toMs
-        self.kwh = kwh
-        self.isComplete = isComplete
-    }
+    /// Whether the energy is measured from beginning to end.
+    package var isComplete: Bool { quality == .measured }
 
     /// Sums the quarters of one period, which are in the order of time and each there once.
     package init(summing quarters: ArraySlice<QuarterEnergy>, fromMs: Int64, toMs: Int64) {
         let kwh = quarters.reduce(0) { $0 + $1.kwh }
         // A register that has not moved and has no sample inside the period may belong to a meter that was off.
         let isSilent = kwh == 0 && quarters.count > 1 && !quarters.dropFirst().contains { $0.start == .measured }
-        self.init(
-            fromMs: fromMs, toMs: toMs, kwh: quarters.isEmpty ? nil : kwh,
-            isComplete: !isSilent && Self.isComplete(quarters, fromMs: fromMs, toMs: toMs))
+        let isCovered =
+            Int64(quarters.count) * QuarterEnergy.lengthMs == toMs - fromMs && !quarters.contains(where: \.isPartial)
+        (self.fromMs, self.toMs, self.kwh) = (fromMs, toMs, quarters.isEmpty ? nil : kwh)
+        quality = max(
+            quarters.worstDoubt,
+            isSilent || !isCovered ? .missing : Self.hasExactBorders(quarters) ? .measured : .estimated)
     }
 
     /// Sums drawn and exported energy by period: every period that touches `fromMs..<toMs`.
@@ -98,7 +96,11 @@ package struct Consumption: Equatable, Sendable {
     ) -> [Consumption] {
         var periods = list(meter.drawn, by: period, fromMs: fromMs, toMs: toMs, zone: zone)
         let exported = list(meter.exported, by: period, fromMs: fromMs, toMs: toMs, zone: zone)
-        for index in periods.indices { periods[index].exportedKwh = exported[index].kwh }
+        for index in periods.indices {
+            let quarters = meter.exported.within(periods[index].fromMs..<periods[index].toMs)
+            periods[index].exportedKwh = exported[index].kwh
+            periods[index].quality = max(periods[index].quality, quarters.worstDoubt)
+        }
         return periods
     }
 
@@ -121,10 +123,13 @@ package struct Consumption: Equatable, Sendable {
 
     /// Whether the sum of a period's quarters is exact. A gap inside the period does not matter, since the register counts on.
     /// Neighbours that disagree about their border come from different sources, and may not add up.
-    private static func isComplete(_ quarters: ArraySlice<QuarterEnergy>, fromMs: Int64, toMs: Int64) -> Bool {
-        Int64(quarters.count) * QuarterEnergy.lengthMs == toMs - fromMs
-            && quarters.first?.start == .measured && quarters.last?.end == .measured
-            && !quarters.contains(where: \.isPartial)
+    private static func hasExactBorders(_ quarters: ArraySlice<QuarterEnergy>) -> Bool {
+        quarters.first?.start == .measured && quarters.last?.end == .measured
             && zip(quarters, quarters.dropFirst()).allSatisfy { $0.end == $1.start }
     }
+}
+
+extension ArraySlice<QuarterEnergy> {
+    /// The quality of the worst doubt; measured if there is none.
+    var worstDoubt: EnergyQuality { compactMap { $0.doubt?.quality }.max() ?? .measured }
 }

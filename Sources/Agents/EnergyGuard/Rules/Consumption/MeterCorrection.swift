@@ -46,12 +46,13 @@ package struct MeterCorrections: Sendable {
         func rise(_ index: Int) -> Double { shown[index].kwh - shown[index - 1].kwh }
         var stepsKwh: [Int: Double] = [:]
         for case .swap(let atMs, let oldKwh, let newKwh) in all {
-            let near = shown.indices.dropFirst().filter {
-                shown[$0 - 1].atMs <= atMs + Self.swapToleranceMs && shown[$0].atMs >= atMs - Self.swapToleranceMs
-            }
-            guard let index = near.first(where: { rise($0) < 0 }) ?? near.max(by: { rise($0) < rise($1) }) else {
-                continue
-            }
+            let index =
+                if flow == .drawn, let oldKwh, let newKwh {
+                    Self.swapIndex(in: shown, nearMs: atMs, oldKwh: oldKwh, newKwh: newKwh)
+                } else {
+                    Self.swapIndex(in: shown, nearMs: atMs)
+                }
+            guard let index else { continue }
             let (before, after) = (shown[index - 1], shown[index])
             if flow == .exported {
                 stepsKwh[index] = 0
@@ -71,11 +72,47 @@ package struct MeterCorrections: Sendable {
             })
     }
 
+    /// The indices of the samples that end a step within `reachMs` of a time.
+    private static func stepEnds(in shown: [RegisterSamples.Sample], within reachMs: Int64, of atMs: Int64) -> [Int] {
+        shown.indices.dropFirst().filter { shown[$0 - 1].atMs <= atMs + reachMs && shown[$0].atMs >= atMs - reachMs }
+    }
+
+    /// Finds the new meter's first sample by the stated registers, which identify it even if the stated time is days off.
+    private static func swapIndex(in shown: [RegisterSamples.Sample], nearMs: Int64, oldKwh: Double, newKwh: Double)
+        -> Int?
+    {
+        func distanceKwh(_ index: Int) -> Double { abs(oldKwh - shown[index - 1].kwh) + abs(shown[index].kwh - newKwh) }
+        let closest = stepEnds(in: shown, within: LoadEvidence.reachMs, of: nearMs).min {
+            distanceKwh($0) < distanceKwh($1)
+        }
+        if let closest, distanceKwh(closest) < abs(oldKwh - newKwh) / 2 { return closest }
+        return swapIndex(in: shown, nearMs: nearMs).flatMap {
+            shown[$0 - 1].kwh <= oldKwh && newKwh <= shown[$0].kwh ? $0 : nil
+        }
+    }
+
+    /// Finds the new meter's first sample after a fall, or after a step that stands out. An ordinary step is never replaced.
+    private static func swapIndex(in shown: [RegisterSamples.Sample], nearMs: Int64) -> Int? {
+        func rise(_ index: Int) -> Double {
+            (1..<shown.count).contains(index) ? shown[index].kwh - shown[index - 1].kwh : 0
+        }
+        func kw(_ index: Int) -> Double {
+            rise(index) == 0 ? 0 : MeterInterval(from: shown[index - 1], to: shown[index]).kw
+        }
+        let near = stepEnds(in: shown, within: swapToleranceMs, of: nearMs)
+        return near.first { rise($0) < 0 }
+            ?? near.filter { kw($0) > 2 * max(kw($0 - 1), kw($0 + 1)) }.max { rise($0) < rise($1) }
+    }
+
     /// Applies the transformer ratio.
     func scaling(_ quarters: [QuarterEnergy]) -> [QuarterEnergy] {
         guard !factors.steps.isEmpty else { return quarters }
         var scaled = quarters
-        for index in scaled.indices { scaled[index].kwh *= factor(atMs: scaled[index].startMs) }
+        for index in scaled.indices {
+            let factor = factor(atMs: scaled[index].startMs)
+            scaled[index].kwh *= factor
+            scaled[index].doubt?.differenceKwh *= factor
+        }
         return scaled
     }
 

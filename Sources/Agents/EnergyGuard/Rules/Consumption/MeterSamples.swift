@@ -4,6 +4,9 @@ import Wire
 package enum EnergyFlow: Sendable {
     case drawn
     case exported
+
+    /// The other direction.
+    package var opposite: Self { self == .drawn ? .exported : .drawn }
 }
 
 /// Everything of a meter's readings that consumption is computed from.
@@ -45,8 +48,8 @@ package struct MeterSamples: Equatable, Sendable, Codable {
     /// Adds a reading that counts at `atMs`. A register that shows an error code adds nothing.
     package mutating func insert(_ reading: Reading, atMs: Int64) {
         let kw = reading.kw ?? 0
-        if let kwh = reading.registerKwh { drawn.insert(.init(atMs: atMs, kwh: kwh, kw: kw)) }
-        if let kwh = reading.exportedKwh { exported.insert(.init(atMs: atMs, kwh: kwh, kw: kw)) }
+        if let kwh = reading.registerKwh { drawn.insert(.init(atMs: atMs, kwh: kwh, kw: max(0, kw))) }
+        if let kwh = reading.exportedKwh { exported.insert(.init(atMs: atMs, kwh: kwh, kw: max(0, -kw))) }
         if reading.kwh == nil, reading.kw != nil { power.insert(.init(atMs: atMs, kw: kw)) }
     }
 

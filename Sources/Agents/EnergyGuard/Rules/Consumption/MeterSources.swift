@@ -4,6 +4,8 @@ package struct MeterQuarters: Equatable, Sendable {
     package var drawn: [QuarterEnergy]
     /// Energy fed into the grid; empty for a meter that does not export.
     package var exported: [QuarterEnergy]
+    /// The quarters between the meter's first and last sample that no source covers wholly. Each has a doubt, and no energy.
+    var lacking: [EnergyFlow: [QuarterEnergy]] = [:]
 
     fileprivate init(_ quarters: (EnergyFlow) -> [QuarterEnergy]) {
         (drawn, exported) = (quarters(.drawn), quarters(.exported))
@@ -15,6 +17,13 @@ package struct MeterQuarters: Equatable, Sendable {
     /// Creates the lists, which are empty by default.
     package init(drawn: [QuarterEnergy] = [], exported: [QuarterEnergy] = []) {
         (self.drawn, self.exported) = (drawn, exported)
+    }
+
+    /// Adds the quarters of a later range.
+    package mutating func append(_ later: Self) {
+        drawn += later.drawn
+        exported += later.exported
+        lacking.merge(later.lacking, uniquingKeysWith: +)
     }
 }
 
@@ -29,27 +38,38 @@ package struct MeterSources: Sendable {
         fileprivate let samples: MeterSamples
         fileprivate let isSummed: Bool
         fileprivate let overrides: Bool
+        private let gaps: [Range<Int64>]?
+        private let isFromPower: Bool
 
         /// `isSummed` is true if the registers were added up from the file's rows, and so have an origin of their own.
-        package init(_ samples: MeterSamples, isSummed: Bool, overrides: Bool = false) {
-            (self.samples, self.isSummed, self.overrides) = (samples, isSummed, overrides)
+        /// `gaps` are the ascending times for which such a file has no rows; nil if its import did not record them.
+        package init(
+            _ samples: MeterSamples, isSummed: Bool, overrides: Bool = false, gaps: [Range<Int64>]? = nil,
+            isFromPower: Bool = false
+        ) {
+            self.isFromPower = isFromPower
+            (self.samples, self.isSummed, self.overrides, self.gaps) = (samples, isSummed, overrides, gaps)
         }
 
-        /// The quarters without those for which a summed file has no row. Its registers stand still there, for longer than an
-        /// interval or until a sample that has a power.
-        fileprivate func coveredQuarters(of flow: EnergyFlow, in range: Range<Int64>) -> [QuarterEnergy] {
-            guard isSummed else { return EnergyCurve(samples[flow]).quarters(in: range) }
-            let (own, other) = (samples[flow].samples, samples[flow == .drawn ? .exported : .drawn].samples)
+        fileprivate func curve(of flow: EnergyFlow) -> EnergyCurve {
+            guard isSummed else { return EnergyCurve(samples[flow], opposite: samples[flow.opposite]) }
+            return EnergyCurve(
+                cumulative: samples[flow].samples, gaps: gaps ?? inferredGaps(of: flow), isFromPower: isFromPower)
+        }
+
+        /// In a gap both registers stand still, for longer than an interval or until a sample that has the next row's power.
+        private func inferredGaps(of flow: EnergyFlow) -> [Range<Int64>] {
+            let (own, other) = (samples[flow].samples, samples[flow.opposite].samples)
             let moving = Set(zip(other, other.dropFirst()).filter { $1.kwh > $0.kwh }.map(\.1.atMs))
             let lengthsMs = zip(own, own.dropFirst()).map { $1.atMs - $0.atMs }.sorted()
             let usualMs = max(QuarterEnergy.lengthMs, lengthsMs.dropFirst(lengthsMs.count / 2).first ?? 0)
-            let afterGaps = own.indices.dropFirst().filter { index in
+            return own.indices.dropFirst().compactMap { index in
                 let (from, to) = (own[index - 1], own[index])
-                return to.kwh == from.kwh && !moving.contains(to.atMs)
-                    && (to.kw > 0 || 2 * (to.atMs - from.atMs) > 3 * usualMs)
-            }
-            return zip([0] + afterGaps, afterGaps + [own.count]).flatMap {
-                EnergyCurve(cumulative: Array(own[$0..<$1])).quarters(in: range)
+                guard to.kwh == from.kwh, !moving.contains(to.atMs) else { return nil }
+                let startsRow = own[index...].dropFirst().first.map {
+                    to.kw > 0 && $0.kw == to.kw && ($0.kwh > to.kwh || moving.contains($0.atMs))
+                }
+                return startsRow == true || 2 * (to.atMs - from.atMs) > 3 * usualMs ? from.atMs..<to.atMs : nil
             }
         }
     }
@@ -71,26 +91,59 @@ package struct MeterSources: Sendable {
     /// quarters.
     package func quarters(in range: Range<Int64>, divide: ((EnergyCurve) -> [QuarterEnergy])? = nil) -> MeterQuarters {
         var unjoined: [EnergyFlow: [(rank: Int, quarters: [QuarterEnergy])]] = [:]
-        let shown = MeterQuarters { flow in
+        func joinedRegister(_ flow: EnergyFlow) -> RegisterSamples {
             var register = live[flow]
             // A file with the meter's own register joins it, so that the energy between the file and its neighbours is known.
             for (rank, file) in files.enumerated() where !file.isSummed && !register.absorb(file.samples[flow]) {
                 unjoined[flow, default: []].append(
-                    (rank, corrections.scaling(EnergyCurve(file.samples[flow]).quarters(in: range))))
+                    (rank, corrections.scaling(file.curve(of: flow).quarters(in: range))))
             }
-            let curve = EnergyCurve(corrections.joiningSwaps(in: register, of: flow))
+            return corrections.joiningSwaps(in: register, of: flow)
+        }
+        let registers = MeterSamples(drawn: joinedRegister(.drawn), exported: joinedRegister(.exported))
+        var omitted: [EnergyFlow: [QuarterEnergy]] = [:]
+        let shown = MeterQuarters { flow in
+            let curve = EnergyCurve(registers[flow], opposite: registers[flow.opposite])
+            omitted[flow] = corrections.scaling(curve.omittedQuarters(in: range))
             return corrections.scaling((flow == .drawn ? divide?(curve) : nil) ?? curve.quarters(in: range))
         }
         let own = corrections.netted(shown)
-        return MeterQuarters { flow in
+        var meter = MeterQuarters { flow in
             let separate =
                 chainedSums(of: flow).map { (rank: $0.rank, quarters: $0.curve.quarters(in: range)) }
                 + unjoined[flow, default: []]
             return own[flow].refined(by: separate.sorted { $0.rank < $1.rank }.flatMap(\.quarters))
                 .completed(by: corrections.scaling(EnergyCurve(integrating: power, flow).quarters(in: range)))
-                .overridden(by: overriding.reversed().flatMap { $0.coveredQuarters(of: flow, in: range) })
+                .overridden(by: overriding.reversed().flatMap { $0.curve(of: flow).quarters(in: range) })
                 .overridden(by: corrections.statedQuarters(of: flow, in: range))
         }
+        for flow in [EnergyFlow.drawn, .exported] {
+            let lacking = lackingQuarters(of: flow, in: range, known: meter[flow], omitted: omitted[flow] ?? [])
+            if !lacking.isEmpty { meter.lacking[flow] = lacking }
+        }
+        return meter
+    }
+
+    private func lackingQuarters(
+        of flow: EnergyFlow, in range: Range<Int64>, known: [QuarterEnergy], omitted: [QuarterEnergy]
+    ) -> [QuarterEnergy] {
+        let spans = ([live] + (files + overriding).map(\.samples)).map {
+            MeterSamples(drawn: $0[flow], power: flow == .drawn ? $0.power : nil).span
+        }
+        guard let span = ClosedRange(enclosing: spans) else { return [] }
+        let lengthMs = QuarterEnergy.lengthMs
+        let firstMs = (max(range.lowerBound, span.lowerBound) + lengthMs - 1) / lengthMs * lengthMs
+        var known = known[...]
+        return stride(from: firstMs, through: min(range.upperBound, span.upperBound) - lengthMs, by: Int(lengthMs))
+            .compactMap { startMs in
+                known = known.drop { $0.startMs < startMs }
+                if let quarter = known.first, quarter.startMs == startMs, !quarter.isPartial { return nil }
+                var quarter = QuarterEnergy(startMs: startMs, kwh: 0, start: .unknown, end: .unknown)
+                let doubt = omitted.within(startMs..<startMs + 1).first?.doubt ?? .gap
+                quarter.doubt = doubt
+                quarter.doubt?.quality = max(.missing, doubt.quality)
+                return quarter
+            }
     }
 
     /// Returns the curves of the summed files, each with the rank of its newest import. A file that begins where another ends
@@ -99,18 +152,15 @@ package struct MeterSources: Sendable {
         let sums = files.enumerated().compactMap { rank, file in
             file.isSummed ? file.samples[flow].samples.first.map { (rank: rank, first: $0) } : nil
         }
-        var chains: [(rank: Int, samples: [RegisterSamples.Sample])] = []
+        var chains: [(rank: Int, curves: [EnergyCurve])] = []
         var endingAt: [Int64: Int] = [:]
         for (rank, first) in sums.sorted(by: { ($0.first.atMs, $0.rank) < ($1.first.atMs, $1.rank) }) {
             let index = endingAt.removeValue(forKey: first.atMs) ?? chains.count
-            if index == chains.count { chains.append((rank, [first])) }
-            let offsetKwh = (chains[index].samples.last?.kwh ?? 0) - first.kwh
+            if index == chains.count { chains.append((rank, [])) }
             chains[index].rank = min(chains[index].rank, rank)
-            chains[index].samples += files[rank].samples[flow].samples.dropFirst().map {
-                .init(atMs: $0.atMs, kwh: $0.kwh + offsetKwh)
-            }
-            if let last = chains[index].samples.last { endingAt[last.atMs] = index }
+            chains[index].curves.append(files[rank].curve(of: flow))
+            if let last = files[rank].samples[flow].samples.last { endingAt[last.atMs] = index }
         }
-        return chains.map { ($0.rank, EnergyCurve(cumulative: $0.samples)) }
+        return chains.map { ($0.rank, EnergyCurve(chaining: $0.curves)) }
     }
 }

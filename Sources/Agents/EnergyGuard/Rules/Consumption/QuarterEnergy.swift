@@ -2,12 +2,14 @@
 package struct QuarterEnergy: Equatable, Sendable {
     /// The length of a quarter.
     package static let lengthMs: Int64 = 900_000
+    /// Readings this far apart still resolve a quarter; the extra minute allows for jitter.
+    static let resolvingGapMs = lengthMs + 60_000
 
     /// How the register's value at a quarter's start or end is known.
     package enum Border: Sendable {
         /// The samples start or end inside the quarter, so part of its energy is missing.
         case unknown
-        /// It is interpolated between samples that are over an hour apart.
+        /// It is interpolated between samples that are over an hour apart, or across an outage in which the load changed.
         case estimated
         /// A sample lies on the border, or the samples around it are at most an hour apart.
         case measured
@@ -23,6 +25,8 @@ package struct QuarterEnergy: Equatable, Sendable {
     package var end: Border
     /// The longest time between two samples from which the quarter is interpolated; nil if that is not known.
     package var gapMs: Int64?
+    /// Nil unless energy was removed, estimated or contradicted.
+    package var doubt: EnergyDoubt?
 
     /// Creates a quarter.
     package init(startMs: Int64, kwh: Double, start: Border, end: Border) {
@@ -35,7 +39,8 @@ package struct QuarterEnergy: Equatable, Sendable {
     /// Lower is better. Gaps of up to an hour count as measured alike.
     fileprivate var coarseness: Int64 {
         if isPartial { return .max }
-        return max(EnergyCurve.measuredGapMs, gapMs ?? (start == .measured && end == .measured ? 0 : .max - 1))
+        if doubt != nil { return .max - 1 }
+        return max(EnergyCurve.measuredGapMs, gapMs ?? (start == .measured && end == .measured ? 0 : .max - 2))
     }
 }
 
@@ -63,5 +68,20 @@ extension [QuarterEnergy] {
             quarters[other.startMs] = other
         }
         return quarters.values.sorted { $0.startMs < $1.startMs }
+    }
+}
+
+extension Array {
+    /// Returns the elements whose time lies within a range. The times must ascend.
+    package func within(_ range: Range<Int64>, by timeMs: (Element) -> Int64) -> ArraySlice<Element> {
+        func firstIndex(from ms: Int64) -> Int {
+            var (low, high) = (0, count)
+            while low < high {
+                let middle = (low + high) / 2
+                if timeMs(self[middle]) < ms { low = middle + 1 } else { high = middle }
+            }
+            return low
+        }
+        return self[firstIndex(from: range.lowerBound)..<firstIndex(from: range.upperBound)]
     }
 }

@@ -4,8 +4,9 @@ import Wire
 /// The values of one energy register that consumption is computed from.
 ///
 /// Each quarter of an hour keeps its first, last, lowest and highest sample. The first and last fix the quarter's borders. The other
-/// two differ from them only where the register falls, and are then the values on both sides of a reset. Each is the extreme of a
-/// total order, so the result depends only on the set of samples inserted, never on their order or repetition.
+/// two differ from them only where the register falls, and are then the values on both sides of a reset. It also keeps the
+/// sample with the highest power, which explains the step of a short load. Each is the extreme of a total order,
+/// so the result depends only on the set of samples inserted, never on their order or repetition.
 package struct RegisterSamples: Equatable, Sendable {
     /// What a meter showed at one moment.
     package struct Sample: Comparable, Sendable {
@@ -13,7 +14,7 @@ package struct RegisterSamples: Equatable, Sendable {
         package let atMs: Int64
         /// The register.
         package let kwh: Double
-        /// The power, by which a step of the register is judged plausible.
+        /// The power in the register's direction, by which its steps are validated; 0 if the meter reports none.
         package let kw: Double
 
         /// Rounds to a milliwatt-hour and a watt, so that a stored sample takes about ten bytes.
@@ -41,16 +42,18 @@ package struct RegisterSamples: Equatable, Sendable {
 
     /// Adds a sample. The cost grows with the number of samples in later quarters.
     package mutating func insert(_ sample: Sample) {
+        guard let newest = samples.last, newest.quarter >= sample.quarter else { return samples.append(sample) }
         let end = samples.lastIndex { $0.quarter <= sample.quarter }.map { $0 + 1 } ?? 0
         let start = samples[..<end].lastIndex { $0.quarter < sample.quarter }.map { $0 + 1 } ?? 0
-        var (first, last, lowest, highest) = (sample, sample, sample, sample)
+        var (first, last, lowest, highest, busiest) = (sample, sample, sample, sample, sample)
         for other in samples[start..<end] {
             (first, last) = (min(first, other), max(last, other))
             if (other.kwh, other) < (lowest.kwh, lowest) { lowest = other }
             if (other.kwh, other) > (highest.kwh, highest) { highest = other }
+            if (other.kw, other) > (busiest.kw, busiest) { busiest = other }
         }
         samples.removeSubrange(start..<end)
-        for kept in [last, max(lowest, highest), min(lowest, highest), first]
+        for kept in [last, highest, busiest, lowest, first].sorted(by: >)
         where start == samples.count || samples[start] != kept {
             samples.insert(kept, at: start)
         }

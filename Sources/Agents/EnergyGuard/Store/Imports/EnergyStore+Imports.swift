@@ -34,7 +34,7 @@ extension EnergyStore {
                     of: part.span.upperBound + QuarterEnergy.lengthMs - 1, zone: .utc)
             do {
                 let before = try await quarters(floor: part.floor, in: range, without: revision.id)
-                guard before != MeterQuarters() else { continue }
+                guard !before.drawn.isEmpty || !before.exported.isEmpty else { continue }
                 let after = try await quarters(floor: part.floor, in: range)
                 let factor = try await corrections(floor: part.floor).inForce.factor(atMs: range.lowerBound)
                 let fileKwh = part.isSummed || revision.overrides == true ? part.kwh : part.kwh * factor

@@ -98,7 +98,7 @@ struct ImportCatalog: Sendable {
         let name: ImportMonth.Name
         let isSummed: Bool
         let overrides: Bool
-        let samples: MeterSamples
+        let stored: ImportMonth
     }
 
     /// Returns the imported samples that decide a floor's consumption within `range`, by file, the newest import first.
@@ -119,7 +119,7 @@ struct ImportCatalog: Sendable {
                 let found = try await load(byMonth[month] ?? [])
                 requested.formUnion(byMonth[month] ?? [])
                 loaded += found
-                for day in found.flatMap(\.samples.days.values) { context.add(day: day) }
+                for day in found.flatMap(\.stored.samples.days.values) { context.add(day: day) }
             }
         }
         // A file with rows that are months apart needs its own neighbours, which may lie beyond that context.
@@ -130,9 +130,11 @@ struct ImportCatalog: Sendable {
         }
         loaded += try await load(reaching.filter { !requested.contains($0) })
         return Dictionary(grouping: loaded, by: \.name.revision).sorted { $0.key > $1.key }.map { _, months in
-            MeterSources.File(
-                MeterSamples(merging: months.map(\.samples)), isSummed: months[0].isSummed,
-                overrides: months[0].overrides)
+            let gaps = months.flatMap { $0.stored.gaps ?? [] }.sorted { $0.lowerBound < $1.lowerBound }
+            return MeterSources.File(
+                MeterSamples(merging: months.map(\.stored.samples)), isSummed: months[0].isSummed,
+                overrides: months[0].overrides, gaps: months[0].stored.gaps == nil ? nil : gaps,
+                isFromPower: months[0].stored.isFromPower == true)
         }
     }
 
@@ -150,7 +152,7 @@ struct ImportCatalog: Sendable {
             let month = try await documentStore.read(ImportMonth.self, at: name.key)
             return month.map {
                 LoadedMonth(
-                    name: name, isSummed: isSummed, overrides: overriding.contains(name.revision), samples: $0.samples)
+                    name: name, isSummed: isSummed, overrides: overriding.contains(name.revision), stored: $0)
             }
         }.compactMap { $0 }
     }

@@ -11,6 +11,10 @@ struct ImportFile: Sendable {
     var isFromPower = false
     /// See ``ImportRevision/overrides``.
     var overrides = false
+    /// See ``MeterReadings/derivesPower``.
+    var derivesPower = false
+    /// See ``MeterReadings/missing``.
+    var missing: [Int: [Range<Int64>]] = [:]
     /// Starts a pass over the readings. The function that it returns yields batches, floor by floor and in the order of time, and
     /// then nil.
     let readings: @Sendable () -> () throws -> [Reading]?
@@ -27,7 +31,8 @@ extension ImportFile {
         }
         self.init(
             name: String(String.UnicodeScalarView(name.unicodeScalars.prefix(Self.nameLengthMax))), parts: parts,
-            isFromPower: floors.contains(where: \.isFromPower), overrides: overrides
+            isFromPower: floors.contains(where: \.isFromPower), overrides: overrides,
+            derivesPower: file.readings().derivesPower, missing: file.summary.missing
         ) {
             var readings = file.readings()
             return { try readings.next() }

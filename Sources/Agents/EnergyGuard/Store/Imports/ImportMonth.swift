@@ -20,6 +20,10 @@ struct ImportMonth: Equatable, Sendable, Codable {
 
     private(set) var version = 1
     var samples = MeterSamples()
+    /// The times without rows that end in this month, in milliseconds since 1970. Releases up to 0.3.0 neither write nor read them.
+    var gaps: [Range<Int64>]?
+    /// True if the registers were integrated from samples of power.
+    var isFromPower: Bool?
 }
 
 extension ImportMonth.Name {
@@ -37,6 +41,7 @@ struct ImportMonthBuilder {
     /// integrated from that.
     private static let edgeMs = 2 * QuarterEnergy.lengthMs
 
+    private let file: ImportFile
     private let importID: String
     private let revision: String
     private let powerSpans: [Int: ClosedRange<Int64>]
@@ -44,7 +49,7 @@ struct ImportMonthBuilder {
     private var closed: [(name: ImportMonth.Name, month: ImportMonth)] = []
 
     init(_ file: ImportFile, importID: String, revision: String) {
-        (self.importID, self.revision) = (importID, revision)
+        (self.file, self.importID, self.revision) = (file, importID, revision)
         powerSpans = file.isFromPower ? Dictionary(file.parts.map { ($0.floor, $0.span) }) { first, _ in first } : [:]
     }
 
@@ -52,12 +57,17 @@ struct ImportMonthBuilder {
 
     /// Adds a reading. They come floor by floor, in the order of time.
     mutating func add(_ reading: Reading) {
+        var reading = reading
+        if file.derivesPower { reading.kw = nil }
         let atMs = reading.timestampMs
         if open?.name.floor != reading.piano || atMs >= open?.endMs ?? .min {
             close()
             let name = ImportMonth.Name(
                 floor: reading.piano, month: ImportMonth.Name.month(atMs: atMs), importID: importID, revision: revision)
-            open = (name, ConsumptionPeriod.month.next(after: atMs, zone: .utc), ImportMonth())
+            let endMs = ConsumptionPeriod.month.next(after: atMs, zone: .utc)
+            let gaps = file.missing[reading.piano, default: []].within(
+                ConsumptionPeriod.month.start(of: atMs, zone: .utc)..<endMs, by: \.upperBound)
+            open = (name, endMs, ImportMonth(gaps: Array(gaps), isFromPower: file.isFromPower ? true : nil))
         }
         open?.month.samples.insert(reading, atMs: atMs)
         if let kw = reading.kw, let span = powerSpans[reading.piano],
