@@ -92,6 +92,19 @@ private struct Site {
         #expect(try site.rows("2026-04-01", "2026-04-03")[0].current.solar?.selfConsumedKwh == 80)
     }
 
+    @Test func `the peak of a sum counts the meters that measured it`() throws {
+        var site = Site()
+        try site.meter(1, "2026-04-01", "2026-04-02") { hour, _ in hour == 9 ? 400 : 30 }
+        let stuck = try (0...96).map { (quarter: Int64) in
+            RegisterSamples.Sample(
+                atMs: try site.ms("2026-04-01") + quarter * 900_000, kwh: Double(min(quarter, 8)), kw: 4)
+        }
+        site.meters[2] = MeterQuarters(drawn: EnergyCurve(RegisterSamples(stuck)).quarters())
+        let building = try site.rows("2026-04-01", "2026-04-02")[0].current
+        #expect(building.peak?.kw == 400)
+        #expect(building.total.quality == .estimated)
+    }
+
     @Test func `a February is compared with the whole February of a leap year`() throws {
         let site = Site()
         let range = try ReportRange(

@@ -47,7 +47,7 @@ struct FaultyMeter {
             let kw = 4 * loadKwh[min(index, loadKwh.count - 1)] * .random(in: 0.9...1.1, using: &random)
             readings.append(
                 Reading(
-                    piano: 1, kwh: (shown * 1e4).rounded() / 1e4, kw: hasPower ? (kw * 1e3).rounded() / 1e3 : nil,
+                    piano: 1, kwh: (shown * 1e6).rounded() / 1e6, kw: hasPower ? (kw * 1e3).rounded() / 1e3 : nil,
                     timestampMs: Self.time(index)))
         }
     }

@@ -104,11 +104,13 @@ package struct LoadProfile: Equatable, Sendable {
     /// Finds the highest measured quarter of a range; of equal ones, the first. A meter that is read too rarely to have any gets
     /// its highest mean between two readings, which the true peak cannot be below.
     func peak(in range: Range<Int64>, dueMs: Int64) -> Peak? {
-        let undoubted = drawn.within(range).filter { $0.doubt == nil }
-        let measured = undoubted.filter { $0.start != .estimated && $0.end != .estimated }
-        guard let highest = (measured.isEmpty ? undoubted : measured).max(by: { $0.kwh < $1.kwh - 1e-9 }) else {
-            return nil
+        let quarters = drawn.within(range)
+        let hasMeasured = quarters.contains { $0.measuredKwh ?? 0 > 0 }
+        let candidates = quarters.compactMap { quarter -> QuarterEnergy? in
+            guard let kwh = hasMeasured || quarter.doubt != nil ? quarter.measuredKwh : quarter.kwh else { return nil }
+            return QuarterEnergy(startMs: quarter.startMs, kwh: kwh, start: quarter.start, end: quarter.end)
         }
+        guard let highest = candidates.max(by: { $0.kwh < $1.kwh - 1e-9 }) else { return nil }
         let due = drawn.within((.min..<dueMs).clamped(to: range))
         return Peak(
             kw: highest.kw, atMs: highest.startMs,
@@ -161,6 +163,7 @@ extension [QuarterEnergy] {
             let term = other.first?.startMs == startMs ? other.removeFirst() : lacking
             let neutral = isEmpty ? QuarterEnergy(startMs: startMs, kwh: 0, start: .measured, end: .measured) : lacking
             var quarter = own.first?.startMs == startMs ? own.removeFirst() : neutral
+            quarter.measuredPartKwh = (quarter.measuredKwh ?? 0) + sign * (term.measuredKwh ?? 0)
             quarter.kwh += sign * term.kwh
             (quarter.start, quarter.end) = (quarter.start.worse(term.start), quarter.end.worse(term.end))
             quarter.gapMs = Swift.max(quarter.gapMs ?? 0, term.gapMs ?? 0)

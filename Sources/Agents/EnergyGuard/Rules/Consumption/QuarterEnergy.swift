@@ -27,6 +27,8 @@ package struct QuarterEnergy: Equatable, Sendable {
     package var gapMs: Int64?
     /// Nil unless energy was removed, estimated or contradicted.
     package var doubt: EnergyDoubt?
+    /// In a sum of meters, the energy of those that measured the quarter; nil for a single meter.
+    var measuredPartKwh: Double?
 
     /// Creates a quarter.
     package init(startMs: Int64, kwh: Double, start: Border, end: Border) {
@@ -35,6 +37,11 @@ package struct QuarterEnergy: Equatable, Sendable {
 
     /// Whether the samples cover only a part of the quarter.
     package var isPartial: Bool { start == .unknown || end == .unknown }
+
+    /// The energy that may set a peak; nil if all of it is in doubt or interpolated.
+    var measuredKwh: Double? {
+        measuredPartKwh ?? (doubt == nil && start != .estimated && end != .estimated ? kwh : nil)
+    }
 
     /// Lower is better. Gaps of up to an hour count as measured alike.
     fileprivate var coarseness: Int64 {

@@ -301,14 +301,20 @@ struct RegisterValidation {
             besideKw * span(run).hours > 2 * evidence.resolutionKwh
         else { return nil }
         if steps.isSteady(atKw: merged.kw, beside: ClosedRange(whole)) { return merged }
+        guard endsInJump || !evidence.hasPower(around: merged) && interruptsLoad(number) else { return nil }
+        return merged.doubted(.stall, .disputed, counting: merged.kwh, alternative: besideKw * merged.hours)
+    }
+
+    /// Whether a standstill breaks a load that otherwise runs on, and follows no daily or weekly schedule.
+    private func interruptsLoad(_ number: Int) -> Bool {
+        let run = standstills[number]
         let start = number > 0 ? standstills[number - 1].upperBound : 0
         let end = number + 1 < standstills.count ? standstills[number + 1].lowerBound : steps.count
-        let runningMs = max(span(start..<run.lowerBound).lengthMs, span(run.upperBound..<end).lengthMs)
-        let isUnexpected =
-            !evidence.hasPower(around: merged) && runningMs >= Self.continuousMs
+        let (beforeMs, afterMs) = (span(start..<run.lowerBound).lengthMs, span(run.upperBound..<end).lengthMs)
+        let isOnlyBreak =
+            standstills.count == 1 && min(beforeMs, afterMs) > 0 && beforeMs + afterMs > 2 * span(run).lengthMs
+        return (isOnlyBreak || max(beforeMs, afterMs) >= Self.continuousMs)
             && steps[run.lowerBound].lengthMs < Self.continuousMs
             && ![1, 7].contains { recurs(run.lowerBound, afterDays: $0, among: standstills, step: \.lowerBound) }
-        guard endsInJump || isUnexpected else { return nil }
-        return merged.doubted(.stall, .disputed, counting: merged.kwh, alternative: besideKw * merged.hours)
     }
 }
