@@ -255,8 +255,12 @@ struct RegisterValidation {
             kwh > Self.noiseShare * (evidence.highestKw(around: still) ?? 0) * still.hours
         else { return false }
         // Up to release 0.3.0, a sample had the power of either direction.
-        let other = opposite.within(still.fromMs..<still.toMs + 1, by: \.atMs)
-        return abs((other.last?.kwh ?? 0) - (other.first?.kwh ?? 0)) < kwh / 3
+        return oppositeKwh(in: still) < kwh / 3
+    }
+
+    private func oppositeKwh(in interval: MeterInterval) -> Double {
+        let other = opposite.within(interval.fromMs..<interval.toMs + 1, by: \.atMs)
+        return abs((other.last?.kwh ?? 0) - (other.first?.kwh ?? 0))
     }
 
     /// A register that catches up has measured the total. Otherwise the power stands in for it.
@@ -311,10 +315,13 @@ struct RegisterValidation {
         let start = number > 0 ? standstills[number - 1].upperBound : 0
         let end = number + 1 < standstills.count ? standstills[number + 1].lowerBound : steps.count
         let (beforeMs, afterMs) = (span(start..<run.lowerBound).lengthMs, span(run.upperBound..<end).lengthMs)
-        let isOnlyBreak =
-            standstills.count == 1 && min(beforeMs, afterMs) > 0 && beforeMs + afterMs > 2 * span(run).lengthMs
-        return (isOnlyBreak || max(beforeMs, afterMs) >= Self.continuousMs)
-            && steps[run.lowerBound].lengthMs < Self.continuousMs
+        let seemsToCatchUp =
+            standstills.count == 1 && min(beforeMs, afterMs) > 0
+            && steps.powersKw(beside: run.lowerBound...run.upperBound).allSatisfy {
+                steps[run.upperBound].kw > 1.5 * $0
+            }
+        return (seemsToCatchUp || max(beforeMs, afterMs) >= Self.continuousMs)
+            && steps[run.lowerBound].lengthMs < Self.continuousMs && oppositeKwh(in: span(run)) == 0
             && ![1, 7].contains { recurs(run.lowerBound, afterDays: $0, among: standstills, step: \.lowerBound) }
     }
 }
