@@ -40,6 +40,12 @@ final class AccountDirectory: Sendable {
         return stored.known.map(\.isEmpty)
     }
 
+    /// The cluster's accounts.
+    func all() async throws -> Accounts { try await stored.value() }
+
+    /// The same; nil if the cluster has to be asked.
+    var allIfKnown: Accounts? { stored.known }
+
     /// The user of a name; nil when there is none.
     func user(_ name: String) async throws -> GatewayUser? {
         if let user = configured.first(where: { $0.name == name }) { return user }

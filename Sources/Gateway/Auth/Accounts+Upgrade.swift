@@ -5,6 +5,9 @@ extension Accounts {
     /// Release 0.1.0 refuses accounts with grants, and its commands erase them.
     private static let grantsFormat = StoredFormat("grants", feature: .secondRelease, roles: [.gateway])
 
+    /// Gateways before 0.4.0 ignore access keys, and their commands erase them.
+    package static let accessKeysFormat = StoredFormat("access keys", feature: .fourthRelease, roles: [.gateway])
+
     private var hasGrants: Bool {
         users.contains { $0.grants != nil } || tokens.contains { $0.identity.grants != nil }
     }

@@ -16,6 +16,8 @@ package struct Accounts: Sendable, Hashable {
         package let expiresMs: UInt64?
         /// The token itself is not kept.
         fileprivate let digest: [UInt8]
+        /// Nil for a token that cannot use SQS.
+        package let accessKey: AccessKey?
 
         package var name: String { identity.name }
 
@@ -54,6 +56,11 @@ package struct Accounts: Sendable, Hashable {
             !token.isExpired(nowMs: nowMs)
         else { return nil }
         return token.identity
+    }
+
+    /// Nil if the key is unknown or its token has expired.
+    func token(ofAccessKey id: String, nowMs: UInt64) -> Token? {
+        tokens.first { $0.accessKey?.id == id && !$0.isExpired(nowMs: nowMs) }
     }
 
     private static func digest(_ token: String) -> [UInt8] {
@@ -119,14 +126,16 @@ extension Accounts {
     /// Removes somebody, and ends their sessions.
     package mutating func remove(_ name: String) throws(AccountError) { users.remove(at: try index(ofUser: name)) }
 
-    /// Makes a token, which is shown this once.
+    /// Makes a token, which is shown this once. In a full list it replaces ``tokenToDisplace(nowMs:)``.
     package mutating func addToken(
-        _ name: String, role: AccessRole = .open, grants: Grants? = nil, nowMs: UInt64, lifetimeMs: UInt64?
+        _ name: String, role: AccessRole = .open, grants: Grants? = nil, nowMs: UInt64, lifetimeMs: UInt64?,
+        accessKey: AccessKey? = nil
     ) throws(AccountError) -> String {
         try Self.check(name: name)
         guard !tokens.contains(where: { $0.name == name }) else { throw .nameTaken(name) }
-        guard tokens.count < Self.entriesMax else { throw .tooMany("tokens") }
         try Self.check(grants)
+        if let expired = tokenToDisplace(nowMs: nowMs) { try removeToken(expired) }
+        guard tokens.count < Self.entriesMax else { throw .tooMany("tokens") }
         var generator = SystemRandomNumberGenerator()
         let bytes = (0..<32).map { _ in UInt8.random(in: .min ... .max, using: &generator) }
         let text = Self.tokenPrefix + Base64URL.encode(bytes)
@@ -134,9 +143,15 @@ extension Accounts {
             Token(
                 identity: Identity(name: name, role: role, grants: grants), createdMs: nowMs,
                 expiresMs: lifetimeMs.map { nowMs + $0 },
-                digest: Self.digest(text)))
+                digest: Self.digest(text), accessKey: accessKey))
         tokens.sort { $0.name < $1.name }
         return text
+    }
+
+    /// The name of the token that expired first; nil if none has, or the list has room.
+    package func tokenToDisplace(nowMs: UInt64) -> String? {
+        guard tokens.count >= Self.entriesMax else { return nil }
+        return tokens.filter { $0.isExpired(nowMs: nowMs) }.min { $0.expiresMs ?? 0 < $1.expiresMs ?? 0 }?.name
     }
 
     /// Ends a token.
@@ -244,8 +259,14 @@ extension Accounts {
             self.tokens.append(
                 Token(
                     identity: Identity(name: name, role: role, grants: Self.grants(of: token, role)),
-                    createdMs: created, expiresMs: token["expires_ms"]?.whole, digest: digest))
+                    createdMs: created, expiresMs: token["expires_ms"]?.whole, digest: digest,
+                    accessKey: Self.accessKey(of: token)))
         }
+    }
+
+    private static func accessKey(of token: JSONValue) -> AccessKey? {
+        guard let id = token["access_key_id"]?.text, let secret = token["secret_access_key"]?.text else { return nil }
+        return AccessKey(id: id, secret: secret)
     }
 
     /// An account with grants is stored with the role `open`. Release 0.1.0 ignores `grants` and permits that role nothing; when it
@@ -282,6 +303,10 @@ extension Accounts {
                         $0.member("digest", Hex.text(token.digest))
                         $0.member("created_ms", token.createdMs)
                         if let expiresMs = token.expiresMs { $0.member("expires_ms", expiresMs) }
+                        if let key = token.accessKey {
+                            $0.member("access_key_id", key.id)
+                            $0.member("secret_access_key", key.secret)
+                        }
                     }
                 }
             }

@@ -2,6 +2,7 @@ import ArgumentParser
 import CommandKit
 import Gateway
 import Settings
+import StormoClient
 import Wire
 import WireTransport
 
@@ -32,7 +33,7 @@ struct TokenCommand: AsyncParsableCommand {
                     name: $0.name, role: $0.identity.roleName, grants: $0.identity.grants?.texts,
                     created: Timestamp.rfc3339(milliseconds: $0.createdMs),
                     expires: $0.expiresMs.map { Timestamp.rfc3339(milliseconds: $0) },
-                    isExpired: $0.isExpired(nowMs: nowMs))
+                    isExpired: $0.isExpired(nowMs: nowMs), accessKeyId: $0.accessKey?.id)
             }
             var table = TextTable([.init("NAME"), .init("ROLE"), .init("CREATED"), .init("EXPIRES"), .init("GRANTS")])
             for token in tokens {
@@ -53,11 +54,14 @@ struct TokenCommand: AsyncParsableCommand {
                   export TOKEN=$(stormo token create billing --role client --lifetime 90d)
                   stormo token create invoices --allow 'write:key:billing/*' --allow write:topic:invoices
                   stormo token create dashboard --read-only
+                  export $(stormo token create jobs --role operator --sqs)
                 """)
 
         @Argument(help: "What it is for.") var name: String
         @OptionGroup var rights: RightsOptions
         @Option(help: "How long it holds, as in 90d; for ever by default.") var lifetime: String?
+        @Flag(help: "Also make an access key for SQS clients, and print it in place of the token; -o json prints both.")
+        var sqs = false
         @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
@@ -70,14 +74,27 @@ struct TokenCommand: AsyncParsableCommand {
             }
             let session = try ClientSession(flags, name: "token create \(name)")
             let account = rights.identity(name)
-            let token = try await session.changeAccounts { accounts throws(AccountError) in
-                try accounts.addToken(
-                    account.name, role: account.role, grants: account.grants, nowMs: SystemClock.wallMs,
-                    lifetimeMs: lifetimeMs)
+            let key = sqs ? AccessKey.random() : nil
+            let (token, displaced) = try await session.run { client in
+                if key != nil { try await client.require(Accounts.accessKeysFormat) }
+                return try await Accounts.changeInUpgradeOrder(in: client) { accounts throws(AccountError) in
+                    let nowMs = client.timeOfDayMs
+                    let displaced = accounts.tokenToDisplace(nowMs: nowMs)
+                    let token = try accounts.addToken(
+                        account.name, role: account.role, grants: account.grants, nowMs: nowMs, lifetimeMs: lifetimeMs,
+                        accessKey: key)
+                    return (token, displaced)
+                }
+            }
+            if let displaced {
+                Console.warning("the list of tokens was full, so the expired '\(displaced)' was removed")
             }
             format.print(
-                MadeToken(name: name, role: account.roleName, grants: account.grants?.texts, token: token),
-                lines: [token])
+                MadeToken(
+                    name: name, role: account.roleName, grants: account.grants?.texts, token: token,
+                    accessKeyId: key?.id,
+                    secretAccessKey: key?.secret),
+                lines: key.map { ["AWS_ACCESS_KEY_ID=\($0.id)", "AWS_SECRET_ACCESS_KEY=\($0.secret)"] } ?? [token])
         }
     }
 
@@ -106,6 +123,8 @@ private struct MadeToken: Encodable, Sendable {
     let role: String
     let grants: [String]?
     let token: String
+    let accessKeyId: String?
+    let secretAccessKey: String?
 }
 
 private struct ListedToken: Encodable, Sendable {
@@ -115,4 +134,5 @@ private struct ListedToken: Encodable, Sendable {
     let created: String
     let expires: String?
     let isExpired: Bool
+    let accessKeyId: String?
 }
