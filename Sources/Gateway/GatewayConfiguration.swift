@@ -44,6 +44,10 @@ package struct GatewayConfiguration: Sendable {
     package var rateLimit: RateLimit?
     /// And how many from one caller: a name that signed in, else an address.
     package var callerRateLimit: RateLimit?
+    /// Whether it also speaks Amazon SQS.
+    package var servesSQS = false
+    /// The partitions of a queue that SQS creates.
+    package var sqsPartitions = 4
     /// Bounds.
     package var limits = GatewayLimits()
 

@@ -145,18 +145,21 @@ enum AuditOutcome: String, Sendable {
 }
 
 extension RequestRecord {
-    /// Notes the call in the audit log and, where there is one, in its topic, whatever has come of it.
+    /// Notes the call in the audit log and, where there is one, in its topic, whatever has come of it. `subject` and `outcome`
+    /// replace the path and the meaning of the status.
     func audit(
-        _ identity: Identity, _ status: Int, isReplayed: Bool = false, at channel: any Channel, in trail: AuditTrail?
+        _ identity: Identity, _ status: Int, isReplayed: Bool = false, subject: String? = nil,
+        outcome: AuditOutcome? = nil, at channel: any Channel, in trail: AuditTrail?
     ) {
         let address = address(by: channel)
-        let outcome = AuditOutcome(status: status, isReplayed: isReplayed)
+        let path = subject ?? String(path)
+        let outcome = outcome ?? AuditOutcome(status: status, isReplayed: isReplayed)
         logger.notice(
             "audit: \(identity.name) (\(identity.roleName)) at \(address): \(method.rawValue) \(path): \(status) \(outcome.rawValue)"
         )
         trail?.add(
             .init(
-                timeMs: SystemClock.wallMs, identity: identity, method: method.rawValue, path: String(path),
+                timeMs: SystemClock.wallMs, identity: identity, method: method.rawValue, path: path,
                 status: status, outcome: outcome, address: address, requestID: id))
     }
 }

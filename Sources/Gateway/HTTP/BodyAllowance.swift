@@ -11,10 +11,11 @@ struct BodyAllowance {
     private var countedBytes = 0
 
     init(
-        for operation: Operation?, client: String, limits: GatewayLimits, largeBodies: ClientSlots, memory: ClientSlots
+        for operation: Operation?, bytesMax: Int? = nil, client: String, limits: GatewayLimits,
+        largeBodies: ClientSlots, memory: ClientSlots
     ) {
         self.memory = memory
-        bytesMax = operation?.bodyBytesMax(limits) ?? limits.bodyBytesMax
+        self.bytesMax = bytesMax ?? operation?.bodyBytesMax(limits) ?? limits.bodyBytesMax
         usualBytesMax = limits.bodyBytesMax
         self.largeBodies = largeBodies
         self.client = client

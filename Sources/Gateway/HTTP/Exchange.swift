@@ -36,22 +36,26 @@ final class Exchange {
     private var allowance: BodyAllowance?
     /// The client whose share of memory the response counts against. Nil for pages and probes, which are never refused for it.
     private var client: String?
+    /// Nil for a request to a native route.
+    private let sqs: SQSExchange?
 
     init(_ head: RequestHead, channel: any Channel, pipeline: Pipeline) {
         self.head = head
         self.channel = channel
         self.pipeline = pipeline
         record = pipeline.record(head)
+        sqs = pipeline.sqs == nil ? nil : SQSExchange(head.headers, path: record.path, pipeline: pipeline)
     }
 
     // MARK: Admission
 
     /// Checks the head in this order: load, host and origin, route, role, rate, query, grants, type and length of the body. Throws the refusal.
     /// - Parameter caller: the result of ``lookUpCaller(on:_:)``; nil in the first call.
-    func admit(caller: Caller?) throws(Problem) -> Admission {
+    func admit(caller: Caller?) throws -> Admission {
         let headers = head.headers
         isInFlight = isInFlight || pipeline.beginRequest(to: record.path)
-        guard isInFlight else { return .answered(pipeline.shed(record)) }
+        if let sqs { return try admit(sqs) }
+        guard isInFlight else { return .answered(pipeline.shedding().response(instance: record.instance)) }
         try pipeline.checkHost(headers)
         if headers.method == .options { return .answered(try pipeline.options(record.path, headers)) }
         let (route, parameters) = try pipeline.route(headers.method, record.path)
@@ -94,6 +98,20 @@ final class Exchange {
         return .admitted(readsBody: route.body != .none)
     }
 
+    private func admit(_ sqs: SQSExchange) throws -> Admission {
+        guard let identity = try sqs.admit(isShed: !isInFlight, network: record.network(by: channel)) else {
+            return .needsLookup
+        }
+        allowance = BodyAllowance(
+            for: nil, bytesMax: SQSLimits.bodyBytesMax, client: identity.name, limits: pipeline.configuration.limits,
+            largeBodies: pipeline.largeBodies, memory: pipeline.memory.bodies)
+        try allowance?.admit(head.headers.bodyBytes ?? 0)
+        client = identity.name
+        call = Call(
+            head: head, parameters: [], query: try Query(""), identity: identity, record: record, channel: channel)
+        return .admitted(readsBody: true)
+    }
+
     private func limitRate(of identity: Identity?, _ route: Route) throws(Problem) {
         guard route.role != .open, pipeline.rates.isNeeded else { return }
         record.quota = try pipeline.rates.admit(
@@ -102,7 +120,12 @@ final class Exchange {
 
     /// Asks the cluster about the caller. `done` runs once, on any thread.
     func lookUpCaller(on executor: LoopExecutor, _ done: @escaping @Sendable (Result<Caller, any Error>) -> Void) {
-        startTask(on: executor, done) { [pipeline, head, ticket] in try await pipeline.caller(head.headers, ticket) }
+        startTask(on: executor, done) { [pipeline, head, ticket, sqs] in
+            guard let sqs else { return try await pipeline.caller(head.headers, ticket) }
+            await sqs.lookUpAccounts()
+            // A signature proves nothing before its body has come.
+            return Caller(credential: .none, isTrusted: false)
+        }
     }
 
     // MARK: Handling
@@ -117,6 +140,10 @@ final class Exchange {
 
     /// Runs the route's handler. `done` runs once, on any thread.
     func handle(on executor: LoopExecutor, _ done: @escaping Reply.Completion) {
+        if let sqs, let call = call.take() {
+            let executor = call.body.count <= pipeline.configuration.limits.quickBodyBytesMax ? executor : nil
+            return startTask(on: executor, done) { try await sqs.respond(to: call, on: executor) }
+        }
         guard let call = call.take(), let route = record.route else {
             preconditionFailure("only an admitted request is handled")
         }
@@ -165,13 +192,14 @@ final class Exchange {
             response = try result.get()
             try head.headers.readCondition?.check(response)
             response.memory = try reserveMemory(bytes: response.body.count)
-        } catch { response = pipeline.refusal(error, record) }
+        } catch { response = sqs?.refusal(error, record) ?? pipeline.refusal(error, record) }
         allowance?.release()
         if let audited {
             let isReplayed = response.headers.contains(.idempotencyReplayed)
             record.audit(audited, response.status.code, isReplayed: isReplayed, at: channel, in: pipeline.audit)
         }
-        if isInFlight { pipeline.endRequest(record, response.status) }
+        sqs?.audit(record, status: response.status.code, at: channel)
+        if isInFlight { pipeline.endRequest(record, response.status, label: sqs?.routeLabel) }
         pipeline.decorate(&response, head.headers, record)
         if let stream = response.stream, let route = record.route, route.role != .open {
             response.stream = pipeline.authorizing(stream, head.headers, ticket, for: route, grants: grants)

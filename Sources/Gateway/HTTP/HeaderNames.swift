@@ -2,6 +2,11 @@ package import HTTPTypes
 
 extension HTTPField.Name {
     static let accelBuffering = known("X-Accel-Buffering")
+    static let amzDate = known("X-Amz-Date")
+    static let amzTarget = known("X-Amz-Target")
+    static let amznQueryError = known("x-amzn-query-error")
+    static let amznRequestID = known("x-amzn-RequestId")
+    static let forwardedProto = known("X-Forwarded-Proto")
     static let frameOptions = known("X-Frame-Options")
     static let forwardedFor = known("X-Forwarded-For")
     /// Names an order, so that sending it again makes no second one.

@@ -29,6 +29,8 @@ final class Pipeline: Sendable {
     let memory: GatewayMemory
     /// See ``ResponseWriter/commonHeaders(servedBy:imageOrigins:)``.
     let commonHeaders: [UInt8]
+    /// Nil unless the gateway serves SQS.
+    let sqs: SQSService?
 
     /// - Parameter configuration: that of the services, or what has been made of it since.
     /// - Parameter rates: what callers have used up so far; nil to begin with nothing.
@@ -49,6 +51,7 @@ final class Pipeline: Sendable {
         (writeIDs, ticketStreams) = (services.writeIDs, services.ticketStreams)
         hosts = HostCheck(configuration)
         largeBodies = services.largeBodies
+        sqs = configuration.servesSQS ? SQSService(services.context) : nil
         memory = services.context.memory
         services.context.waits.resize(to: configuration.limits.requestsInFlightMax)
         commonHeaders = ResponseWriter.commonHeaders(
@@ -73,11 +76,10 @@ final class Pipeline: Sendable {
             || (Self.probes.contains(path) && metrics.begin(most: .max))
     }
 
-    /// The response when too many requests are in flight. Unlike other server errors it is not logged.
-    func shed(_ record: RequestRecord) -> Response {
+    /// Counts and returns the refusal when too many requests are in flight. Unlike other server errors it is not logged.
+    func shedding() -> Problem {
         metrics.count(.requestsShed)
         return Problem.overloaded("\(configuration.limits.requestsInFlightMax) requests are in flight")
-            .response(instance: record.instance)
     }
 
     /// On loopback a request must come for loopback (or an allowed name), and where calls are open to everybody, a
@@ -152,7 +154,7 @@ final class Pipeline: Sendable {
     }
 
     /// Whether a client needs no token; nil if that holds only while the cluster has no users.
-    private func isTrusted(_ credential: Credential, _ headers: RequestHeaders) -> Bool? {
+    func isTrusted(_ credential: Credential, _ headers: RequestHeaders) -> Bool? {
         guard isOpen, credential == .none, headers.isLocal else { return false }
         return configuration.trustsHost ? true : nil
     }
@@ -260,10 +262,11 @@ final class Pipeline: Sendable {
         }
     }
 
-    /// Counts a request whose answer is there.
-    func endRequest(_ record: RequestRecord, _ status: HTTPResponse.Status) {
+    /// Counts a request whose answer is there, under `label` if it has no route.
+    func endRequest(_ record: RequestRecord, _ status: HTTPResponse.Status, label: String?) {
         let ms = Double(record.trace.end(record, status, place: configuration.name, client)) / 1_000
-        metrics.end(.init(method: record.method.rawValue, path: record.route?.path ?? "", status: status.code), ms: ms)
+        metrics.end(
+            .init(method: record.method.rawValue, path: record.route?.path ?? label ?? "", status: status.code), ms: ms)
         guard logger.logLevel <= .debug else { return }
         record.logger.debug(
             "answered",

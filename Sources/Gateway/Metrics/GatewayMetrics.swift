@@ -42,6 +42,8 @@ enum GatewayCounter: String, CaseIterable, Sendable {
     case streamResets = "stream_resets_total"
     /// Watches refused or ended since there were too many, or too many keys.
     case watchersRefused = "watches_refused_total"
+    /// SQS receives that returned no messages in place of an error.
+    case sqsReceivesFailed = "sqs_receives_failed_total"
     /// Errors that no part of the gateway expected.
     case unexpectedErrors = "unexpected_errors_total"
 
@@ -68,6 +70,8 @@ enum GatewayCounter: String, CaseIterable, Sendable {
         case .streamClientsDropped: "Clients of event streams dropped because they did not read."
         case .streamResets: "Clients of event streams that could not get all that they had missed."
         case .watchersRefused: "Watches refused or ended because there were too many, or too many keys."
+        case .sqsReceivesFailed:
+            "SQS receives that returned no messages because of an outage, overload or a rate limit."
         case .unexpectedErrors: "Requests that failed in a way that no part of the gateway expected."
         }
     }

@@ -5,7 +5,8 @@ private let targets: [String: @Sendable ([UInt8]) -> Void] = [
     "frames": WireTargets.frames, "messages": WireTargets.messages, "batches": WireTargets.batches,
     "captures": WireTargets.captures, "json": TextTargets.json, "csv": TextTargets.csv, "zones": TextTargets.zones,
     "dates": FileTargets.dates, "workbooks": FileTargets.workbooks, "calendars": FileTargets.calendars,
-    "nem12": FileTargets.nem12, "dsmr": FileTargets.dsmr,
+    "nem12": FileTargets.nem12, "dsmr": FileTargets.dsmr, "forms": SQSTargets.forms,
+    "signatures": SQSTargets.signatures,
 ]
 
 /// All targets share one program, so that the modules under test are compiled and linked once.

@@ -11,7 +11,7 @@ cd "$(dirname "$0")/../../.."
 seconds=${1:?usage: Tests/Support/Fuzz/run.sh SECONDS [TARGET...]}
 shift
 targets=("$@")
-[ $# -gt 0 ] || targets=(frames messages batches captures json csv zones dates workbooks calendars nem12 dsmr)
+[ $# -gt 0 ] || targets=(frames messages batches captures json csv zones dates workbooks calendars nem12 dsmr forms signatures)
 out=${STORMO_FUZZ_DIR:-.build/fuzz}
 flags=(-O -wmo -gline-tables-only -swift-version 6 -package-name stormo -parse-as-library -enable-testing
   -enable-upcoming-feature InternalImportsByDefault "-sanitize=fuzzer,address" -I "$out" -I Sources/Wire/CLZ4
@@ -42,12 +42,13 @@ compile Tables "Wire JSON CSV" Sources/Agents/Tables
 compile Settings Wire Sources/Shared/Settings
 energy=Sources/Agents/EnergyGuard
 compile EnergyGuardRules "Wire JSON TimeZones" $energy/Rules
-# Of these two modules only the parsers are compiled, because the rest needs SwiftNIO.
+# Of these modules only the parsers are compiled, because the rest needs SwiftNIO.
 compile ApplicationKit "TimeZones JSON" Sources/Agents/ApplicationKit/{ZoneFile,FieldError+Description}.swift
 compile EnergyGuard "Tables Settings EnergyGuardRules ApplicationKit" $energy/Import $energy/Store/EnergyTime.swift \
   $energy/Calendar/{CalendarEvent,CalendarFile,DateList,ICalendar,Recurrence}.swift \
   $energy/Devices/{Payloads,DeviceState.swift,DeviceValues.swift,MeterCapture.swift,MeterMessage.swift}
-compile Fuzz "Wire Membership JSON CSV WireProbe TimeZones Tables EnergyGuard" Tests/Support/Fuzz
+compile Gateway "Wire JSON" Sources/Gateway/SQS/Protocol Sources/Gateway/HTTP/PercentCoding.swift
+compile Fuzz "Gateway Wire Membership JSON CSV WireProbe TimeZones Tables EnergyGuard" Tests/Support/Fuzz
 swiftc -use-ld=lld -sanitize=fuzzer,address -o "$out/stormo-fuzz" "${objects[@]}" -llz4 -lexpat -lminizip -lz -lFoundationEssentials
 python3 Tests/Support/Fuzz/seeds.py "$out/corpus"
 [ "$seconds" -gt 0 ] || exit 0

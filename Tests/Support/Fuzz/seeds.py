@@ -161,6 +161,16 @@ def dsmr() -> Iterator[bytes]:
     yield "".join(f"2026-11-16T08:1{n}:00Z dsmr/reading/{name} {value}\n" for n in (0, 5) for name, value in fields.items()).encode()
 
 
+def forms() -> Iterator[bytes]:
+    yield b"Action=SendMessage&QueueUrl=http%3A%2F%2Fhost%2F0%2Fjobs&MessageBody=%3Ca%3E+%C3%A8%0D"
+    yield b"Entry.2.DelaySeconds=5&Entry.1.Attribute.1.Name=a&Entry.1.Attribute.1.Value.DataType=String&Entry.2.Attribute.Name=b"
+
+
+def signatures() -> Iterator[bytes]:
+    header = "AWS4-HMAC-SHA256 Credential=test/20260101/us-east-1/sqs/aws4_request, SignedHeaders=host;x-amz-target, Signature=00"
+    yield f"{header}\n20260101T120000Z\n/0/jobs%2E\nb=%0A&a\nlocalhost:8080".encode()
+
+
 TARGETS: dict[str, Callable[[], Iterator[bytes]]] = {
     "frames": frames,
     "messages": messages,
@@ -174,6 +184,8 @@ TARGETS: dict[str, Callable[[], Iterator[bytes]]] = {
     "calendars": calendars,
     "nem12": nem12,
     "dsmr": dsmr,
+    "forms": forms,
+    "signatures": signatures,
 }
 
 

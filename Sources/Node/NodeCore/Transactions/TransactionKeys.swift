@@ -38,7 +38,7 @@ struct TransactionKeys {
             add(check.key, isLock ? .lock : .read)
         }
         for (index, key) in request.reads.enumerated() {
-            try Self.require(!key.isSystem || QueueKey(key)?.id != nil, "reads[\(index)] names a system key")
+            try Self.require(Self.isReadable(key), "reads[\(index)] names a system key")
             add(key, .read)
         }
         try TransactionError.limit(all.count, to: WireLimits.transactionKeysMax, "keys, locks and queue partitions")
@@ -52,7 +52,11 @@ struct TransactionKeys {
     subscript(key: Key) -> Use? { uses[key] }
 
     private static func isOpen(_ key: Key) -> Bool {
-        !key.isSystem || TimerKey.isTransactional(key) || QueueKey(key)?.id != nil
+        isReadable(key) || TimerKey.isTransactional(key)
+    }
+
+    private static func isReadable(_ key: Key) -> Bool {
+        !key.isSystem || QueueKey(key)?.id != nil || SystemKeys(key) == .deduplication
     }
 
     private mutating func add(_ key: Key, _ use: Use) {

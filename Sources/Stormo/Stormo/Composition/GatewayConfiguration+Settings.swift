@@ -30,6 +30,8 @@ extension GatewayConfiguration {
         }
         trustsHost = try settings.value(GatewaySettings.trustThisHost)
         auditTopic = try settings.optional(GatewaySettings.auditTopic)
+        servesSQS = try settings.value(GatewaySettings.sqs)
+        sqsPartitions = try settings.value(GatewaySettings.sqsPartitions)
         corsOrigins = try settings.optional(GatewaySettings.corsOrigins) ?? []
         allowedHosts = try settings.optional(GatewaySettings.allowedHosts) ?? []
         trustedProxies = Set(try settings.optional(GatewaySettings.trustedProxies) ?? [])

@@ -27,6 +27,12 @@ enum GatewaySettings {
         .gateway, "audit-topic", bytesMax: 249,
         "Topic into which the audit log is copied: administrative calls with who made them, and what the nodes report. "
             + "No client of this gateway can publish to it or delete it. Default: only the logs have it.")
+    static let sqs = Setting.toggle(
+        .gateway, "sqs",
+        "Also serve the Amazon SQS API on the gateway's port. `stormo token create NAME --sqs` makes its keys.")
+    static let sqsPartitions = Setting.integer(
+        .gateway, "sqs-partitions", default: 4, in: 1...1_024, unit: "partitions",
+        "Partitions of a queue that an SQS client creates. Each holds 4,096 messages in flight.")
     static let corsOrigins = Setting.list(
         .gateway, "cors-origins", of: "https://host[:port]", countMax: 64,
         "Origins of web pages on other sites that may call this gateway; * allows all of them, without cookies."
@@ -119,7 +125,7 @@ enum GatewaySettings {
     /// In the order of the reference.
     static let all: [SettingDefinition] = [
         name.definition, listen.definition, adminToken.definition, adminUser.definition, adminPass.definition,
-        trustThisHost.definition, auditTopic.definition,
+        trustThisHost.definition, auditTopic.definition, sqs.definition, sqsPartitions.definition,
         corsOrigins.definition, allowedHosts.definition, trustedProxies.definition,
         certificate.definition, key.definition,
         tlsInFront.definition,

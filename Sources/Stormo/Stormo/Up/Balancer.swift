@@ -91,6 +91,7 @@ struct Balancer: Sendable {
                 bind 127.0.0.1:\(ports.first ?? 0)\(limits ?? "")
                 use_backend streams if { req.hdr(Accept) -m sub text/event-stream } || { path_end /stream /missions /watch /receive } || { url_param(wait_ms) -m found }
                 use_backend streams if { path /lock/acquire } { req.body -m sub wait_ms }
+                use_backend sqs-receives if { req.hdr(X-Amz-Target) AmazonSQS.ReceiveMessage } || { req.hdr(Content-Type) -m beg application/x-www-form-urlencoded } { req.body_param(Action) -m str ReceiveMessage }
                 use_backend slow if !METH_GET { path_beg /imports } || { method DELETE } { path_beg /floors/ }
                 use_backend slow if { path /admin/destinations/test /building/report /fleet/ground /fleet/recall /fleet/resume }
                 default_backend gateways
@@ -113,6 +114,14 @@ struct Balancer: Sendable {
                 option httpchk GET /ready
                 http-check expect status 200
                 http-request disable-l7-retry if { req.hdr(Idempotency-Scope) -m found }
+                default-server check inter 500ms fall 1 rise 2 maxconn 4000
+            \(servers.joined(separator: "\n"))
+
+            backend sqs-receives
+                balance roundrobin
+                timeout server 27s
+                option httpchk GET /ready
+                http-check expect status 200,503
                 default-server check inter 500ms fall 1 rise 2 maxconn 4000
             \(servers.joined(separator: "\n"))
 

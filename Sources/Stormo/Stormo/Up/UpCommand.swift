@@ -25,6 +25,7 @@ struct UpCommand: AsyncParsableCommand {
                 AgentSettings.speed.definition, GatewaySettings.adminToken.definition,
                 GatewaySettings.adminPass.definition, GatewaySettings.trustThisHost.definition,
                 GatewaySettings.rate.definition, GatewaySettings.burst.definition,
+                GatewaySettings.sqs.definition, GatewaySettings.sqsPartitions.definition,
             ] + ofApplications
 
         /// Where several applications have a flag of one name, none of them can have it here: the settings can stand in the

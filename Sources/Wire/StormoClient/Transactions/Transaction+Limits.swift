@@ -11,6 +11,7 @@ extension Transaction {
         try Self.limit("records", records.count, to: WireLimits.transactionRecordsMax)
         try Self.limit("acks", acks.count, to: WireLimits.transactionRecordsMax)
         var tally = Tally()
+        tally.mayUseDeduplicationKeys = mayUseDeduplicationKeys
         for (index, check) in checks.enumerated() { try tally.add(check.encoded, at: ("checks", index)) }
         for (index, key) in reads.enumerated() { try tally.add(key, at: ("reads", index)) }
         for (index, write) in writes.enumerated() { try tally.add(write.encoded, at: ("writes", index)) }
@@ -28,6 +29,7 @@ extension Transaction {
     private struct Tally {
         typealias Place = (list: String, index: Int)
 
+        var mayUseDeduplicationKeys = false
         private var keys: Set<Key> = []
         private var written: [Key: Int] = [:]
         private var acknowledged: [Ack: Int] = [:]
@@ -37,7 +39,7 @@ extension Transaction {
 
         mutating func add(_ key: Key, at place: Place, isLock: Bool = false) throws(TransactionError) {
             do throws(WireError) { _ = try key.validated() } catch { throw invalid(place, "\(error)") }
-            guard isLock || !key.isSystem else {
+            guard isLock || !key.isSystem || (mayUseDeduplicationKeys && SystemKeys(key) == .deduplication) else {
                 throw invalid(place, "keys that begin with the byte 0 belong to the system")
             }
             try count(key, at: place)

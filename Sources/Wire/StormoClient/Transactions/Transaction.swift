@@ -76,6 +76,8 @@ public struct Transaction: Hashable, Sendable {
     public var records: [Publish]
     public var acks: [Ack]
     public var cancels: [Cancel] = []
+    /// Set only by the gateway's FIFO sends: a user who could write these keys could drop the messages of any queue.
+    package var mayUseDeduplicationKeys = false
 
     public init(
         checks: [Check] = [], reads: [Key] = [], writes: [Write] = [], records: [Publish] = [], acks: [Ack] = []

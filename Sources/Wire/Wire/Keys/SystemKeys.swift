@@ -20,6 +20,7 @@ package enum SystemKeys: String, CaseIterable, Sendable {
     case topic = "topic/"
     case partition = "partition/"
     case gateway = "gateway/"
+    case deduplication = "queue-dedup/"
 
     /// What a replica with a full disk stores beside deletions, which it takes of every key.
     package enum FullDiskRule: Sendable {
@@ -69,7 +70,7 @@ package enum SystemKeys: String, CaseIterable, Sendable {
         case .lock, .term, .queue, .queueData, .queueLease, .group, .groupMember, .timerPause, .restore:
             .withinAllowance
         case .slot, .outcome, .pendingOutcome: .forTransactions
-        case .response, .timer, .timerID, .scheduleRoom, .gateway: .deletionsOnly
+        case .response, .timer, .timerID, .scheduleRoom, .gateway, .deduplication: .deletionsOnly
         }
     }
 
@@ -79,7 +80,7 @@ package enum SystemKeys: String, CaseIterable, Sendable {
         case .outcome, .queueData, .timerID, .timer: .copied
         case .slot, .queue, .group, .topic, .gateway: .rebuilt
         case .pendingOutcome, .transactionsEnabled, .response, .lock, .term, .queueLease, .groupMember, .timerPause,
-            .scheduleRoom, .restore, .partition:
+            .scheduleRoom, .restore, .partition, .deduplication:
             .omitted
         }
     }
@@ -88,7 +89,7 @@ package enum SystemKeys: String, CaseIterable, Sendable {
         switch self {
         case .outcome, .pendingOutcome, .response: .outcomes
         case .timer, .timerID, .scheduleRoom: .timers
-        case .queue, .queueData, .queueLease: .queues
+        case .queue, .queueData, .queueLease, .deduplication: .queues
         case .slot, .transactionsEnabled, .lock, .term, .group, .groupMember, .timerPause, .restore, .topic, .partition,
             .gateway:
             .coordination
