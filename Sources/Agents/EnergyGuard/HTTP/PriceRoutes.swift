@@ -27,10 +27,13 @@ struct PriceRoutes {
 
     private func add(_ call: Call) async throws -> Response {
         let options = try MeterFileOptions(zone: zone) { Self.fileOptions.contains($0) ? call.query[$0] : nil }
-        let unit = try call.query.word("unit", PriceFile.Unit.self)
+        let hints = PriceFile.Hints(
+            column: call.query["column"], area: call.query["area"],
+            unit: try call.query.word("unit", PriceFile.Unit.self),
+            currency: try await energy.document(TariffDocument.self).value.tariff?.currency)
         let file = try await NIOThreadPool.singleton.runIfActive {
             do {
-                return try PriceFile(ByteSource(call.body), column: call.query["column"], unit: unit, options: options)
+                return try PriceFile(ByteSource(call.body), hints: hints, options: options)
             } catch {
                 throw MeterFileRefusal(wrapping: error)
             }
@@ -63,7 +66,7 @@ extension Operation {
                 .object([
                     .required("from", .moment), .required("to", .moment), .required("mean_price", .number, "Per kWh."),
                 ]))),
-        .required("notes", .list(.text), "How the file was read."),
+        .required("notes", .list(.text), "How the file was read, what is assumed, and which times have no price."),
     ]).named("PriceCoverage")
 
     fileprivate static let readPrices = Operation(
@@ -75,13 +78,16 @@ extension Operation {
         details: "The body is CSV, XLSX or JSON, with a time and a price in each row.",
         parameters: [
             .query("column", .text, "The column of the prices."),
+            .query("area", .text, "The price area, in a file that has rows for several."),
             .query(
                 "unit", .words(PriceFile.Unit.self),
                 "Per kWh, per MWh, or in hundredths per kWh. Default: as the file says."),
         ] + PriceRoutes.fileOptions.map { Parameter.query($0, .text, "As `--\($0)` of `stormo energy import`.") },
         answers: [
             .json(priceCoverage),
-            .problem(.unprocessableContent, "file_refused", "the file is ambiguous, or has a gap"),
+            .problem(
+                .unprocessableContent, "file_refused", "the file is ambiguous, or is not in the tariff's currency"),
+            .problem(.conflict, "damaged_document", "the stored tariff cannot be read"),
         ]
     ).takingFile(bytesMax: PriceFile.bytesMax)
 }

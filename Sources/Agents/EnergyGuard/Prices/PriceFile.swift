@@ -3,7 +3,9 @@ import EnergyGuardRules
 import Tables
 import Wire
 
-/// A table of market prices, for each hour, half hour or quarter of an hour and without a gap.
+/// A table of market prices, for each hour, half hour or quarter of an hour.
+///
+/// Its unit, currency, area and zone are read from the file, asked for, or named as assumed.
 struct PriceFile: Sendable {
     /// What a price in the file is for. The raw values are the API's words.
     enum Unit: String, CaseIterable, Sendable {
@@ -12,49 +14,52 @@ struct PriceFile: Sendable {
         fileprivate var divisor: Double { self == .kwh ? 1 : self == .cent ? 100 : 1_000 }
     }
 
-    private typealias Row = (ms: Int64, lengthMs: Int64?, price: Double, line: Int)
+    /// What is known of the prices from outside the file.
+    struct Hints: Sendable {
+        var column: String?
+        /// Only the rows with such a cell are read.
+        var area: String?
+        var unit: Unit?
+        /// That of the tariff; nil while there is none.
+        var currency: String?
+    }
 
     static let bytesMax = 16 << 20
-    /// Two years, whose months fit one transaction.
-    private static let quartersMax = 732 * 96
-    private static let priceWords: Words.Vocabulary =
-        "*price* *preis* prix prezzo precio preco *prijs* *pris hinta cena spot* mwh"
-    private static let hundredths: Words.Vocabulary =
-        "ct cts cent* eurocent* ore oere pence snt sent senti sentti* rp rappen grosz* gr_kwh c_kwh p_kwh"
+    private static let areaWords: Words.Vocabulary =
+        "*area* zone zona bzn region* *gebiet* *omrade* country node location"
     /// A mean above this is unlikely for a kWh, unless the file or the user says so.
     private static let plausiblePrice = 3.0
+    /// More contradictions than one hour in a day come from a second series, and not from a clock change.
+    private static let conflictShareMax = 0.05
+    /// The most gaps or lines that a note names.
+    private static let namedMax = 20
 
-    /// The start of the first quarter of an hour, in milliseconds since 1970.
-    let startMs: Int64
-    /// Per kWh, for each quarter of an hour.
-    let prices: [Double]
+    /// Ascending, with prices per kWh.
+    let quarters: [PriceSeries.Quarter]
     let understood: [String]
 
     /// Throws ``MeterFileRefusal``, or the error of a file that is not a table. `options` say how its times and numbers are written.
-    init(_ source: ByteSource, column name: String?, unit given: Unit?, options: MeterFileOptions) throws {
+    init(_ source: ByteSource, hints: Hints, options: MeterFileOptions) throws {
         let table = try Table(Self.rows(of: source), marks: options.decimal) { _ in }
-        guard (1...Self.quartersMax).contains(table.rowCount) else {
-            throw MeterFileRefusal("expected 1 to \(Self.quartersMax) rows of prices, found \(table.rowCount)")
+        guard (1...PriceSeries.quartersMax).contains(table.rowCount) else {
+            throw MeterFileRefusal("expected 1 to \(PriceSeries.quartersMax) rows of prices, found \(table.rowCount)")
         }
         var findings = Findings()
         let times = try TimeLayout(table, options: options, findings: &findings)
-        let column = try Self.priceColumn(named: name, in: table, times: times)
-        let rows = try Self.read(table, times: times, column: column)
-        let mean = rows.reduce(0) { $0 + abs($1.price) } / Double(rows.count)
-        guard let unit = given ?? Self.statedUnit(of: column, in: table) ?? (mean <= Self.plausiblePrice ? .kwh : nil)
-        else {
-            throw MeterFileRefusal(
-                "the file does not state the unit of \(column.name.cited): give unit=mwh, unit=cent or unit=kwh")
+        if !times.isZoneInFile, options[.timeZone] == nil {
+            findings.warnings.append(
+                "The file names no time zone, so \(times.zone.name) is assumed. If it has another, give time-zone=NAME."
+            )
         }
-        let endsRows = times.end == nil && rows[0].lengthMs == nil && times.start.role == .end
-        let quarters = try Self.quarters(of: rows, zone: options.zone)
-        startMs = rows[0].ms - (endsRows ? rows[1].ms - rows[0].ms : 0)
-        prices = quarters.map { ($0 / unit.divisor * 1e8).rounded() / 1e8 }
-        let per = unit == .cent ? "in hundredths per kWh" : unit == .kwh ? "per kWh" : "per MWh"
-        if given == nil, unit == .kwh, mean > Self.plausiblePrice {
-            findings.warnings.append("The prices are high for a kWh. If they are in hundredths, give unit=cent.")
-        }
-        understood = findings.understood + ["Prices are from \(column.name.cited), \(per)."] + findings.warnings
+        let prices = try PriceColumn(named: hints.column, in: table, times: times, currency: hints.currency)
+        let rows = try Self.read(table, times: times, column: prices.column, area: hints.area, findings: &findings)
+        let series = try PriceSeries(rows, stampsEnds: times.start.role == .end)
+        let unit = try Self.unit(of: prices, given: hints.unit, rows: rows, findings: &findings)
+        findings.understood.append(try Self.currencyNote(stated: prices.currencies, tariff: hints.currency))
+        let areas = hints.area.map { [$0] } ?? Self.areas(in: table)
+        try Self.review(series, areas: areas, zone: options.zone, findings: &findings)
+        quarters = series.quarters.map { ($0.ms, ($0.price / unit.divisor * 1e8).rounded() / 1e8) }
+        understood = findings.understood + findings.warnings
     }
 
     private static func rows(of source: ByteSource) throws -> any RowSource {
@@ -71,82 +76,123 @@ struct PriceFile: Sendable {
         }
     }
 
-    private static func priceColumn(named name: String?, in table: Table, times: TimeLayout) throws -> TableColumn {
-        let numeric = table.columns.filter { !times.indices.contains($0.index) && 2 * $0.numbers > $0.filled }
-        let named = numeric.filter { Words($0.name).has(priceWords) }
-        let fitting = name.map { [table.column(named: $0)].compactMap(\.self) } ?? (named.isEmpty ? numeric : named)
-        guard fitting.count == 1 else {
-            throw MeterFileRefusal(
-                "expected one column of prices among \(table.columns.map(\.name).cited): name it with column=NAME")
-        }
-        return fitting[0]
-    }
-
-    private static func statedUnit(of column: TableColumn, in table: Table) -> Unit? {
-        let cells = table.columns.filter { $0.values.count == 1 && Words($0.name).has(MeterVocabulary.unit) }.flatMap(
-            \.values)
-        for text in [column.name + " " + (column.unit ?? "")] + column.notes.prefix(1) + cells {
-            let words = Words(text)
-            if words.has("mwh") { return .mwh }
-            if words.has(hundredths) || text.contains("¢") { return .cent }
-            if words.has("kwh") { return .kwh }
-        }
-        return nil
-    }
-
-    private static func read(_ table: Table, times: TimeLayout, column: TableColumn) throws -> [Row] {
-        var rows: [Row] = []
+    private static func read(
+        _ table: Table, times: TimeLayout, column: TableColumn, area: String?, findings: inout Findings
+    ) throws -> [PriceSeries.Row] {
+        var rows: [PriceSeries.Row] = []
+        var skippedLines: [Int] = []
         var clock = WallClock(isNewestFirst: times.isNewestFirst)
+        let stampsEnds = times.start.role == .end
         try table.scan(progress: { _ in }) { row in
             let line = row.record.line
             if let problem = table.problem(in: row) { throw MeterFileRefusal("line \(line): \(problem)") }
-            // A row without a price or a time is a footer, the hour that clocks skip, or a gap that is found later.
-            let hasTime = times.start.columns.contains { row[$0.index].contains(where: \.isNumber) }
-            guard hasTime, row[column.index].contains(where: \.isNumber) else { return }
+            if let area, !table.columns.contains(where: { row[$0.index] == area }) { return }
+            // A row without a time is a footer. One without a price still moves the clock through the hour that comes twice.
+            guard times.start.columns.contains(where: { row[$0.index].contains(where: \.isNumber) }) else { return }
+            let time = times.read(row, dayAbove: nil)
+            let moment = time.flatMap { time -> Int64? in
+                if let ms = times.fixedMoment(of: time) { return ms }
+                guard stampsEnds || !times.zone.moments(localMs: time.localMs).isEmpty else { return nil }
+                return clock.place(time.localMs, in: times.zone)?.ms
+            }
+            guard row[column.index].contains(where: \.isNumber) else { return }
             guard let price = column.measurement(in: row)?.value, TariffDocument.prices.contains(price) else {
                 throw MeterFileRefusal("line \(line): \(row[column.index].cited) is not a price")
             }
-            guard let time = times.read(row, dayAbove: nil),
-                let ms = times.fixedMoment(of: time) ?? clock.place(time.localMs, in: times.zone)?.ms,
-                ms >= ReadingLimits().earliestMs, ms.isMultiple(of: QuarterEnergy.lengthMs)
+            if time != nil, moment == nil { return skippedLines.append(line) }
+            guard let time, let ms = moment, ms >= ReadingLimits().earliestMs - CivilTime.dayMs,
+                ms.isMultiple(of: QuarterEnergy.lengthMs)
             else {
+                let text = times.start.columns.map { row[$0.index] }.joined(separator: " ")
                 throw MeterFileRefusal(
-                    "line \(line): expected a whole quarter of an hour from 2000 on that exists in \(times.zone.name)")
+                    "line \(line): expected a whole quarter of an hour from 2000 on, found \(text.cited)")
             }
             rows.append((ms, time.slot?.lengthMs ?? times.lengthMs(of: time, startMs: ms), price, line))
         }
-        guard rows.count > 1 || rows.first?.lengthMs != nil else {
-            throw MeterFileRefusal("expected at least two prices, or the end of each")
+        if rows.isEmpty, let area { throw MeterFileRefusal("no row has a price for the area \(area.cited)") }
+        if !skippedLines.isEmpty {
+            findings.warnings.append(
+                "The clocks of \(times.zone.name) skipped the times of these lines, which are left out: \(list(skippedLines) { "\($0)" })."
+            )
         }
-        return rows.sorted { $0.ms < $1.ms }
+        return rows
     }
 
-    /// A price without an end lasts until the next one. Markets have moved from hours to quarters, so a step may become shorter, but
-    /// one that becomes longer is a gap.
-    private static func quarters(of rows: [Row], zone: CivilZone) throws -> [Double] {
-        var prices: [Double] = []
-        let firstStepsMs = zip(rows, rows.dropFirst()).prefix(3).map { $1.ms - $0.ms }
-        var stepMs = firstStepsMs.filter { $0 > 0 }.reduce(3_600_000, min)
-        for (row, next) in zip(rows, rows.dropFirst().map(Optional.some) + [nil]) {
-            if let next, next.ms > row.ms { stepMs = min(stepMs, next.ms - row.ms) }
-            let lengthMs = row.lengthMs ?? stepMs
-            guard lengthMs > 0, lengthMs.isMultiple(of: QuarterEnergy.lengthMs) else {
-                throw MeterFileRefusal("line \(row.line): a price lasts whole quarters of an hour")
-            }
-            if let next, case let endMs = row.ms + lengthMs, next.ms != endMs {
-                guard next.ms > endMs else {
-                    throw MeterFileRefusal("lines \(row.line) and \(next.line) have prices for the same time")
-                }
-                throw MeterFileRefusal(
-                    "the prices have a gap from \(EnergyTime.text(endMs, zone: zone)) to \(EnergyTime.text(next.ms, zone: zone)), after line \(row.line)"
-                )
-            }
-            let count = Int(lengthMs / QuarterEnergy.lengthMs)
-            guard prices.count + count <= quartersMax else {
-                throw MeterFileRefusal("the file covers more than two years: split it")
-            }
-            prices += repeatElement(row.price, count: count)
+    private static func unit(of prices: PriceColumn, given: Unit?, rows: [PriceSeries.Row], findings: inout Findings)
+        throws -> Unit
+    {
+        let name = prices.column.name.cited
+        let isHigh = rows.reduce(0) { $0 + abs($1.price) } / Double(rows.count) > plausiblePrice
+        switch (given, prices.unit) {
+        case (nil, nil) where isHigh:
+            throw MeterFileRefusal("the file does not state the unit of \(name): give unit=mwh, unit=cent or unit=kwh")
+        case (nil, nil):
+            findings.warnings.append(
+                "The file names no unit, so unit=kwh is assumed. If the prices are in hundredths, send it again with unit=cent."
+            )
+        case (nil, .kwh) where isHigh:
+            findings.warnings.append("The prices are high for a kWh. If they are in hundredths, give unit=cent.")
+        default: break
         }
-        return prices
+        let unit = given ?? prices.unit ?? .kwh
+        let per = unit == .cent ? "in hundredths per kWh" : unit == .kwh ? "per kWh" : "per MWh"
+        findings.understood.append("Prices are from \(name), \(per).")
+        return unit
+    }
+
+    /// Refuses prices in another currency than the tariff's.
+    private static func currencyNote(stated: [String]?, tariff: String?) throws -> String {
+        guard let stated else { return "The file names no currency, so \(tariff ?? "that of the tariff") is assumed." }
+        let named = stated.joined(separator: " or ")
+        guard let tariff else { return "The currency is \(named), which the tariff must have too." }
+        guard stated.contains(tariff) else {
+            throw MeterFileRefusal(
+                "the prices are in \(named), and the tariff is in \(tariff): send prices in \(tariff)")
+        }
+        return "The currency is \(tariff)."
+    }
+
+    /// The cells of a column of areas, or the header of an empty one such as `BZN|FI`.
+    private static func areas(in table: Table) -> [String] {
+        let column = table.columns.first {
+            $0.numbers == 0 && !$0.holdsTimes && Words($0.name).has(areaWords) && !Words($0.name).has("time")
+        }
+        return column.map { $0.values.isEmpty ? [$0.name] : $0.values } ?? []
+    }
+
+    /// Refuses a file of several series, and names the times that have no price.
+    private static func review(_ series: PriceSeries, areas: [String], zone: CivilZone, findings: inout Findings) throws
+    {
+        func text(_ range: Range<Int64>) -> String {
+            "from \(EnergyTime.text(range.lowerBound, zone: zone)) to \(EnergyTime.text(range.upperBound, zone: zone))"
+        }
+        if let (first, second) = series.conflictingLines {
+            let conflict = "\(first) and \(second) have different prices for the same time"
+            guard areas.count < 2 else {
+                throw MeterFileRefusal("lines \(conflict): choose among \(areas.cited) with area=NAME")
+            }
+            guard Double(series.conflicts) <= conflictShareMax * Double(series.quarters.count) else {
+                throw MeterFileRefusal(
+                    "lines \(conflict): if a column tells the series apart, give its value as area=NAME")
+            }
+            findings.warnings.append(
+                "Lines \(conflict), so all such times are left out. If clocks went back then, give the file's time-zone."
+            )
+        }
+        if !areas.isEmpty { findings.understood.append("The area is \(areas.cited).") }
+        if let first = series.quarters.first, let last = series.quarters.last {
+            findings.understood.append("The prices run \(text(first.ms..<last.ms + QuarterEnergy.lengthMs)).")
+        }
+        if series.hasStretchedRows {
+            findings.warnings.append("Where each hour has only one price, that is assumed to last the whole hour.")
+        }
+        if case let gaps = series.gaps, !gaps.isEmpty {
+            findings.warnings.append("The file has no price \(list(gaps, text)).")
+        }
+    }
+
+    private static func list<Item>(_ items: [Item], _ text: (Item) -> String) -> String {
+        items.prefix(namedMax).map(text).joined(separator: ", ")
+            + (items.count > namedMax ? ", and \(items.count - namedMax) more" : "")
     }
 }

@@ -31,12 +31,19 @@ struct PriceMonth: Equatable, Codable, StoredDocument {
 }
 
 extension EnergyStore {
-    /// Stores all prices of a file or none. They replace those of the same times.
+    /// The months that two years touch, which fit one transaction.
+    private static let priceMonthsTogetherMax = 25
+
+    /// Stores a file's prices, oldest first. They replace those of the same times, so a file that failed halfway can be sent again.
     func store(_ file: PriceFile) async throws(ClientError) {
-        let quarters = file.prices.enumerated().map {
-            (ms: file.startMs + Int64($0) * QuarterEnergy.lengthMs, price: $1)
+        let months = Dictionary(grouping: file.quarters) { ConsumptionPeriod.month.start(of: $0.ms, zone: .utc) }
+            .sorted { $0.key < $1.key }
+        for first in stride(from: 0, to: months.count, by: Self.priceMonthsTogetherMax) {
+            try await store(months: months[first...].prefix(Self.priceMonthsTogetherMax))
         }
-        let months = Dictionary(grouping: quarters) { ConsumptionPeriod.month.start(of: $0.ms, zone: .utc) }
+    }
+
+    private func store(months: ArraySlice<(key: Int64, value: [PriceSeries.Quarter])>) async throws(ClientError) {
         _ = try await documents.transact { attempt throws(ClientError) in
             for (startMs, quarters) in months {
                 let key = PriceMonth.key(atMs: startMs)

@@ -99,9 +99,18 @@ struct StampColumns {
         return time
     }
 
-    /// A time of day, also in the forms that are one only after a date: `0815`, `8.15`.
+    /// A time of day, also in the forms that are one only after a date: `0815`, `8.15`, `08 - 09`.
     private static func clock(_ text: String) -> DateText? {
-        (DateText(text) ?? DateText("20000101 " + text)).flatMap { $0.start.clockMs == nil ? nil : $0 }
+        (DateText(text) ?? startOfHourRange(text) ?? DateText("20000101 " + text)).flatMap {
+            $0.start.clockMs == nil ? nil : $0
+        }
+    }
+
+    private static func startOfHourRange(_ text: String) -> DateText? {
+        let hours = text.filter { !$0.isWhitespace }.split { "-–".contains($0) }
+        guard hours.count == 2, let from = Int(hours[0]), let to = Int(hours[1]), from < 24, to % 24 == (from + 1) % 24
+        else { return nil }
+        return DateText("\(from):00")
     }
 
     private static func holdsDates(_ column: TableColumn) -> Bool {
