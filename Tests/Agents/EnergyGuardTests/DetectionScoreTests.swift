@@ -38,7 +38,9 @@ import Wire
         let readings = troubledOffice(everyMinutes: minutes)
         var floor = LiveFloor()
         for first in stride(from: 0, to: readings.count, by: batch) { floor.evaluate(readings[first...].prefix(batch)) }
-        let live = floor.alerts.filter { $0.cause == .began && ["pattern_outlier_kw", "idle_day"].contains($0.type) }
+        let live = floor.alerts.filter {
+            $0.cause == .began && ["pattern_outlier_kw", "idle_day", "waste"].contains($0.type)
+        }
         let scored = try series(readings).detections(PatternSettings())
         #expect(scored.map { readings[$0.row].timestampMs } == live.map(\.timestampMs))
         #expect(scored.map(\.alert.finding.score) == live.map(\.score))

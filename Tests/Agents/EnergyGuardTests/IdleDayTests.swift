@@ -41,8 +41,12 @@ import Wire
         #expect(alert.expected.map { $0.low > alert.value && $0.high > 6 } == true)
     }
 
-    @Test func `each idle working day has its alert, and the weekend has none`() {
-        #expect(idleDays(office(days: 30, closed: 24..<29)) == [24, 25, 28])
+    @Test func `a closure has one alert, the next one has its own, and the weekend has none`() {
+        var twice = LiveFloor()
+        twice.evaluate(
+            LiveFloor.office(days: 0..<25, everyMinutes: 60) { [22, 24].contains(Int($0)) && $1 > 3 ? $1 / 6 : $1 })
+        #expect(idleDays(twice) == [22, 24])
+        #expect(idleDays(office(days: 30, closed: 24..<29)) == [24])
         #expect(idleDays(office(closed: 23..<24, weekend: [4, 5])) == [23])
         #expect(idleDays(office(days: 29, closed: 27..<28, weekend: [4, 5])) == [27])
     }
@@ -57,8 +61,8 @@ import Wire
 
     @Test func `holidays raise nothing and leave the baseline of working days alone`() throws {
         let floor = office(days: 45, closed: 16..<44, holidays: Array(16..<42))
-        #expect(floor.alerts.filter { $0.cause == .began }.map(\.type) == ["idle_day", "idle_day"])
-        #expect(idleDays(floor) == [42, 43])
+        #expect(floor.alerts.filter { $0.cause == .began }.map(\.type) == ["idle_day"])
+        #expect(idleDays(floor) == [42])
         let wednesdayNoon = try #require(Baseline.Place(index: 2 * 48 + 24))
         let power = try #require(floor.learned?.baseline[wednesdayNoon])[.kw]
         #expect(power.count <= 3 && power.mean > 5.5)
@@ -103,8 +107,8 @@ import Wire
             }.compactMap { $0["Date"] }
         }
         let (without, with) = (try idleDates(HolidayCalendar()), try idleDates(calendar))
-        #expect(
-            without.count(where: holidays.contains) >= 6 && without.count { !holidays.contains($0) } <= 2, "\(without)")
+        // Easter and Christmas are one closure each.
+        #expect(without.count >= 5 && without.allSatisfy(holidays.contains), "\(without)")
         #expect(with.count <= 4 && !with.contains(where: holidays.contains), "\(with)")
     }
 }

@@ -146,6 +146,24 @@ def check_review():
     expect("whether the review is hidden", lambda: on("#range-review", "hidden"), True)
 
 
+def check_waste():
+    """A meter draws 2 kW for 17 days, and 3 kW in the last night from 00:00 to 06:00, when a kWh costs 1."""
+    start, night = datetime(2024, 4, 30, 22, tzinfo=UTC), 16 * 24
+    request("/readings", [
+        {"floor": 2, "kwh": 500 + 2 * hour + min(6, max(0, hour - night)), "kw": 3 if 0 <= hour - night < 6 else 2,
+         "timestamp": (start + timedelta(hours=hour)).isoformat()} for hour in range(night + 12)])
+
+    def items(path):
+        return json.loads(request(path)[1])["items"]
+
+    expect("the cost by 05:00", lambda: [alert["waste"]["cost"] for alert in items("/notifications?type=waste")], [5])
+    expect("the wasted energy", lambda: [waste["kwh"] for waste in items("/building/waste?from=2024-05-01")], [6])
+    for query, table in [("", "#range-waste"), ("&view=report", "#report-waste")]:
+        browser.open(PAGE + "?meter=2" + query)
+        expect(table, lambda table=table: texts(table + " td"), ["6.00 kWh", "€6.00"])
+        expect("the width beyond the window", lambda: on("html", "scrollWidth") - on("html", "clientWidth"), 0)
+
+
 with Browser(390, 900, flags=["--lang=en-US"]) as browser:
     expect, on, texts, enter = browser.expect, browser.on, browser.texts, browser.enter
     check_old_data()
@@ -156,4 +174,5 @@ with Browser(390, 900, flags=["--lang=en-US"]) as browser:
     check_corrections()
     check_new_prices()
     check_review()
+    check_waste()
     sys.exit("\n".join(filter(is_fault, browser.messages)) or None)

@@ -16,6 +16,7 @@ extension Schema {
         .optional("anomaly", words(AnomalyKind.self), "The kind of anomaly."), .optional("silenced", flag),
         .optional(
             "phases", list(words(PhaseName.self)), "The phases beyond their limit. `value` is the worst of them."),
+        .optional("waste", WasteDocument.schema),
     ]).named("Alert")
 
     fileprivate static func silence(_ rules: EnergySettings) -> Schema {

@@ -94,26 +94,29 @@ extension Schema {
 }
 
 extension Operation {
-    private static func part(_ rules: EnergySettings) -> [Parameter] {
+    static func part(_ rules: EnergySettings) -> [Parameter] {
         [
             .query("floor", .floor(rules), "Only this meter and those under it."),
             .query("group", .text, "Only this group of the meter tree."),
         ]
     }
 
-    private static func range(byDefault: String) -> [Parameter] {
+    static var fromAndTo: [Parameter] {
         let dateOrTime = Schema.either([.text(matching: "^[0-9]{4}-[0-9]{2}-[0-9]{2}$"), .time])
         return [
             .query("from", dateOrTime, "A time, or a date in the building's zone. Default: the start of the month."),
             .query("to", dateOrTime, "The end, which is not included. Default: the end of the month of `from`."),
-            .query("by", .words(ConsumptionPeriod.self), "The period. Default: \(byDefault)."),
         ]
+    }
+
+    private static func range(byDefault: String) -> [Parameter] {
+        fromAndTo + [.query("by", .words(ConsumptionPeriod.self), "The period. Default: \(byDefault).")]
     }
 
     private static let damaged = Answer.problem(
         .conflict, "damaged_document", "the stored tree or tariff cannot be read")
 
-    private static let partProblems: [Answer] = [
+    static let partProblems: [Answer] = [
         damaged,
         .problem(.notFound, "meter_not_found", "the building has no such meter or group"),
         .problem(.conflict, "too_many_meters", "the part has more than \(BuildingPart.metersMax) meters"),

@@ -30,6 +30,7 @@ struct BuildingRoutes {
             Route(
                 .get, "/building/consumption.csv", .client, .exportBuildingConsumption(rules),
                 touches: .all(.read, .floor), csv),
+            wasteRoute,
         ]
             + BuildingDocumentRoutes<MeterTreeDocument>(gateway: gateway, energy: energy)
             .routes(at: "/admin/meters", read: .readMeterTree(rules), replace: .setMeterTree(rules))
@@ -124,7 +125,7 @@ struct BuildingRoutes {
     }
 
     /// Returns the part of the building that `floor` or `group` selects.
-    private func part(_ call: Call) async throws -> BuildingPart {
+    func part(_ call: Call) async throws -> BuildingPart {
         let floor = try call.query.integer("floor", in: energy.settings.rules.reading.floors)
         guard floor == nil || call.query["group"] == nil else {
             throw Problem.invalidParameter("group", "cannot be combined with floor")
@@ -143,7 +144,7 @@ struct BuildingRoutes {
     }
 
     /// Returns the range of `from` and `to`. By default it begins with the present month, and ends with the month in which it begins.
-    private func range(_ call: Call) throws(Problem) -> ReportRange {
+    func range(_ call: Call) throws(Problem) -> ReportRange {
         let (nowMs, month) = (EnergyTime.nowMs(), ConsumptionPeriod.month)
         let givenToMs = try moment("to", call)
         let fromMs = try moment("from", call) ?? month.start(of: givenToMs.map { $0 - 1 } ?? nowMs, zone: zone)

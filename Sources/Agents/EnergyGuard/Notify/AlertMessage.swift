@@ -74,6 +74,7 @@ struct AlertMessage: Equatable, Sendable {
             let threshold = alert.threshold.map { "; the \(bound) is \(number($0)) \(metric.unit)" } ?? ""
             return ("\(quantity) too \(topic)", "The \(quantity) \(verb) \(value)\(threshold).")
         }
+        if type == .waste { return ("wasted energy", alert.waste.map(describe) ?? "The power was \(value).") }
         if alert.anomaly == .flatLine {
             return ("\(quantity) does not change", "The \(quantity) stayed at \(value); the meter may be stuck.")
         }
@@ -81,6 +82,18 @@ struct AlertMessage: Equatable, Sendable {
         return type == .idleDay
             ? ("idle on a working day", "The mean power in working hours was \(value), as on a weekend\(usual).")
             : ("unusual \(quantity)", "The \(quantity) was \(value)\(usual).")
+    }
+
+    private static func describe(_ waste: WasteDocument) -> String {
+        let subject =
+            switch waste.kind {
+            case .night: "The load at night was"
+            case .weekend: "The load on the weekend was"
+            case .drift: "The base load has crept up to"
+            }
+        let cost = waste.cost.map { ", which cost \(Text.fixed($0, digits: 2)) \(waste.currency ?? "")" } ?? ""
+        return "\(subject) \(number(waste.kw)) kW, where \(number(waste.usualKw)) kW was usual. "
+            + "The excess is \(number(waste.kwh)) kWh\(cost)."
     }
 
     /// Up to three decimals, without trailing zeros.

@@ -58,6 +58,8 @@ package struct Alert: Equatable, Sendable {
         package var readings: [Evidence]?
         /// The phases that were beyond their limit, of which `value` is the worst; nil for the total.
         package var phases: [PhaseName]?
+        /// The energy so far; only for waste.
+        package var waste: Waste?
         /// How bad.
         package var severity: AlertSeverity
 

@@ -157,8 +157,9 @@ package struct AlertCondition: Equatable, Sendable {
         guard let knownMs = current.notifiedMs, !current.hasUnknownReturn else {
             return isKnown(current.finding, atMs: atMs, settings: settings) ? nil : .began
         }
-        // An idle day ends by itself, so one notification is enough.
-        return type != .idleDay && settings.remindMs > 0 && atMs - knownMs >= settings.remindMs ? .reminder : nil
+        // An idle day ends by itself, and waste is judged once a day, so one notification is enough.
+        guard type != .idleDay, type != .waste else { return nil }
+        return settings.remindMs > 0 && atMs - knownMs >= settings.remindMs ? .reminder : nil
     }
 
     /// Whether people were notified of something as bad within the suppression window.
@@ -199,7 +200,7 @@ package struct NotificationSettings: Equatable, Sendable {
     func pendingMs(of type: AlertType) -> Int64 {
         switch type {
         case .patternOutlierKw, .patternOutlierAmp, .patternOutlierVolt, .patternOutlierDkwh: patternPendingMs
-        case .kwOver, .ampOver, .voltOver, .voltUnder, .kwUnder, .ampUnder, .dkwhOver, .noData, .idleDay: 0
+        case .kwOver, .ampOver, .voltOver, .voltUnder, .kwUnder, .ampUnder, .dkwhOver, .noData, .idleDay, .waste: 0
         }
     }
 }

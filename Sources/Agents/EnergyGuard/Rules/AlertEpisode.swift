@@ -67,6 +67,7 @@ struct AlertEpisode: Equatable, Codable, Sendable {
 
     private static func isWorse(_ finding: Alert.Finding, than known: Alert.Finding) -> Bool {
         if finding.severity != known.severity { return finding.severity > known.severity }
+        if let waste = finding.waste { return waste != known.waste }
         if let score = finding.score, let before = known.score { return score > before }
         guard let threshold = finding.threshold else { return false }
         return abs(finding.value - threshold) > abs(known.value - (known.threshold ?? threshold))

@@ -26,17 +26,19 @@ package enum AlertType: String, CaseIterable, Codable, CodingKeyRepresentable, S
     case kwUnder = "kw_under"
     /// Current below the threshold.
     case ampUnder = "amp_under"
+    /// The load of a night or a weekend is above the base load, or the base load has crept up.
+    case waste
 
     /// Those about a limit: the limit itself is allowed, strictly more or less is not.
     package static let limits: [AlertType] = Limit.allCases.map(\.alertType)
 
     /// Whether release 0.1.0 knows the type. Its detector cannot read a floor's state in which it finds another.
-    var isReleased: Bool { self != .idleDay && self != .kwUnder && self != .ampUnder }
+    var isReleased: Bool { self != .idleDay && self != .kwUnder && self != .ampUnder && self != .waste }
 
     /// The name of what is measured, in the contract's words.
     package var metricName: String {
         switch self {
-        case .kwOver, .kwUnder, .patternOutlierKw, .idleDay: Metric.kw.rawValue
+        case .kwOver, .kwUnder, .patternOutlierKw, .idleDay, .waste: Metric.kw.rawValue
         case .ampOver, .ampUnder, .patternOutlierAmp: Metric.amp.rawValue
         case .voltOver, .voltUnder, .patternOutlierVolt: Metric.volt.rawValue
         case .dkwhOver, .patternOutlierDkwh: Metric.dkwh.rawValue

@@ -37,16 +37,23 @@ package struct FloorState: Equatable, Codable, Sendable {
 
     /// The alerts that are going on, or that people were notified of shortly before.
     private var allConditions: [AlertType: AlertCondition] {
-        get { addedConditions.map { conditions.merging($0) { $1 } } ?? conditions }
+        get {
+            var all = addedConditions.map { conditions.merging($0) { $1 } } ?? conditions
+            if let wasteConditions { all.merge(wasteConditions) { $1 } }
+            return all
+        }
         set {
-            let added = newValue.filter { !$0.key.isReleased }
-            conditions = added.isEmpty ? newValue : newValue.filter(\.key.isReleased)
+            let added = newValue.filter { !$0.key.isReleased && $0.key != .waste }
+            wasteConditions = newValue[.waste].map { [.waste: $0] }
+            conditions = added.isEmpty && wasteConditions == nil ? newValue : newValue.filter(\.key.isReleased)
             addedConditions = added.isEmpty ? nil : added
         }
     }
     private var conditions: [AlertType: AlertCondition] = [:]
     /// Stored apart, because release 0.1.0 ignores an unknown member but not an unknown type in `conditions`.
     private var addedConditions: [AlertType: AlertCondition]?
+    /// Stored apart for the same reason from releases up to 0.3.0.
+    private var wasteConditions: [AlertType: AlertCondition]?
 
     /// A floor of which nothing is known.
     package init() {}
@@ -56,13 +63,14 @@ package struct FloorState: Equatable, Codable, Sendable {
 
     /// The state of one alert type.
     package subscript(type: AlertType) -> AlertCondition {
-        get { addedConditions?[type] ?? conditions[type] ?? AlertCondition() }
+        get { wasteConditions?[type] ?? addedConditions?[type] ?? conditions[type] ?? AlertCondition() }
         set { allConditions[type] = newValue }
     }
 
     /// Whether anything is remembered of an alert type. Most readings need no more than this, and a condition is large to copy.
     func hasCondition(_ type: AlertType) -> Bool {
         conditions.keys.contains(type) || addedConditions?.keys.contains(type) == true
+            || type == .waste && wasteConditions != nil
     }
 
     /// The alerts with anything to remember.

@@ -40,6 +40,7 @@ extension AlertCondition.Judgement {
         finding.value = primary(finding.value)
         finding.expected = finding.expected.map { primary($0.lowerBound)...primary($0.upperBound) }
         finding.readings = finding.readings?.map { .init(timestampMs: $0.timestampMs, value: primary($0.value)) }
+        finding.waste?.scale(by: factor)
         return .beyond(finding)
     }
 }

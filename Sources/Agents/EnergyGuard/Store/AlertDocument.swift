@@ -64,6 +64,11 @@ package struct AlertDocument: Equatable, Sendable, Codable {
         package var value: Double
     }
 
+    /// The energy and the cost of an alert about waste.
+    var waste: WasteDocument?
+    /// A detector's finding, which becomes ``waste`` when the alert is stored.
+    var unpricedWaste: Waste?
+
     /// Counts the changes of the alert.
     var revision = 0
     /// Why the last change was reported.
@@ -86,6 +91,7 @@ package struct AlertDocument: Equatable, Sendable, Codable {
         expected = alert.finding.expected.map { Expected(low: $0.lowerBound, high: $0.upperBound) }
         score = alert.finding.score
         anomaly = alert.finding.anomaly
+        unpricedWaste = alert.finding.waste
         phases = alert.finding.phases
         readings = alert.finding.readings?.map {
             Reading(timestamp: EnergyTime.text($0.timestampMs), value: $0.value)
@@ -101,7 +107,7 @@ package struct AlertDocument: Equatable, Sendable, Codable {
 
     enum CodingKeys: String, CodingKey {
         case id, piano, type, metric, value, threshold, expected, score, severity, timestamp, read, state, readings
-        case anomaly, phases, revision, cause
+        case anomaly, phases, revision, cause, waste
         case resolvedAt = "resolved_at"
         case acknowledgedBy = "acknowledged_by"
         case isSilenced = "silenced"
@@ -133,6 +139,7 @@ package struct AlertDocument: Equatable, Sendable, Codable {
         try container.encodeIfPresent(score, forKey: .score)
         try container.encodeIfPresent(anomaly, forKey: .anomaly)
         try container.encodeIfPresent(phases, forKey: .phases)
+        try container.encodeIfPresent(waste, forKey: .waste)
         try container.encode(severity, forKey: .severity)
         try container.encode(EnergyTime.text(timestampMs), forKey: .timestamp)
         try container.encode(read, forKey: .read)
@@ -160,6 +167,7 @@ package struct AlertDocument: Equatable, Sendable, Codable {
         state = body.given("state")?.word(State.self)
         anomaly = body.given("anomaly")?.word(AnomalyKind.self)
         phases = body.given("phases")?.elements.compactMap { PhaseName(rawValue: $0.text) }
+        waste = body.given("waste").map { WasteDocument($0) }
         resolvedMs = body.given("resolved_at")?.timeMs
         revision = body.given("revision")?.whole ?? 0
         cause = body.given("cause")?.word(Alert.Cause.self) ?? .began
@@ -221,7 +229,7 @@ extension AlertDocument {
         .optional("state", .words(State.self)), .optional("anomaly", .words(AnomalyKind.self)),
         .optional("phases", .list(.text, 0...PhaseName.allCases.count)), .optional("resolved_at", .moment),
         .optional("revision", .count), .optional("cause", .words(Alert.Cause.self)), .optional("silenced", .flag),
-        .optional("unpublished", .flag), .optional("readings", .list(.any)),
+        .optional("unpublished", .flag), .optional("readings", .list(.any)), .optional("waste", WasteDocument.schema),
     ]
     private static let report = Schema.object(reportMembers + details)
     private static let stored = Schema.object(reportMembers + details + marks)

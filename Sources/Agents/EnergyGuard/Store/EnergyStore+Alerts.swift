@@ -26,6 +26,7 @@ extension EnergyStore {
     ) async throws(ClientError) -> (version: Ballot, raised: RaisedAlerts)? {
         let key = EnergyKeys.detector(floor: floor)
         guard let value = documents.bytes(of: document) else { return nil }
+        let alerts = try await pricingWaste(in: alerts)
         guard !alerts.isEmpty else {
             let answer = try await documents.write(value, at: key, if: condition)
             return answer.applied ? answer.version.map { ($0, RaisedAlerts()) } : nil
@@ -93,6 +94,7 @@ extension EnergyStore {
     /// one another are one. One that a silence covers now is stored and not published; being raised again does not change
     /// that.
     package func raise(_ reported: AlertDocument) async throws(ClientError) -> RaisedAlerts {
+        if reported.type == AlertType.waste.rawValue { try await cluster.require(.wasteAlerts) }
         var alert = reported
         let nowMs = EnergyTime.nowMs()
         alert.isSilenced = try await silences().contains { $0.silence.covers(reported, at: nowMs) }

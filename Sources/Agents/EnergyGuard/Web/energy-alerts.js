@@ -289,10 +289,15 @@ function evidence({ type, readings = [] }) {
 }
 
 /** The value with what it was held against. */
-function measured({ type, value, threshold, expected, score, anomaly, phases }) {
+function measured({ type, value, threshold, expected, score, anomaly, phases, waste }) {
     const { unit } = alertType(type);
     if (typeof value !== "number") return "";
     if (type === "no_data") return `for ${number(value)} s or longer`;
+    if (waste) {
+        const cost = waste.cost === undefined ? "" : `, ${waste.cost.toLocaleString(undefined, { style: "currency", currency: waste.currency })}`;
+        const when = { night: "at night", weekend: "on the weekend", drift: "of creeping base load" }[waste.kind];
+        return `${number(value, 2)} kW ${when} instead of ${number(waste.usual_kw, 2)} kW: ${number(waste.kwh, 2)} kWh${cost}`;
+    }
     const parts = [`${number(value, 3)} ${unit}`.trim() + (phases ? ` on ${phases.join(", ")}` : "")];
     if (typeof threshold === "number") parts.push(`limit ${number(threshold, 3)}`);
     if (anomalies[anomaly]) parts.push(anomalies[anomaly]);

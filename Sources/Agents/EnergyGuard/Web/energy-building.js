@@ -12,6 +12,7 @@ import {
 } from "./energy-figures.js";
 import { currentView } from "./energy-tabs.js";
 import { chosen, go, link, navigation, remember } from "./energy-view.js";
+import { showWaste } from "./energy-waste.js";
 
 /** The view is loaded again after this long (ms), and not before this many times as long as loading took. */
 const EVERY_MS = 15_000;
@@ -157,6 +158,7 @@ export class Building {
             node.depth === 0 ? nodeName(node) : link({ ...addressOf(node), ...(node.kwh === null ? DEFAULT_RANGE : {}) }, nodeName(node)))));
         byId("range-cost").replaceChildren(
             report.currency ? costTable(report) : el("p", { class: "empty" }, link({ view: "setup" }, "Enter the tariff"), " to see what this energy costs."));
+        showWaste(byId("range-waste"), report, selectedPart());
         this.#drawChart();
     }
 

@@ -10,6 +10,7 @@ import { dateName, monthStart, rangeAround, rangeName, timeName } from "./energy
 import { costTable, gapNotes, getBuilding, keyFigures, meterTable, nodeName } from "./energy-figures.js";
 import { currentView } from "./energy-tabs.js";
 import { chosen, go, navigates, navigation } from "./energy-view.js";
+import { showWaste } from "./energy-waste.js";
 
 export class MonthlyReport {
     #Chart;
@@ -57,9 +58,11 @@ export class MonthlyReport {
             el("section", {}, el("h2", {}, "Energy per day"), chart),
             el("section", {}, el("h2", {}, "Meters"), ...meterTable(report, nodeName)),
             el("section", { hidden: !report.currency }, el("h2", {}, "Cost"), costTable(report)),
+            el("section", {}, el("h2", {}, "Wasted energy"), el("div", { id: "report-waste" })),
             el("p", { class: "footnote" }, `The previous period is ${rangeName(report.previous)}. Times are in ${report.time_zone}. Created ${timeName(outline.now)}.`));
         this.#bars = this.#Chart && new EnergyBars(this.#Chart, chart);
         this.#bars?.show(report);
+        showWaste(byId("report-waste"), report, selectedPart());
         setData(document.body, "report", report.from.slice(0, 7));
     }
 }

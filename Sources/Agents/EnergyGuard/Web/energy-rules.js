@@ -131,6 +131,7 @@ const alertTypes = {
     pattern_outlier_volt: { text: "Unusual voltage", unit: "V" },
     pattern_outlier_dkwh: { text: "Unusual energy", unit: "kWh" },
     no_data: { text: "No data", unit: "s" },
+    waste: { text: "Wasted energy", unit: "kW" },
     idle_day: { text: "Idle on a working day", unit: "kW" },
 };
 

@@ -10,7 +10,7 @@ package enum AnomalyKind: String, CaseIterable, Codable, Sendable {
     case variability
     /// The value has not changed at all for much longer than usual, as with a meter that is stuck.
     case flatLine = "flat_line"
-    /// Each day of a week was above, or each below, the same day some weeks earlier.
+    /// Each day of a week was above, or each below, the same day some weeks earlier; or the base load has crept up.
     case drift
 
     /// Whether it scores high as long as it lasts, not only when it begins.

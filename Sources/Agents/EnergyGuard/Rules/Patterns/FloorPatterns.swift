@@ -42,6 +42,7 @@ package struct FloorPatterns: Equatable, Sendable {
         _ observation: Observation, energyMs: Int64?, settings: EnergySettings
     ) -> [(AlertType, AlertCondition.Judgement)] {
         let place = Baseline.Place(ms: observation.timestampMs, zone: settings.baseline.zone)
+        let wasteFromMs = series.waste?.range.lowerBound
         series.learn(observation, zone: settings.baseline.zone, settings: settings.patterns)
         // Before every weekday has come twice, the baseline would take a weekend for an outlier.
         let isKnown = sinceMs.map { observation.timestampMs - $0 >= settings.patterns.learningMs } ?? false
@@ -50,6 +51,10 @@ package struct FloorPatterns: Equatable, Sendable {
         var judgements: [(AlertType, AlertCondition.Judgement)] = [
             (.patternOutlierKw, power), (.idleDay, series.idleFinding.map { .beyond($0) } ?? .cleared),
         ]
+        // Waste with another beginning is another alert.
+        let waste = series.waste
+        if waste == nil || waste?.range.lowerBound != wasteFromMs { judgements.append((.waste, .cleared)) }
+        if let waste { judgements.append((.waste, .beyond(waste.finding))) }
         guard isKnown else { return judgements }
         for metric in [Metric.amp, .volt, .dkwh] {
             guard metric != .dkwh || isLearned(energyMs, at: place, observation.timestampMs, settings.patterns),

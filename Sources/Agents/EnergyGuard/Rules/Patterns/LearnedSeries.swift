@@ -21,8 +21,13 @@ package struct LearnedSeries: Equatable, Sendable {
     private var recent: [Alert.Evidence] = []
     /// The latest high score of the episode that is going on.
     private(set) var finding: Alert.Finding?
-    /// Set while the present day is idle.
+    /// Set while the present day is idle, and the working day before it was not.
     private(set) var idleFinding: Alert.Finding?
+    /// Whether the last working day ended idle.
+    private var isClosed = false
+    private var baseLoad = BaseLoadWatch()
+
+    var waste: Waste? { baseLoad.waste }
 
     /// A series of which nothing is known.
     package init() {}
@@ -46,6 +51,7 @@ package struct LearnedSeries: Equatable, Sendable {
         guard let mean = completeStep(with: observation, stepMs: settings.stepMs) else { return }
         let atMs = observation.timestampMs
         recent = recent.suffix(Self.evidenceMax - 1) + [Alert.Evidence(timestampMs: atMs, value: mean)]
+        baseLoad.learn(mean, atMs: atMs, isHoliday: observation.isHoliday, zone: zone)
         guard !observation.isHoliday else {
             (episode, finding, idleFinding) = (AnomalyEpisode(), nil, nil)
             return
@@ -53,9 +59,11 @@ package struct LearnedSeries: Equatable, Sendable {
         let place = Baseline.Place(ms: atMs, zone: zone)
         let today = CivilTime.floorDivide(zone.localMs(atMs: atMs), CivilTime.dayMs)
         if let day, day != today {
+            if model.idleDay.isWorkingDay { isClosed = model.idleDay.isIdle }
             model.changeDay(from: CivilTime.weekdayAndHour(localMs: day * CivilTime.dayMs).weekday, to: place.weekday)
         }
         day = today
+        let wasIdle = model.idleDay.isIdle
         let surprise = model.handle(mean, at: place, settings: settings)
         episode.handle(surprise, settings: settings)
         if !episode.isActive {
@@ -65,12 +73,14 @@ package struct LearnedSeries: Equatable, Sendable {
                 value: surprise.value, expected: surprise.expected, score: surprise.score, anomaly: surprise.kind,
                 readings: recent, severity: settings.severity(score: surprise.score))
         }
-        idleFinding = model.idleDay.finding
+        if wasIdle, !model.idleDay.isIdle { isClosed = false }
+        idleFinding = isClosed ? nil : model.idleDay.finding
     }
 
     /// Learns the weekly profile from an observation that precedes the floor's first reading.
     package mutating func learn(past observation: Observation, zone: CivilZone) {
         guard let kw = observation.kw, let lastMs, !observation.isHoliday else { return }
+        baseLoad.learn(past: kw, atMs: observation.timestampMs, zone: zone)
         let weeksAgo = CivilTime.floorDivide(lastMs - observation.timestampMs, 7 * CivilTime.dayMs)
         model.learn(past: kw, at: Baseline.Place(ms: observation.timestampMs, zone: zone), weeksAgo: Int(weeksAgo))
     }
@@ -104,6 +114,9 @@ extension LearnedSeries: Codable {
         case lastMs = "last_ms"
         case lastUsedKwh = "last_used_kwh"
         case idleFinding = "idle_finding"
+        case isClosed = "closed"
+        /// The name has the member's version. Releases up to 0.3.0 drop it, and it is then learned anew.
+        case baseLoad = "base_load_1"
     }
 
     /// Writes version 2.
@@ -121,6 +134,8 @@ extension LearnedSeries: Codable {
         try container.encode(recent, forKey: .recent)
         try container.encodeIfPresent(finding, forKey: .finding)
         try container.encodeIfPresent(idleFinding, forKey: .idleFinding)
+        if isClosed { try container.encode(true, forKey: .isClosed) }
+        try container.encode(baseLoad, forKey: .baseLoad)
     }
 
     /// Reads version 2 and the series of release 0.1.0, which has no version. Refuses a later version.
@@ -145,5 +160,7 @@ extension LearnedSeries: Codable {
         day = try container.decodeIfPresent(Int32.self, forKey: .day).map { Int64($0) }
         recent = try container.decode([Alert.Evidence].self, forKey: .recent)
         idleFinding = try container.decodeIfPresent(Alert.Finding.self, forKey: .idleFinding)
+        isClosed = try container.decodeIfPresent(Bool.self, forKey: .isClosed) ?? false
+        baseLoad = try container.decodeIfPresent(BaseLoadWatch.self, forKey: .baseLoad) ?? BaseLoadWatch()
     }
 }

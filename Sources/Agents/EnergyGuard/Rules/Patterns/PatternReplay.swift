@@ -25,7 +25,7 @@ package struct PatternReplay: Sendable {
         baseline = Baseline(zoneName: settings.baseline.zone.name)
     }
 
-    /// Evaluates the value of a moment, ms since 1970, and returns the pattern alerts and idle days that begin with it.
+    /// Evaluates the value of a moment, ms since 1970, and returns the pattern alerts, idle days and waste that begin with it.
     package mutating func handle(_ value: Double, atMs: Int64) -> [Alert] {
         let zone = settings.baseline.zone
         if atMs > receivedMs, !engine.knowsPatterns(floor: Self.floor, atMs: atMs) {
@@ -37,6 +37,6 @@ package struct PatternReplay: Sendable {
         if let observation = evaluation.observation, baseline.learn(observation, zone: zone) {
             series.learn(observation, zone: zone, settings: settings.patterns)
         }
-        return evaluation.alerts.filter { $0.revision == 1 && [.patternOutlierKw, .idleDay].contains($0.type) }
+        return evaluation.alerts.filter { $0.revision == 1 && [.patternOutlierKw, .idleDay, .waste].contains($0.type) }
     }
 }

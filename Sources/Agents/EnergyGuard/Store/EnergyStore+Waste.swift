@@ -1,0 +1,72 @@
+import ApplicationKit
+import EnergyGuardRules
+import Logging
+import StormoClient
+import Wire
+
+extension StoredFormat {
+    static let wasteAlerts = StoredFormat(
+        "alerts and silences of the type waste", feature: .fourthRelease, roles: [.gateway],
+        agents: ["detector", "notifier"])
+}
+
+extension EnergyStore {
+    typealias FloorWaste = (floor: Int, waste: Waste)
+
+    /// Finds the waste that overlaps a range in stored consumption, so it follows imports and corrections. The largest comes first.
+    func waste(floors: [Int], in range: Range<Int64>) async throws -> [FloorWaste] {
+        let holidays = try calendar(from: await documents.value(at: EnergyKeys.calendar)?.value)
+        // The waste of the last evening is noticed on the next morning.
+        let read = range.lowerBound - BaseLoadWatch.memoryMs..<range.upperBound + CivilTime.dayMs
+        var found: [FloorWaste] = []
+        for floor in floors {
+            try Task.checkCancellation()
+            let drawn = try await quarters(floor: floor, in: read).drawn
+            found += BaseLoadWatch.findings(in: drawn, calendar: holidays, zone: settings.rules.baseline.zone)
+                .filter { $0.range.overlaps(range) }.map { (floor, $0) }
+        }
+        return found.sorted { $0.waste.kwh > $1.waste.kwh }
+    }
+
+    /// Prices findings by the stored tariffs. An unreadable tariff leaves the cost unknown, so that it holds up no alert.
+    func priced(_ found: [FloorWaste]) async throws(ClientError) -> [WasteDocument] {
+        let (zone, ranges) = (settings.rules.baseline.zone, found.map(\.waste.range))
+        guard let fromMs = ranges.map(\.lowerBound).min(), let toMs = ranges.map(\.upperBound).max() else { return [] }
+        var contract = TariffDocument.unset
+        do {
+            contract = try await document(TariffDocument.self).value
+        } catch let error as ClientError {
+            throw error
+        } catch {
+            logger.warning("waste has no cost, because the tariff is unreadable", metadata: ["error": "\(error)"])
+        }
+        var tariffs = TariffSchedule(contract.periods, zone: zone)
+        if tariffs?.isDynamic(in: fromMs..<toMs) == true {
+            tariffs?.marketPrices = try await marketPrices(in: fromMs..<toMs)
+        }
+        return found.map { floor, waste in
+            var document = WasteDocument(waste, floor: floor, zone: zone)
+            (document.cost, document.currency) = (tariffs?.cost(of: waste, zone: zone), contract.tariff?.currency)
+            return document
+        }
+    }
+
+    /// Completes a detector's alerts about waste. They are left out while an earlier release runs, which cannot read them.
+    func pricingWaste(in alerts: [AlertDocument]) async throws(ClientError) -> [AlertDocument] {
+        let found = alerts.compactMap { alert in alert.unpricedWaste.map { (floor: alert.piano, waste: $0) } }
+        guard !found.isEmpty else { return alerts }
+        do {
+            try await cluster.require(.wasteAlerts)
+        } catch {
+            guard case .refused(.upgradeRequired, _) = error else { throw error }
+            logger.warning("an alert about waste is left out", metadata: ["error": "\(error)"])
+            return alerts.filter { $0.unpricedWaste == nil }
+        }
+        var documents = try await priced(found)[...]
+        return alerts.map { alert in
+            var alert = alert
+            if alert.unpricedWaste.take() != nil { alert.waste = documents.popFirst() }
+            return alert
+        }
+    }
+}
