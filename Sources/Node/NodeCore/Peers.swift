@@ -21,6 +21,9 @@ struct Peers {
     /// The nodes that were connected at some time since this node's start.
     private var met: Set<NodeID> = []
 
+    /// How often the connection to each node has ended. One-way messages may be lost each time.
+    private(set) var disconnects: [NodeID: Int] = [:]
+
     /// The nodes that have withdrawn because their disks are slow (`DiskMonitor`); this node may be among them.
     private(set) var withdrawn: [NodeID] = []
 
@@ -36,7 +39,10 @@ struct Peers {
         met.insert(node)
     }
 
-    mutating func disconnect(_ node: NodeID) { connected.removeAll { $0 == node } }
+    mutating func disconnect(_ node: NodeID) {
+        connected.removeAll { $0 == node }
+        disconnects[node, default: 0] += 1
+    }
 
     mutating func update(_ member: MemberInfo) {
         if let index = members.firstIndex(where: { $0.identity.id == member.identity.id }) {

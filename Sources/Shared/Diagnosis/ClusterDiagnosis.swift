@@ -253,6 +253,14 @@ package struct ClusterDiagnosis {
             if statistic("logs_damaged") > 0 {
                 notes.append("\(label) replaces \(statistic("logs_damaged")) damaged replicas of partitions")
             }
+            if statistic(Statistic.watchesFull.name) > 0 {
+                notes.append(
+                    "\(label) has refused watches within the last minute: it is at node.watches-max, or one prefix has too many"
+                )
+            }
+            if case let lagMs = statistic(Statistic.watchExpiryLag.name), lagMs >= 5_000 {
+                notes.append("\(label) reports expired keys to a watch up to \(Text.duration(ms: lagMs)) late")
+            }
             if statistic("hints_pending") > 0 {
                 notes.append(
                     "\(label) keeps \(Text.grouped(Double(statistic("hints_pending")))) writes "

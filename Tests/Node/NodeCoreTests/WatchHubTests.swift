@@ -5,8 +5,10 @@ import Wire
 
 /// Watches of prefixes: nothing missed, nothing reported twice out of order, under lost messages, restarts and new epochs.
 @Suite struct WatchHubTests {
-    private func cluster(_ count: Int = 3, initialMembers: Int? = nil) -> VirtualCluster {
-        let cluster = VirtualCluster(count: count, initialMembers: initialMembers)
+    private func cluster(_ count: Int = 3, initialMembers: Int? = nil, limits: CoreLimits = CoreLimits())
+        -> VirtualCluster
+    {
+        let cluster = VirtualCluster(count: count, initialMembers: initialMembers, limits: limits)
         #expect(cluster.run(forMs: 5_000) { cluster.nodes.allSatisfy { $0?.ring != nil } })
         return cluster
     }
@@ -15,6 +17,7 @@ import Wire
     private final class Watcher {
         let cluster: VirtualCluster
         var node: Int
+        var prefix = "w/"
         var position: WatchPosition?
         var known: [String: (value: String?, version: Ballot)] = [:]
         var resets = 0
@@ -47,7 +50,7 @@ import Wire
             if position?.after == [] || position == nil { scans += 1 }
             cluster.request(
                 client, to: node,
-                .watchRequest(WatchRequest(prefix: Array("w/".utf8), position: position, waitMs: 2_000)))
+                .watchRequest(WatchRequest(prefix: Array(prefix.utf8), position: position, waitMs: 2_000)))
         }
 
         private func take(_ answer: WatchAnswer) {
@@ -68,9 +71,11 @@ import Wire
         var live: [String: String] { known.compactMapValues(\.value) }
     }
 
-    private func write(_ cluster: VirtualCluster, client: Int, to node: Int, _ key: String, _ value: String?) {
+    private func write(
+        _ cluster: VirtualCluster, client: Int, to node: Int, _ key: String, _ value: String?, ttlMs: UInt64? = nil
+    ) {
         let change: RegisterChange =
-            value.map { .put(value: Array($0.utf8), ttlMs: nil, condition: .none) } ?? .delete(condition: .none)
+            value.map { .put(value: Array($0.utf8), ttlMs: ttlMs, condition: .none) } ?? .delete(condition: .none)
         cluster.request(
             client, to: node, .writeRequest(WriteRequest(key: Key(key), consistency: .quorum, change: change)))
     }
@@ -208,6 +213,113 @@ import Wire
         #expect(settle(cluster, [watcher], ["w/a": "1"]))
     }
 
+    private func follow(_ cluster: VirtualCluster, _ watchers: [Watcher], forMs: UInt64) {
+        for _ in 0..<forMs / 20 {
+            for watcher in watchers { watcher.turn() }
+            cluster.run(forMs: 20)
+        }
+    }
+
+    private func watcher(_ cluster: VirtualCluster, ofKey number: Int) -> Watcher {
+        let watcher = Watcher(cluster, at: 0, client: 1_000 * (number + 1))
+        watcher.prefix = "w/\(number)/"
+        return watcher
+    }
+
+    private func gauge(_ name: String, _ cluster: VirtualCluster) -> UInt64? {
+        cluster.nodes[0]?.gauges.first { $0.name == name }?.value
+    }
+
+    @Test(arguments: 1...6) func `every expiry is reported among more keys than a watch tracks`(seed: Int) {
+        var limits = CoreLimits()
+        limits.watchStatesMax = 8
+        let cluster = cluster(seed % 2 == 0 ? 1 : 3, limits: limits)
+        var random = SplitMix64(seed: UInt64(seed))
+        let watcher = Watcher(cluster, at: 0, client: 1_000)
+        var lasting: [String: String] = [:]
+        for step in 1...80 {
+            let key = "w/\(random.next() % 60)"
+            let ttlMs = random.next() % 3 == 0 ? 3_600_000 : 6_000 + random.next() % 4_000
+            lasting[key] = ttlMs == 3_600_000 ? "a" : nil
+            write(cluster, client: step, to: 0, key, "a", ttlMs: ttlMs)
+            follow(cluster, step > 40 ? [watcher] : [], forMs: 40)
+        }
+        follow(cluster, [watcher], forMs: 1_000)
+        #expect(watcher.live.count > lasting.count + 16)
+        follow(cluster, [watcher], forMs: 10_000)
+        #expect(watcher.live == lasting && watcher.resets == 0 && watcher.wentBack.isEmpty)
+        #expect(gauge("watch_expiry_lag_ms", cluster) == 0)
+    }
+
+    @Test func `an idle watch adds no reads to the node's own`() {
+        func idleWork(isWatched: Bool) -> [UInt64] {
+            let cluster = cluster()
+            let watchers = isWatched ? [Watcher(cluster, at: 0, client: 1_000)] : []
+            func work() -> [UInt64] { (cluster.nodes[0]?.counters.coordinator).map { [$0.reads, $0.scans] } ?? [] }
+            follow(cluster, watchers, forMs: 200)
+            write(cluster, client: 1, to: 1, "w/a", "1", ttlMs: 3_600_000)
+            follow(cluster, watchers, forMs: 3_000)
+            let before = work()
+            follow(cluster, watchers, forMs: 10_000)
+            #expect(watchers.allSatisfy { $0.live == ["w/a": "1"] })
+            return zip(work(), before).map { $0 - $1 }
+        }
+        #expect(idleWork(isWatched: true) == idleWork(isWatched: false))
+    }
+
+    @Test func `a change is found whose reports were lost with their connections`() {
+        var limits = CoreLimits()
+        // A delivered hint would make the node's own replica report the key.
+        limits.repair.hintBytesMax = 0
+        let cluster = cluster(limits: limits)
+        let watcher = Watcher(cluster, at: 0, client: 1_000)
+        follow(cluster, [watcher], forMs: 200)
+        for other in 1...2 {
+            cluster.cut(other, 0)
+            cluster.input(other, .peerDown(NodeID(1)))
+        }
+        write(cluster, client: 1, to: 1, "w/a", "1")
+        follow(cluster, [watcher], forMs: 500)
+        #expect(watcher.live.isEmpty)
+        cluster.heal()
+        for other in 1...2 { cluster.input(other, .peerUp(NodeID(1))) }
+        follow(cluster, [watcher], forMs: 3_000)
+        #expect(watcher.live == ["w/a": "1"])
+    }
+
+    @Test func `closed watches give way, and an open one stays`() {
+        var limits = CoreLimits()
+        limits.watches.watchesMax = 4
+        let cluster = cluster(limits: limits)
+        let open = watcher(cluster, ofKey: 0)
+        follow(cluster, [open], forMs: 100)
+        let scans = cluster.nodes[0]?.counters.coordinator.scans ?? 0
+        for client in 1...20 {
+            cluster.request(
+                client, to: 0, .watchRequest(WatchRequest(prefix: [UInt8(client)], position: nil, waitMs: 0)))
+            follow(cluster, [open], forMs: 120)
+            #expect(cluster.answer(of: client)?.type == .watchAnswer)
+        }
+        #expect(cluster.nodes[0]?.counters.coordinator.scans == scans + 20 && gauge("watches_full", cluster) == 0)
+    }
+
+    @Test func `more watches than subscriptions share one, until there is room again`() {
+        var limits = CoreLimits()
+        (limits.replica.subscriptionsMax, limits.subscriptionMs, limits.watches.watchIdleMs) = (24, 900, 500)
+        let cluster = cluster(limits: limits)
+        let watchers = (0..<30).map { watcher(cluster, ofKey: $0) }
+        follow(cluster, Array(watchers.prefix(4)), forMs: 40)
+        follow(cluster, watchers, forMs: 200)
+        for (number, watcher) in watchers.enumerated() {
+            write(cluster, client: number + 1, to: 1, watcher.prefix, "1")
+        }
+        follow(cluster, watchers, forMs: 200)
+        #expect(watchers.allSatisfy { $0.live == [$0.prefix: "1"] } && gauge("watch_subscriptions", cluster) == 5)
+        follow(cluster, [watchers[29]], forMs: 9_000)
+        write(cluster, client: 100, to: 1, "w/29/", "2")
+        #expect(settle(cluster, [watchers[29]], ["w/29/": "2"]) && gauge("watch_subscriptions", cluster) == 1)
+    }
+
     @Test func watchersAreBounded() {
         var limits = CoreLimits()
         limits.watches.watchesMax = 2
@@ -236,5 +348,6 @@ import Wire
         #expect(code(3) == .overloaded)
         #expect(code(5) == .overloaded)
         #expect(code(4) == nil)
+        #expect(gauge("watches_full", cluster) == 1)
     }
 }

@@ -21,25 +21,17 @@ final class Watch {
     let prefix: [UInt8]
     /// Everything found since then is kept; nil until enough members report their changes.
     var since: HybridTime?
-    /// Whether members are being asked to report their changes.
-    var isSubscribing = false
-    /// When they are asked again.
-    var nextSubscribeMs: UInt64 = 0
-    /// Whether all members do. While not, a change that only the others took part in is looked for a second time.
-    var isComplete = false
+    /// The prefix of its feed in `WatchFeeds`.
+    var feed: [UInt8]
+    /// Pages that are being scanned for clients.
+    var pagesInFlight = 0
     /// When it was asked for last; it goes when nobody has for long.
     var usedMs: UInt64
     var waiters: [Waiter] = []
     /// Requests that wait for the members, to begin with a scan.
     var starters: [(channel: ChannelID, request: RequestID, body: WatchRequest)] = []
-    /// Keys that have changed and have not been read since.
-    var dirty: Deque<Key> = []
-    /// Keys that are being read, and whether they have changed again.
-    var reading: [Key: Bool] = [:]
-    /// Keys that are to be looked at once more.
-    var recheck: Deque<(atMs: UInt64, key: Key)> = []
-    /// Values that end by themselves, by key.
-    var expiring: [Key: UInt64] = [:]
+    var reads = WatchReads()
+    var expiries: WatchedExpiries
 
     /// Bytes of the values that it keeps.
     private(set) var valueBytes = 0
@@ -47,19 +39,15 @@ final class Watch {
     private var states: [Key: Reported] = [:]
     private var order: Deque<(at: HybridTime, key: Key)> = []
 
-    init(prefix: [UInt8], nowMs: UInt64) {
+    init(prefix: [UInt8], feed: [UInt8], keysMax: Int, nowMs: UInt64) {
         self.prefix = prefix
+        self.feed = feed
+        expiries = WatchedExpiries(keysMax: keysMax)
         usedMs = nowMs
     }
 
-    /// Marks a key as changed.
-    func touch(_ key: Key) {
-        if reading[key] != nil {
-            reading[key] = true
-        } else if !dirty.contains(key) || dirty.count > 64 {
-            dirty.append(key)
-        }
-    }
+    /// Whether a client waits for a response.
+    var isInUse: Bool { !waiters.isEmpty || !starters.isEmpty || pagesInFlight > 0 }
 
     /// Whether a state of a key is kept.
     func holds(_ key: Key) -> Bool { states[key] != nil }
@@ -89,12 +77,7 @@ final class Watch {
 
     /// The states found after a moment, in order, and the moment up to which they are all.
     func states(after time: HybridTime, now: HybridTime, itemsMax: Int, bytesMax: Int) -> ([ScanItem], HybridTime) {
-        var low = order.startIndex
-        var high = order.endIndex
-        while low < high {
-            let middle = (low + high) / 2
-            if order[middle].at <= time { low = middle + 1 } else { high = middle }
-        }
+        let low = order.firstIndex(inSortedWhere: { $0.at > time })
         var items: [ScanItem] = []
         var bytes = 0
         for entry in order[low...] {
@@ -109,14 +92,12 @@ final class Watch {
     }
 
     /// Forgets everything: positions of before must begin with a scan.
-    func reset() {
+    func reset(keysMax: Int) {
         since = nil
         states = [:]
         valueBytes = 0
         order = []
-        dirty = []
-        recheck = []
-        expiring = [:]
-        nextSubscribeMs = 0
+        reads.dropBacklog()
+        expiries = WatchedExpiries(keysMax: keysMax)
     }
 }

@@ -10,9 +10,14 @@ import Wire
 struct WatchHub {
     let limits: CoreLimits.Watches
     var counters = CoreCounters.Watches()
-    /// By prefix.
-    var watches: [[UInt8]: Watch] = [:]
-    var nextWatchTickMs: UInt64 = 0
+    private var watches = PrefixMap<Watch>()
+    private var feeds = WatchFeeds()
+    /// The prefixes of the watches, by the time of their next timed step.
+    private var due = DueKeys()
+    /// Until when the last refusal shows in the statistics; nil once that has passed.
+    private var fullUntilMs: UInt64?
+    /// The cluster's time at the last tick.
+    private var tickedWallMs: UInt64 = 0
     /// Bytes of the values that were found since all watches were last measured.
     private var unmeasuredBytes = 0
 
@@ -25,12 +30,11 @@ struct WatchHub {
             return context.refuse(channel, id, .noRing, "\(context.identity.name) has no ring yet")
         }
         guard let watch = watch(of: request.prefix, &context) else {
-            return context.refuseAsOverloaded(channel, id, "\(limits.watchesMax) prefixes are watched already")
+            return refuse(channel, id, WatchRefusal.prefixes.detail(limit: limits.watchesMax), &context)
         }
         watch.usedMs = context.nowMs
         guard watch.waiters.count + watch.starters.count < limits.watchWaitersMax else {
-            return context.refuseAsOverloaded(
-                channel, id, "\(limits.watchWaitersMax) requests wait for this prefix already")
+            return refuse(channel, id, WatchRefusal.waiters.detail(limit: limits.watchWaitersMax), &context)
         }
         guard watch.since != nil else {
             watch.starters.append((channel, id, request))
@@ -39,13 +43,32 @@ struct WatchHub {
         begin(watch, request, channel, id, &context)
     }
 
+    private mutating func refuse(_ channel: ChannelID, _ id: RequestID, _ reason: String, _ context: inout NodeContext)
+    {
+        fullUntilMs = context.nowMs + 60_000
+        context.refuseAsOverloaded(channel, id, reason)
+    }
+
     private mutating func watch(of prefix: [UInt8], _ context: inout NodeContext) -> Watch? {
         if let watch = watches[prefix] { return watch }
-        guard watches.count < limits.watchesMax else { return nil }
-        let watch = Watch(prefix: prefix, nowMs: context.nowMs)
+        if watches.count >= limits.watchesMax {
+            let unused = watches.entries.lazy.filter { !$0.value.isInUse }.min { $0.value.usedMs < $1.value.usedMs }?
+                .value
+            guard let unused, context.nowMs >= unused.usedMs + limits.evictableAfterMs else { return nil }
+            remove(unused, context)
+        }
+        let feed = feeds.attach(prefix, &context)
+        let watch = Watch(prefix: prefix, feed: feed, keysMax: context.limits.watchStatesMax, nowMs: context.nowMs)
+        if feeds.isLive(feed) { watch.since = context.stamp() }
         watches[prefix] = watch
-        keepSubscribed(watch, &context)
+        due.set(Key(prefix), dueMs: context.nowMs + limits.watchIdleMs)
         return watch
+    }
+
+    private mutating func remove(_ watch: Watch, _ context: NodeContext) {
+        watches[watch.prefix] = nil
+        due.set(Key(watch.prefix), dueMs: nil)
+        feeds.detach(from: watch.feed, context)
     }
 
     private mutating func begin(
@@ -72,25 +95,36 @@ struct WatchHub {
         }
         let scan = ScanRequest(
             prefix: request.prefix, after: from.after ?? [], limit: UInt32(WireLimits.scanItemsMax), keysOnly: false)
-        context.start(
-            .scan(scan), key: Key(request.prefix),
-            for: .watchPage(
-                WatchPage(prefix: request.prefix, channel: channel, request: id, from: from, isReset: isReset)))
+        watch.pagesInFlight += 1
+        let page = WatchPage.Snapshot(channel: channel, request: id, from: from, isReset: isReset)
+        context.start(.scan(scan), key: Key(watch.prefix), for: .watchPage(.snapshot(watch.prefix, page)))
     }
 
     /// A page of a scan is here.
     mutating func watchPageListed(_ page: WatchPage, _ result: OperationResult, _ context: inout NodeContext) {
+        guard let watch = watches[page.prefix] else { return }
+        switch (page, result) {
+        case (.snapshot(_, let page), _): finish(page, of: watch, result, &context)
+        case (.sweep(_, let page), .scanned(let answer)):
+            for key in watch.expiries.finish(page, with: answer, nowMs: context.wallMs) { watch.reads.enqueue(key) }
+        case (.sweep(_, let page), _):
+            watch.expiries.retry(page, atMs: context.stamp().milliseconds + limits.watchRecheckMs)
+        }
+        startDueWork(of: watch, &context)
+    }
+
+    private mutating func finish(
+        _ page: WatchPage.Snapshot, of watch: Watch, _ result: OperationResult, _ context: inout NodeContext
+    ) {
+        watch.pagesInFlight -= 1
+        watch.usedMs = context.nowMs
         switch result {
         case .scanned(let answer):
-            if let watch = watches[page.prefix] {
-                for item in answer.items {
-                    noteExpiry(watch, item.key, item.cell, context)
-                    // What was found since the scan began must not be reported behind it when it is older.
-                    if watch.holds(item.key), watch.since != nil {
-                        let now = context.stamp()
-                        _ = watch.found(item.key, item.cell, at: now, statesMax: context.limits.watchStatesMax)
-                        fitIntoShare(afterAdding: item.cell, &context)
-                    }
+            for item in answer.items where watch.since != nil {
+                watch.expiries.add(item.key, item.cell)
+                // An older state, whether kept or still being read, must not be reported after the scan.
+                if watch.holds(item.key) || watch.reads.isReading(item.key) {
+                    publish(item.key, item.cell, to: watch, &context)
                 }
             }
             var position = page.from
@@ -110,8 +144,9 @@ struct WatchHub {
             bytesMax: context.limits.memory.pageBytes)
         guard !items.isEmpty || context.nowMs >= waiter.untilMs else {
             watch.waiters.append(waiter)
-            return
+            return due.schedule(Key(watch.prefix), byMs: waiter.untilMs)
         }
+        watch.usedMs = context.nowMs
         counters.watchEvents += UInt64(items.count)
         context.reply(
             waiter.channel, waiter.request,
@@ -125,51 +160,62 @@ struct WatchHub {
 
     /// A replica reports changed keys.
     mutating func receive(_ changed: ChangedKeys, _ context: inout NodeContext) {
-        for watch in watches.values where watch.since != nil {
-            for key in changed.keys
-            where key.bytes.starts(with: watch.prefix) && (watch.prefix.first == 0 || !key.isSystem) {
-                watch.touch(key)
+        let (keysMax, settledMs) = (context.limits.watchStatesMax, context.nowMs + context.limits.operationTimeoutMs)
+        var touched: [Watch] = []
+        for key in changed.keys {
+            watches.forEach(covering: key) { watch in
+                watch.reads.enqueueReported(key, settledMs: settledMs, keysMax: keysMax)
+                if touched.last !== watch { touched.append(watch) }
             }
-            if watch.dirty.count > context.limits.watchStatesMax {
-                // More than can be reported one by one: a scan is cheaper.
-                restart(watch, &context)
-            }
-            readDirty(watch, &context)
+        }
+        for watch in touched {
+            // More than can be reported one by one: a scan is cheaper.
+            if watch.reads.backlog > keysMax { restart(watch, &context) }
+            startDueWork(of: watch, &context)
         }
     }
 
-    private mutating func readDirty(_ watch: Watch, _ context: inout NodeContext) {
-        while watch.reading.count < limits.watchReadsMax, let key = watch.dirty.popFirst() {
-            guard watch.reading[key] == nil else { continue }
-            watch.reading[key] = false
+    /// Starts the reads and the page that are due and have room, and schedules the rest.
+    private mutating func startDueWork(of watch: Watch, _ context: inout NodeContext) {
+        guard watch.since != nil else { return }
+        let now = context.stamp()
+        // Expiries wait for room, so that they never fill the backlog.
+        let room = max(1, min(context.limits.watchStatesMax / 4, WireLimits.scanItemsMax))
+        while watch.reads.backlog < room, let key = watch.expiries.popExpired(nowMs: now.milliseconds) {
+            watch.reads.enqueue(key)
+        }
+        if watch.reads.backlog < room, let page = watch.expiries.startPage(now: now) {
+            let scan = ScanRequest(prefix: watch.prefix, after: page.after, limit: UInt32(room), keysOnly: true)
+            context.start(.scan(scan), key: Key(watch.prefix), for: .watchPage(.sweep(watch.prefix, page)))
+        }
+        while let key = watch.reads.start(inFlightMax: limits.watchReadsMax, nowMs: context.nowMs) {
             context.start(.read(.quorum), key: key, for: .watchKey(watch.prefix, key))
         }
+        let expiryInMs = min(max(watch.expiries.nextMs, now.milliseconds) - now.milliseconds, limits.watchIdleMs)
+        let nextMs = min(watch.reads.nextMs, context.nowMs + expiryInMs)
+        due.schedule(Key(watch.prefix), byMs: max(nextMs, context.nowMs + limits.watchTickMs))
     }
 
     /// A changed key has been read.
     mutating func watchKeyRead(_ prefix: [UInt8], _ key: Key, _ result: OperationResult, _ context: inout NodeContext) {
-        guard let watch = watches[prefix], let again = watch.reading.removeValue(forKey: key) else { return }
-        switch result {
-        case .read(let accepted):
-            if let cell = accepted?.cell, watch.since != nil {
-                let now = context.stamp()
-                let judged = cell.judged(atMs: now.milliseconds)
-                noteExpiry(watch, key, judged, context)
-                if watch.found(key, judged, at: now, statesMax: context.limits.watchStatesMax) {
-                    answer(watch, &context)
-                    fitIntoShare(afterAdding: judged, &context)
-                }
+        guard let watch = watches[prefix], watch.reads.isReading(key) else { return }
+        if case .read(let accepted) = result {
+            watch.reads.finish(key)
+            if let cell = accepted?.cell.judged(atMs: context.stamp().milliseconds), watch.since != nil {
+                watch.expiries.replace(key, with: cell)
+                publish(key, cell, to: watch, &context)
             }
-            if again {
-                watch.touch(key)
-            } else if !watch.isComplete {
-                watch.recheck.append((context.nowMs + limits.watchRecheckMs, key))
-            }
-        default:
-            // No quorum at the moment.
-            watch.recheck.append((context.nowMs + limits.watchRecheckMs, key))
+        } else {
+            watch.reads.retry(key, atMs: context.nowMs + limits.watchRecheckMs)
         }
-        readDirty(watch, &context)
+        startDueWork(of: watch, &context)
+    }
+
+    /// Keeps a state and wakes the waiters, unless it is no news.
+    private mutating func publish(_ key: Key, _ cell: Cell, to watch: Watch, _ context: inout NodeContext) {
+        guard watch.found(key, cell, at: context.stamp(), statesMax: context.limits.watchStatesMax) else { return }
+        answer(watch, &context)
+        fitIntoShare(afterAdding: cell, &context)
     }
 
     /// Halves the largest watch until all fit into their share of memory, which they exceed by a sixteenth and one value at most.
@@ -193,16 +239,6 @@ struct WatchHub {
 
     private var valueBytes: Int { watches.values.reduce(0) { $0 + $1.valueBytes } }
 
-    private func noteExpiry(_ watch: Watch, _ key: Key, _ cell: Cell, _ context: NodeContext) {
-        if let expiry = cell.expiryMs, case .value = cell.content {
-            if watch.expiring.count < context.limits.watchStatesMax || watch.expiring[key] != nil {
-                watch.expiring[key] = expiry
-            }
-        } else {
-            watch.expiring[key] = nil
-        }
-    }
-
     private mutating func answer(_ watch: Watch, _ context: inout NodeContext) {
         let waiting = watch.waiters
         watch.waiters = []
@@ -212,70 +248,59 @@ struct WatchHub {
     // MARK: Time, members and channels
 
     /// When `tickWatches` has work next.
-    var nextTickMs: UInt64 { watches.isEmpty ? .max : nextWatchTickMs }
+    var nextTickMs: UInt64 { min(due.nextMs, feeds.nextTickMs) }
 
     mutating func tickWatches(_ context: inout NodeContext) {
-        guard !watches.isEmpty, context.nowMs >= nextWatchTickMs else { return }
-        nextWatchTickMs = context.nowMs + limits.watchTickMs
-        for prefix in watches.keys.sorted(by: { $0.lexicographicallyPrecedes($1) }) {
-            guard let watch = watches[prefix] else { continue }
-            if !watch.waiters.isEmpty || !watch.starters.isEmpty { watch.usedMs = context.nowMs }
-            if context.nowMs >= watch.usedMs + limits.watchIdleMs {
-                watches[prefix] = nil
+        tickedWallMs = context.wallMs
+        if let untilMs = fullUntilMs, context.nowMs >= untilMs { fullUntilMs = nil }
+        feeds.tick(&context)
+        while let prefix = due.popFirst(dueBy: context.nowMs) {
+            guard let watch = watches[prefix.bytes] else { continue }
+            if watch.isInUse { watch.usedMs = context.nowMs }
+            guard context.nowMs < watch.usedMs + limits.watchIdleMs else {
+                remove(watch, context)
                 continue
             }
-            keepSubscribed(watch, &context)
-            if watch.waiters.contains(where: { $0.untilMs <= context.nowMs }) { answer(watch, &context) }
-            while let first = watch.recheck.first, first.atMs <= context.nowMs {
-                watch.recheck.removeFirst()
-                watch.touch(first.key)
+            due.schedule(prefix, byMs: watch.usedMs + limits.watchIdleMs)
+            let over = watch.waiters.filter { $0.untilMs <= context.nowMs }
+            watch.waiters.removeAll { $0.untilMs <= context.nowMs }
+            for waiter in over { answer(watch, waiter, &context) }
+            if let nextMs = watch.waiters.lazy.map(\.untilMs).min() {
+                due.schedule(prefix, byMs: max(nextMs, context.nowMs + limits.watchTickMs))
             }
-            let now = context.clock.latest.milliseconds
-            for (key, expiry) in watch.expiring where expiry <= now {
-                watch.expiring[key] = nil
-                watch.touch(key)
-            }
-            readDirty(watch, &context)
+            startDueWork(of: watch, &context)
         }
-    }
-
-    /// Asks all members to report their changes, now and again.
-    private mutating func keepSubscribed(_ watch: Watch, _ context: inout NodeContext) {
-        guard let ring = context.ring, !watch.isSubscribing, context.nowMs >= watch.nextSubscribeMs else { return }
-        watch.isSubscribing = true
-        watch.nextSubscribeMs = context.nowMs + context.limits.subscriptionMs / 3
-        context.start(
-            .fanOut(.subscribe(Subscribe(prefix: watch.prefix)), ReplicaSet(allOf: ring)), key: Key(watch.prefix),
-            for: .watchSubscribe(watch.prefix))
     }
 
     /// Enough members have answered, or cannot.
-    mutating func watchSubscribed(_ prefix: [UInt8], _ result: OperationResult, _ context: inout NodeContext) {
-        guard let watch = watches[prefix] else { return }
-        watch.isSubscribing = false
-        guard case .answers(let answers) = result, let ring = context.ring else {
-            // Not for long: what is not reported meanwhile would be missed.
-            watch.nextSubscribeMs = context.nowMs + limits.watchRecheckMs
-            return
+    mutating func watchSubscribed(_ feed: [UInt8], _ result: OperationResult, _ context: inout NodeContext) {
+        switch feeds.finishRenewal(feed, result, context) {
+        case .began: for watch in watches(on: feed) { restart(watch, &context) }
+        case .unbroken:
+            guard feeds.canDissolve(feed, context) else { return }
+            for watch in watches(on: feed) where watch.prefix != feed {
+                feeds.detach(from: feed, context)
+                watch.feed = feeds.attach(watch.prefix, &context)
+                restart(watch, &context)
+            }
+        case .failed:
+            guard case .failed(let code, let detail) = result else { return }
+            for starter in watches(on: feed).flatMap({ exchange(&$0.starters, with: []) }) {
+                context.refuse(starter.channel, starter.request, code, detail)
+            }
         }
-        var known: UInt64 = 0
-        for (index, answer) in answers.enumerated() {
-            if case .subscribed(let subscribed)? = answer, subscribed.wasKnown { known |= 1 << UInt64(index) }
-        }
-        watch.isComplete = known == ReplicaSet(allOf: ring).all
-        if watch.since != nil, !ReplicaSet(allOf: ring).isQuorum(known) { restart(watch, &context) }
-        guard watch.since == nil else { return }
-        watch.since = context.stamp()
-        let starters = watch.starters
-        watch.starters = []
-        for starter in starters { begin(watch, starter.body, starter.channel, starter.request, &context) }
+    }
+
+    private func watches(on feed: [UInt8]) -> [Watch] {
+        (WatchFeeds.isShared(feed) ? watches.values : watches[feed].map { [$0] } ?? []).filter { $0.feed == feed }
     }
 
     /// What was kept may have holes: everybody begins with a scan.
     private mutating func restart(_ watch: Watch, _ context: inout NodeContext) {
         let waiting = watch.waiters
         watch.waiters = []
-        watch.reset()
+        if !waiting.isEmpty { watch.usedMs = context.nowMs }
+        watch.reset(keysMax: context.limits.watchStatesMax)
         for waiter in waiting {
             // Asked again from where they were, they find that this is too long ago.
             context.reply(
@@ -285,13 +310,17 @@ struct WatchHub {
                         isReset: false, items: [],
                         position: WatchPosition(time: waiter.time, after: nil, node: context.identity.id))))
         }
+        guard feeds.isLive(watch.feed) else { return }
+        watch.since = context.stamp()
+        for starter in exchange(&watch.starters, with: []) {
+            begin(watch, starter.body, starter.channel, starter.request, &context)
+        }
     }
 
     /// The ring has changed: other members have to be asked.
     mutating func restartWatches(_ context: inout NodeContext) {
-        for prefix in watches.keys.sorted(by: { $0.lexicographicallyPrecedes($1) }) {
-            if let watch = watches[prefix] { restart(watch, &context) }
-        }
+        feeds.ringChanged(context)
+        for watch in watches.values { restart(watch, &context) }
     }
 
     mutating func forgetWatchers(of channel: ChannelID) {
@@ -302,14 +331,30 @@ struct WatchHub {
     }
 }
 
-/// A page of a scan that begins a watch.
-struct WatchPage {
-    let prefix: [UInt8]
-    let channel: ChannelID
-    let request: RequestID
-    /// The position that the page goes on from.
-    let from: WatchPosition
-    let isReset: Bool
+/// A page that is scanned for the watch of a prefix.
+enum WatchPage {
+    /// A part of the state with which a client begins.
+    struct Snapshot {
+        let channel: ChannelID
+        let request: RequestID
+        /// The position that the page goes on from.
+        let from: WatchPosition
+        let isReset: Bool
+    }
+
+    case snapshot([UInt8], Snapshot)
+    case sweep([UInt8], WatchedExpiries.Page)
+
+    var prefix: [UInt8] {
+        switch self {
+        case .snapshot(let prefix, _), .sweep(let prefix, _): prefix
+        }
+    }
+
+    /// The connection that its memory counts against. All sweeps count as one client, like the watches' reads.
+    var channel: ChannelID {
+        if case .snapshot(_, let page) = self { page.channel } else { ChannelID(.max) }
+    }
 }
 
 extension WatchHub {
@@ -318,6 +363,9 @@ extension WatchHub {
         [
             .init(name: "watches", value: UInt64(watches.count)),
             .init(name: "memory_watches_bytes", value: UInt64(valueBytes)),
+            Statistic.watchesFull.item(fullUntilMs == nil ? 0 : 1),
+            Statistic.watchExpiryLag.item(
+                tickedWallMs - watches.values.reduce(tickedWallMs) { min($0, $1.expiries.oldestMs) }),
         ]
     }
 }

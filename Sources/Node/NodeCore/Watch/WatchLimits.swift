@@ -7,12 +7,14 @@ extension CoreLimits {
         package var watchWaitersMax = 1_024
         /// Changed keys of one prefix that are read at a time.
         package var watchReadsMax = 64
-        /// How often watches look for what is due, in milliseconds.
+        /// The shortest pause between two timed steps of a watch, in milliseconds.
         package var watchTickMs: UInt64 = 50
-        /// A key whose change may not have been reported by all is looked at again after this time, in milliseconds.
+        /// The pause before a failed read, scan or subscription is retried, in milliseconds.
         package var watchRecheckMs: UInt64 = 500
         /// A prefix that nobody has asked for in this time, in milliseconds, is watched no more.
         package var watchIdleMs: UInt64 = 60_000
+        /// A watch without a request for this long, in milliseconds, gives way to a new one. Its client would have asked again by then.
+        var evictableAfterMs: UInt64 { 5 * watchTickMs }
 
         /// The defaults of the configuration reference.
         package init() {}

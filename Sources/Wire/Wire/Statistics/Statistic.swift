@@ -11,7 +11,7 @@ package struct Statistic: Sendable {
     }
 
     /// Every declared statistic.
-    package static let all = ofClocks + ofPartitions + ofSignals + ofStorage + ofTransactions
+    package static let all = ofClocks + ofPartitions + ofSignals + ofStorage + ofTransactions + ofWatches
 
     /// Returns the entry of a node's report.
     package func item(_ value: some BinaryInteger) -> NodeStatistics.Item {
