@@ -61,11 +61,12 @@ final class GatewayServices: Sendable {
         ) { () async throws(ClientError) in
             try await SigningKey.load(from: client)
         }
-        signIns = Mutex(SignInLimiter(countersMax: limits.signInCountersMax))
+        signIns = Mutex(SignInLimiter(countersMax: limits.signInCountersMax, logger: context.logger))
         audit = configuration.auditTopic.map {
             AuditTrail(topic: $0, gateway: configuration.name, client: client, logger: context.logger)
         }
-        files = StaticFiles(configuration: configuration, webDirectories: extensions.compactMap(\.webDirectory))
+        files = StaticFiles(
+            configuration: configuration, webDirectories: extensions.compactMap(\.webDirectory), logger: context.logger)
     }
 
     var configuration: GatewayConfiguration { context.configuration }

@@ -95,6 +95,14 @@ groups:
           summary: The consumer group {{ $labels.group }} is {{ $value | humanizeDuration }} behind.
           action: Look whether its members run (`stormo group describe`), and add some.
 
+      - alert: StormoListingIncomplete
+        expr: max without (instance, job) (stormo_listing_complete) == 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: No gateway has the numbers of all groups and queues, so their alerts may not fire.
+          action: Run `stormo status` to find the late or missing primaries.
+
       - alert: StormoQueueBehind
         expr: max by (queue) (stormo_queue_oldest_ready_age_seconds) > 300
         for: 10m

@@ -152,16 +152,22 @@ extension Operation {
 
     static let events = Operation(
         "getClusterEvents", .cluster, "Returns the events that the nodes have reported, newest first.",
+        parameters: [
+            .query(
+                "limit", .whole(ClusterRoutes.eventLimits),
+                "The most events to return. Default: \(ClusterRoutes.eventsDefault).")
+        ],
         answers: [
             .json(
                 .object([
+                    .required("omitted", .count, "Older events that a higher `limit` would return."),
                     .required(
                         "items",
                         .list(
                             .object([
                                 .required("time", .moment), .required("nodes", .list(.text)),
                                 .required("level", .text), .required("text", .text),
-                            ])))
+                            ]))),
                 ]))
         ])
 }

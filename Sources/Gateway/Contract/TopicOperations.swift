@@ -31,7 +31,11 @@ extension Schema {
                 .object([
                     .required("partition", .count), .required("primary", .text.orNull), .required("epoch", .count),
                     .required("replicas", .list(.text)), .required("in_sync", .list(.text)),
-                    .required("first_offset", .count.orNull, "Null while the partition has no active primary."),
+                    .required(
+                        "first_offset", .count.orNull,
+                        "Null while the partition has no active primary, or if that responds late."),
+                    .optional(
+                        "unknown", .flag, "In a read of one topic: true if the primary is alive but responded late."),
                     .required("next_offset", .count.orNull), .required("bytes", .count.orNull),
                 ]))),
     ]).named("Topic")

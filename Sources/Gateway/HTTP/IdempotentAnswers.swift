@@ -144,13 +144,20 @@ struct IdempotentAnswers: Sendable {
             guard kept.request == claim.request else { throw Problem.keyReused }
             if let answer = kept.answer { return .answered(answer) }
             if SystemClock.wallMs >= kept.untilMs {
-                guard kind != .keepsAnswer else { throw Problem.unfinished }
+                guard kind != .keepsAnswer else { throw kept.oversizedStatus.map(Self.oversized) ?? Problem.unfinished }
                 return .free(.version(stored.version), unfinished: kept.begun(at: stored.version))
             }
             try await Task.sleep(for: .milliseconds(Self.pauseMs))
             present = try await client.get(register)
         }
         return .free(present.map { .version($0.version) } ?? .absent, unfinished: nil)
+    }
+
+    private static func oversized(status: Int) -> Problem {
+        Problem(
+            .outcomeUnknown(
+                "the first request with this Idempotency-Key ended with status \(status), but its response was over \(bodyBytesMax >> 10) KiB and is not stored"
+            ))
     }
 
     private func first(
@@ -166,10 +173,14 @@ struct IdempotentAnswers: Sendable {
                 headers: Self.headers.compactMap { name in response.headers[name].map { (name.rawName, $0) } },
                 body: response.body)
             var kept = claim
-            kept.answer = answer
-            if response.body.count <= Self.bodyBytesMax, case let record = kept.bytes,
-                deferred?.add(record, to: register, if: condition) != true
-            {
+            if response.body.count <= Self.bodyBytesMax {
+                kept.answer = answer
+            } else {
+                // A retry must not wait for a response that will never be stored.
+                kept = version.map { claim.begun(at: $0) } ?? claim
+                (kept.untilMs, kept.oversizedStatus) = (0, answer.status)
+            }
+            if case let record = kept.bytes, deferred?.add(record, to: register, if: condition) != true {
                 // When this fails, others learn that the outcome is not known; this client knows it.
                 _ = try? await client.replace(
                     register, with: record, if: condition, ttlMs: IdempotencyClaim.lifetimeMs)
@@ -231,6 +242,8 @@ struct KeptAnswer {
     private(set) var since: Ballot?
     /// Nil while the request is carried out.
     var answer: Answer?
+    /// The status of a response that was too large to store. Earlier releases ignore it, and see an unfinished request.
+    var oversizedStatus: Int?
 
     init(
         request: String, claim: String, untilMs: UInt64, number: UInt64 = .random(in: 1 ... .max), since: Ballot? = nil
@@ -258,6 +271,7 @@ struct KeptAnswer {
         else { return nil }
         self.init(request: request, claim: claim, untilMs: UInt64(until.text) ?? 0, number: number)
         if case .string(let text)? = document["since"] { since = Ballot(text) }
+        if case .number(let status)? = document["oversized"] { oversizedStatus = Int(status.text) }
         guard case .number(let status)? = document["status"], let status = Int(status.text),
             case .object(let headers)? = document["headers"], case .string(let text)? = document["body"],
             let body = Base64.decode(text)
@@ -278,6 +292,7 @@ struct KeptAnswer {
             writer.member("until", untilMs)
             writer.member("number", Hex.fixed(number))
             if let since { writer.member("since", since.description) }
+            if let oversizedStatus { writer.member("oversized", oversizedStatus) }
             guard let answer else { return }
             writer.member("status", answer.status)
             writer.name("headers")

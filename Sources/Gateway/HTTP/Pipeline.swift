@@ -44,7 +44,10 @@ final class Pipeline: Sendable {
         metrics = services.metrics
         requestIDs = RequestIDs()
         audit = services.audit
-        self.rates = rates ?? RateLimiter(all: configuration.rateLimit, caller: configuration.callerRateLimit)
+        self.rates =
+            rates
+            ?? RateLimiter(
+                all: configuration.rateLimit, caller: configuration.callerRateLimit, logger: services.context.logger)
         logger = services.logger
         client = services.client
         deferredAnswers = DeferredAnswers(store: client)

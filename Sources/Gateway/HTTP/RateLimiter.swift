@@ -1,4 +1,5 @@
 import HTTPTypes
+import Logging
 import Synchronization
 import Wire
 
@@ -20,18 +21,19 @@ package struct RateLimit: Sendable, Hashable {
 final class RateLimiter: Sendable {
     private struct State {
         var all: TokenBucket?
-        var callers: [String: TokenBucket] = [:]
+        var callers: BucketTable<String>
     }
 
-    /// Callers that are remembered; above it those go whose buckets are full, and then any.
+    /// Callers that are remembered.
     private static let callersMax = 10_000
 
     private let all: RateLimit?
     private let caller: RateLimit?
-    private let state = Mutex(State())
+    private let state: Mutex<State>
 
     /// A limiter; nil limits nothing.
-    init(all: RateLimit?, caller: RateLimit?) {
+    init(all: RateLimit?, caller: RateLimit?, logger: Logger? = nil) {
+        state = Mutex(State(callers: BucketTable(capacity: Self.callersMax, of: "gateway.caller-rate", logger: logger)))
         self.all = all
         self.caller = caller
     }
@@ -52,7 +54,7 @@ final class RateLimiter: Sendable {
                 own?.take()
                 shared?.take()
                 state.all = shared?.bucket
-                if let own { Self.store(own, of: name, in: &state.callers) }
+                if let own { state.callers.store(own.bucket, of: name, nowMs: nowMs) }
             }
             return (RateQuota.tighter(own?.quota, shared?.quota), isAdmitted)
         }
@@ -60,14 +62,6 @@ final class RateLimiter: Sendable {
         throw Problem(
             .tooManyRequests, "rate_limited", "Too many requests", "try again in \(quota.seconds) s",
             retryAfterSeconds: quota.seconds, headers: quota.fields)
-    }
-
-    private static func store(_ meter: Meter, of name: String, in callers: inout [String: TokenBucket]) {
-        if callers[name] == nil, callers.count >= callersMax {
-            callers = callers.filter { !$0.value.isFull(nowMs: meter.nowMs) }
-            if callers.count >= callersMax { callers.removeAll() }
-        }
-        callers[name] = meter.bucket
     }
 }
 

@@ -1,4 +1,5 @@
 import FoundationEssentials
+import Logging
 import NIOCore
 import StormoClient
 import Synchronization
@@ -41,10 +42,12 @@ final class StaticFiles: Sendable {
 
     private let directories: [Folder: [String]]
     private let limits: GatewayLimits
+    private let logger: Logger
     private let scans = Mutex<[Folder: Scan]>([:])
 
     /// The files of a gateway. `webDirectories` are those of applications; a configured directory holds the files of all.
-    init(configuration: GatewayConfiguration, webDirectories: [String]) {
+    init(configuration: GatewayConfiguration, webDirectories: [String], logger: Logger) {
+        self.logger = logger
         let own = [WebDirectory.besideExecutable(ofTarget: "Gateway")].compactMap(\.self)
         directories = [
             .web: configuration.webDirectory.map { [$0] } ?? own + webDirectories,
@@ -74,11 +77,19 @@ final class StaticFiles: Sendable {
         var files: [String: File] = [:]
         for directory in directories {
             for name in ((try? FileManager.default.subpathsOfDirectory(atPath: directory)) ?? []).sorted() {
-                guard files.count < limits.filesMax, files[name] == nil,
+                guard files[name] == nil,
                     let contentType = Self.contentType(of: name),
-                    let data = FileManager.default.contents(atPath: "\(directory)/\(name)"),
-                    data.count <= limits.fileBytesMax
+                    let data = FileManager.default.contents(atPath: "\(directory)/\(name)")
                 else { continue }
+                guard files.count < limits.filesMax else {
+                    logger.warning(
+                        "\(directory) has over \(limits.filesMax) files: those from \(name) on are not served")
+                    break
+                }
+                guard data.count <= limits.fileBytesMax else {
+                    logger.warning("\(directory)/\(name) is not served: it has over \(limits.fileBytesMax) bytes")
+                    continue
+                }
                 files[name] = File(content: ByteBuffer(bytes: data), contentType: contentType)
             }
         }

@@ -10,12 +10,14 @@ struct ClusterRoutes {
     /// How long an answer is repeated, in milliseconds: any number of displays cost the nodes as much as one.
     private static let overviewMs: UInt64 = 1_500
     private static let historyMs: UInt64 = 5_000
-    /// Events of all nodes in one answer.
-    private static let eventsMax = 200
+    /// Events of all nodes in one answer, unless the request has a `limit`.
+    static let eventsDefault = 200
+    /// The upper end is more than all nodes keep together.
+    static let eventLimits = 1...100_000
 
     private let overview: SharedAnswer<[UInt8]>
     private let history: SharedAnswer<[UInt8]>
-    private let events: SharedAnswer<[UInt8]>
+    private let events: SharedAnswer<ClusterEvents>
 
     init(services: GatewayServices) {
         let (client, view) = (services.client, services.clusterView)
@@ -33,8 +35,9 @@ struct ClusterRoutes {
             Route(.get, "/cluster/history", .client, .history, touches: .everything) { _ in
                 .json(try await history.value())
             },
-            Route(.get, "/cluster/events", .client, .events, touches: .everything) { _ in
-                .json(try await events.value())
+            Route(.get, "/cluster/events", .client, .events, touches: .everything) { call in
+                let limit = try call.query.integer("limit", in: Self.eventLimits) ?? Self.eventsDefault
+                return .json(Self.document(try await events.value(), limit: limit))
             },
         ]
     }
@@ -145,15 +148,19 @@ struct ClusterRoutes {
 
     // MARK: What has happened
 
-    private static func events(_ client: StormoClient) async -> [UInt8] {
+    private static func events(_ client: StormoClient) async -> ClusterEvents {
         let nodes = await client.fromNodes { client, node throws(ClientError) in try await client.events(of: node) }
         let labels = NodeLabels(client.cluster?.ringMembers ?? [])
-        let latest = ClusterEvents(nodes.map { (labels[$0.key], $0.value) }, max: eventsMax).events
+        return ClusterEvents(nodes.map { (labels[$0.key], $0.value) }, max: .max)
+    }
+
+    private static func document(_ all: ClusterEvents, limit: Int) -> [UInt8] {
         var writer = JSONWriter(capacity: 16_384)
         writer.object { writer in
+            writer.member("omitted", max(0, all.events.count - limit))
             writer.name("items")
             writer.array { writer in
-                for (nodes, event) in latest {
+                for (nodes, event) in all.events.prefix(limit) {
                     writer.object {
                         $0.member("time", Timestamp.rfc3339(milliseconds: event.timeMs))
                         $0.strings("nodes", nodes)

@@ -151,6 +151,6 @@ struct LockRoutes {
     }
 
     private func watch(_ call: Call) async throws -> Response {
-        try LockStream(context: services.context, name: Self.name(in: call.query)).response(to: call)
+        try await LockStream(context: services.context, name: Self.name(in: call.query)).response(to: call)
     }
 }

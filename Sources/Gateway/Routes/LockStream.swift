@@ -14,20 +14,25 @@ struct LockStream: Sendable {
     }
 
     /// Throws 503 when too many watches are open.
-    func response(to call: Call) throws -> Response {
+    func response(to call: Call) async throws -> Response {
         let slot = try context.watchers.acquire(for: call)
-        return .events { writer in
+        var holders = context.client.watchLock(name).makeAsyncIterator()
+        do { try await holders.open() } catch {
+            slot.release()
+            throw error
+        }
+        return .events { [holders] writer in
             defer { slot.release() }
             try await writer.send(Array("retry: 2000\n\n".utf8))
-            try await stream(to: writer)
+            try await stream(holders, to: writer)
         }
     }
 
-    private func stream(to writer: ResponseWriter) async throws {
+    private func stream(_ first: LockWatch.Iterator, to writer: ResponseWriter) async throws {
         let limits = context.configuration.limits
         try await withThrowingTaskGroup(of: Step.self) { group in
             defer { group.cancelAll() }
-            group.addTask { try await next(context.client.watchLock(name).makeAsyncIterator()) }
+            group.addTask { try await next(first) }
             group.addTask { try await pause() }
             var silentMs: UInt64 = 0
             while let step = try await group.next(), !context.isDraining {

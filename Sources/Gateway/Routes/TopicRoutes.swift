@@ -37,8 +37,9 @@ struct TopicRoutes {
 
     private func describe(_ call: Call) async throws -> Response {
         let name = try Self.name(call)
-        guard let topic = try await services.client.topic(name) else { throw Self.unknown(name) }
-        return document(topic)
+        guard let (topic, lateNodes) = try await services.client.surveyTopic(name) else { throw Self.unknown(name) }
+        let living = (services.client.cluster?.members ?? []).filter { $0.state == .alive }.map(\.identity.id)
+        return document(topic, lateNodes: lateNodes.intersection(living))
     }
 
     // MARK: Changes
@@ -113,10 +114,10 @@ struct TopicRoutes {
     // MARK: Parts
 
     private func document(
-        _ topic: TopicInfo, status: HTTPResponse.Status = .ok, headers: HTTPFields = [:]
+        _ topic: TopicInfo, lateNodes: Set<NodeID> = [], status: HTTPResponse.Status = .ok, headers: HTTPFields = [:]
     ) -> Response {
         var writer = JSONWriter(capacity: 512 + topic.partitions.count * 192)
-        writer.topic(topic, NodeLabels(of: [topic], in: services.client.cluster))
+        writer.topic(topic, NodeLabels(of: [topic], in: services.client.cluster), lateNodes: lateNodes)
         return .json(writer.bytes, status: status, headers: headers)
     }
 
@@ -138,7 +139,7 @@ struct TopicRoutes {
 }
 
 extension JSONWriter {
-    fileprivate mutating func topic(_ topic: TopicInfo, _ labels: NodeLabels) {
+    fileprivate mutating func topic(_ topic: TopicInfo, _ labels: NodeLabels, lateNodes: Set<NodeID> = []) {
         object {
             $0.member("name", topic.name)
             $0.member("id", topic.id.description)
@@ -146,7 +147,11 @@ extension JSONWriter {
             $0.configuration(topic.configuration)
             $0.member("bytes", topic.bytes)
             $0.name("partitions")
-            $0.array { for partition in topic.partitions { $0.partition(partition, labels) } }
+            $0.array {
+                for partition in topic.partitions {
+                    $0.partition(partition, labels, isLate: lateNodes.contains(partition.primary))
+                }
+            }
         }
     }
 
@@ -162,7 +167,7 @@ extension JSONWriter {
         }
     }
 
-    private mutating func partition(_ partition: PartitionInfo, _ labels: NodeLabels) {
+    private mutating func partition(_ partition: PartitionInfo, _ labels: NodeLabels, isLate: Bool) {
         object {
             $0.member("partition", partition.index)
             $0.member("primary", partition.primary == .none ? nil : labels[partition.primary])
@@ -171,7 +176,7 @@ extension JSONWriter {
             $0.array { for node in partition.replicas { $0.string(labels[node]) } }
             $0.name("in_sync")
             $0.array { for node in partition.inSync { $0.string(labels[node]) } }
-            // Null while the partition has no active primary.
+            if isLate, partition.extent == nil { $0.member("unknown", true) }
             $0.member("first_offset", partition.extent?.firstOffset)
             $0.member("next_offset", partition.extent?.highWatermark)
             $0.member("bytes", partition.extent?.bytes)

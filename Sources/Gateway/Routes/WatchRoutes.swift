@@ -27,7 +27,7 @@ struct WatchRoutes {
 
     private func watch(_ call: Call) async throws -> Response {
         let patterns = try Self.patterns(of: call)
-        return try WatchStream(services.context, prefix: NamePattern.commonPrefix(of: patterns)) { change in
+        return try await WatchStream(services.context, prefix: NamePattern.commonPrefix(of: patterns)) { change in
             switch change {
             case .put(let key, _), .delete(let key, _):
                 guard patterns.contains(where: { $0.matches(key.bytes) }) else { return nil }

@@ -58,9 +58,9 @@ package struct WatchStream: Sendable {
     /// The position before the first event.
     private static let beginning = "0"
 
-    /// The stream for a caller; refused when too many are open.
+    /// The stream for a caller; refused when too many are open at the gateway or at the nodes.
     /// - Parameter isOneKey: whether the events omit the longer keys under the prefix, so that a watch of those cannot resume here.
-    package func response(to call: Call, isOneKey: Bool = false) throws -> Response {
+    package func response(to call: Call, isOneKey: Bool = false) async throws -> Response {
         let marksSync = try call.query.flag("synced") ?? false
         let slot = try context.watchers.acquire(for: call)
         var watch = self
@@ -71,9 +71,16 @@ package struct WatchStream: Sendable {
             watch.hidesOtherKeys = true
         }
         let lastEventID = call.lastEventID.flatMap { $0 == Self.beginning ? nil : $0 }
+        let known = lastEventID.flatMap(watch.place)
+        let events = WatchReader(context.client.watch(prefix: prefix, from: known?.position, last: known?.last))
+        do { try await events.open() } catch {
+            slot.release()
+            throw error
+        }
         return .events { [watch, client = call.identity.name] writer in
             defer { slot.release() }
-            try await watch.stream(after: lastEventID, marksSync: marksSync, for: client, to: writer)
+            try await watch.stream(
+                events, from: known, isResumed: lastEventID != nil, marksSync: marksSync, for: client, to: writer)
         }
     }
 
@@ -106,19 +113,20 @@ package struct WatchStream: Sendable {
         ServerSentEvent.append(id: id(position, last), name: "synced", json: Array("{}".utf8), to: &text)
     }
 
-    private func stream(after lastEventID: String?, marksSync: Bool, for client: String, to writer: ResponseWriter)
+    private func stream(
+        _ events: WatchReader, from known: (position: WatchPosition, last: Ballot?)?, isResumed: Bool, marksSync: Bool,
+        for client: String, to writer: ResponseWriter
+    )
         async throws
     {
-        let known = lastEventID.flatMap { place($0) }
         var text = ServerSentEvent.opening(id: id(known?.position, known?.last), retryMs: 2_000)
-        if lastEventID != nil, known == nil {
+        if isResumed, known == nil {
             // A position that cannot be read is lost; everything follows.
             ServerSentEvent.append(id: Self.beginning, name: "reset", json: Array("{}".utf8), to: &text)
         }
         var sync = WatchSync(from: known?.position)
         if marksSync, sync.isSynced { appendSynced(at: known?.position, known?.last, to: &text) }
         try await writer.send(text)
-        let events = WatchReader(context.client.watch(prefix: prefix, from: known?.position, last: known?.last))
         let pauseMs = limits.watchPauseMs
         var silentMs: UInt64 = 0
         do {
@@ -189,6 +197,12 @@ private actor WatchReader {
     private var iterator: KeyWatch.Iterator
 
     init(_ watch: KeyWatch) { iterator = watch.makeAsyncIterator() }
+
+    func open() async throws {
+        var own = iterator
+        try await own.open()
+        iterator = own
+    }
 
     func next() async throws -> WatchEvent {
         var own = iterator

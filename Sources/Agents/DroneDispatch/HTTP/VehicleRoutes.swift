@@ -182,7 +182,7 @@ struct VehicleRoutes {
         let city = try await fleet.recentZones()
         let fleet = fleet
         let last = Mutex(WatchStream.mark(in: call))
-        return try WatchStream(gateway, prefix: FleetNames.drone(id).bytes) { change in
+        return try await WatchStream(gateway, prefix: FleetNames.drone(id).bytes) { change in
             switch change {
             case .put(let key, _), .delete(let key, _): guard key == FleetNames.drone(id) else { return nil }
             default: return nil

@@ -48,7 +48,7 @@ struct GroupMembers: Sendable {
         in group: String, of topic: TopicID, _ client: StormoClient
     ) async throws(ClientError) -> [String] {
         let start = keyPrefix(group, topic)
-        let items = try await client.scanFirst(ClientLimits.groupMembersMax, prefix: start.bytes)
+        let items = try await client.scanFirst(.max, prefix: start.bytes)
         return items.compactMap { item -> String? in
             guard case .value(let name) = item.cell.content else { return nil }
             return String(decoding: name, as: UTF8.self)

@@ -54,6 +54,8 @@ public struct KeyWatch: AsyncSequence, Sendable {
         private var cursor: WatchCursor
         /// What has been reported and not taken yet, last first.
         private var pending: [WatchEvent] = []
+        /// Doubles with each request. A node never learns that a watch has ended, so a brief one must not leave a long wait there.
+        private var waitMs = ClientLimits.watchMs / 16
 
         init(_ watch: KeyWatch) {
             router = watch.router
@@ -67,23 +69,38 @@ public struct KeyWatch: AsyncSequence, Sendable {
             while true {
                 if let event = pending.popLast() { return event }
                 pending = cursor.take(try await ask()).reversed()
+                waitMs = Swift.min(2 * waitMs, ClientLimits.watchMs)
             }
+        }
+
+        /// Makes the first request without waiting for changes. Throws only if the nodes are at a limit of watches; `next` retries
+        /// after other failures.
+        package mutating func open() async throws(ClientError) {
+            do throws(ClientError) {
+                pending = cursor.take(try await request(waitMs: 0, patienceMs: ClientLimits.watchMs / 4)).reversed()
+            } catch {
+                if case .overloaded(let detail) = error, WatchRefusal(detail: detail) != nil { throw error }
+            }
+        }
+
+        /// - Parameter patienceMs: extends the timeout, for the wait or for a scan.
+        private func request(waitMs: UInt32, patienceMs: UInt32) async throws(ClientError) -> WatchAnswer {
+            // By the prefix as if it were a key: all who watch it share what one node keeps for them.
+            let request = WatchRequest(prefix: prefix, position: cursor.position, waitMs: waitMs)
+            guard
+                case .watchAnswer(let answer) = try await router.engine.send(
+                    .watchRequest(request), to: .key(Key(prefix)), safety: .repeatable, waitMs: UInt64(patienceMs))
+            else { throw Router.unexpectedAnswer }
+            return answer
         }
 
         /// Asks until there is an answer.
         private func ask() async throws -> WatchAnswer {
-            // By the prefix as if it were a key: all who watch it share what one node keeps for them.
-            let route = Route.key(Key(prefix))
-            let request = WatchRequest(prefix: prefix, position: cursor.position, waitMs: ClientLimits.watchMs)
             var backoff = Backoff(pauseMs: ClientLimits.consumerPauseMs)
             while true {
                 try Task.checkCancellation()
                 do throws(ClientError) {
-                    guard
-                        case .watchAnswer(let answer) = try await router.engine.send(
-                            .watchRequest(request), to: route, safety: .repeatable, waitMs: UInt64(request.waitMs))
-                    else { throw Router.unexpectedAnswer }
-                    return answer
+                    return try await request(waitMs: waitMs, patienceMs: ClientLimits.watchMs)
                 } catch {
                     if Task.isCancelled { throw CancellationError() }
                     switch error {

@@ -40,6 +40,9 @@ public struct LockWatch: AsyncSequence, Sendable {
             self.events = events
         }
 
+        /// Throws if the nodes are at a limit of watches.
+        package mutating func open() async throws(ClientError) { try await events.open() }
+
         /// Waits for the next change; the sequence has no end. Throws as ``KeyWatch/Iterator/next()`` does.
         public mutating func next() async throws -> HeldLock?? {
             while let event = try await events.next() {
