@@ -1,7 +1,8 @@
 /// The followers that must read their queues, because signals may have been missed. It paces them, so that a thousand idle queues
 /// do not compete with a failover.
 struct CatchUpQueue {
-    private static let runningMax = 32
+    /// Catch-ups under way at which no urgent one starts, and no routine one. The second spares a cluster that is slow.
+    private static let runningMax = (urgent: 32, routine: 4)
     /// Routine catch-ups that start between two ticks.
     private static let routinePerTick = 10
 
@@ -23,7 +24,7 @@ struct CatchUpQueue {
     mutating func tick() { allowance = Self.routinePerTick }
 
     mutating func startNext() -> UInt64? {
-        while running < Self.runningMax {
+        while running < (urgent.isEmpty ? Self.runningMax.routine : Self.runningMax.urgent) {
             let isUrgent = !urgent.isEmpty
             guard isUrgent || allowance > 0, let follower = urgent.popFirst() ?? routine.popFirst() else { break }
             guard waiting.remove(follower) != nil else { continue }
