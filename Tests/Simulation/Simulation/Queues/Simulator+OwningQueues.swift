@@ -18,6 +18,14 @@ extension Simulator {
 
     /// The queue has messages in flight, delayed and perhaps shelved. The second purge is one that was long on its way.
     func checkPurge(_ plan: QueuePlan) {
+        // Without the slow message, the log begins at a delayed one.
+        let nowMs = cluster.nowMs + VirtualCluster.wallOffsetMs
+        if let slow = queues.latest.state.messagesInFlight(queues.policy, nowMs: nowMs).first,
+            let delivery = queues.history.deliveries.last(where: { $0.id.offset == slow.offset })
+        {
+            _ = isStale(.ack, delivery.id, through: 0, plan)
+        }
+        guard holdNewMessage(plan) != nil else { return }
         let end = queues.log.end
         queues.purgedEnd = end
         for _ in 0..<2 {
@@ -35,18 +43,21 @@ extension Simulator {
         }
     }
 
-    /// A worker acknowledges a message that the next one has already.
+    /// A worker acknowledges a message that has missed two deadlines since, and is with another worker.
     func checkLateAck(_ plan: QueuePlan) {
         guard let first = holdNewMessage(plan) else { return }
-        queues.verdicts[first.offset] = .extend(ackWaitMs: Self.slowMs)
-        _ = isStale(.release, first, through: 0, plan)
-        guard let second = awaitExtension(of: first.offset, after: first),
-            let isRefused = isStale(.ack, first, through: 0, plan)
-        else { return }
+        var latest = first
+        for _ in 0..<2 {
+            queues.verdicts[first.offset] = .extend(ackWaitMs: Self.slowMs)
+            _ = isStale(.extend(ackWaitMs: plan.ackWaitMs), latest, through: 0, plan)
+            guard let next = awaitExtension(of: first.offset, after: latest) else { return }
+            latest = next
+        }
+        guard let isRefused = isStale(.ack, first, through: 0, plan) else { return }
         if isRefused == (plan.policy.ownsTopic && !plan.policy.isOrdered) {
             fail("late acks", "the receipt of an earlier delivery is \(isRefused ? "stale" : "accepted")")
         }
-        _ = isStale(.ack, second, through: 0, plan)
+        _ = isStale(.ack, latest, through: 0, plan)
     }
 
     /// A message returns through a gateway at which no worker waits, when the others expect it only in an hour.
