@@ -20,6 +20,7 @@ final class SQSExchange: Sendable {
         /// A failure is a transient refusal that waits for the body, because a receive must not get it.
         var signer: Result<Signer, SQSError>?
         var lookup: Result<Accounts, any Error>?
+        var lookupMs: UInt64 = 0
         var action: SQSAction?
         var audited: (identity: Identity, queue: String)?
     }
@@ -28,7 +29,6 @@ final class SQSExchange: Sendable {
     private let pipeline: Pipeline
     private let headers: RequestHeaders
     private let dialect: SQSDialect
-    private let startMs = SystemClock.monotonicMs
     private let state = Mutex(State())
 
     /// Nil unless the gateway serves SQS and the request is meant for it.
@@ -58,9 +58,10 @@ final class SQSExchange: Sendable {
     }
 
     func lookUpAccounts() async {
+        let startMs = SystemClock.monotonicMs
         let lookup: Result<Accounts, any Error>
         do { lookup = .success(try await pipeline.authenticator.accounts.all()) } catch { lookup = .failure(error) }
-        state.withLock { $0.lookup = lookup }
+        state.withLock { ($0.lookup, $0.lookupMs) = (lookup, SystemClock.monotonicMs - startMs) }
     }
 
     private func findSigner() throws -> Signer? {
@@ -114,6 +115,8 @@ final class SQSExchange: Sendable {
         let admission = Result { try limitRate(of: signer.get().identity.name) }
         let (action, input) = try dialect.parse(call.body, query: call.record.query)
         state.withLock { $0.action = action }
+        // Only waits for the cluster count towards the deadline, or a slow upload would fail every time.
+        let startMs = SystemClock.monotonicMs - state.withLock(\.lookupMs)
         do {
             try admission.get()
             let request = try SQSRequest(
@@ -126,14 +129,12 @@ final class SQSExchange: Sendable {
             let cause = SQSError(translating: error)
             guard action == .receiveMessage, cause.isTransient else { throw cause }
             service.reportFailedReceive(cause)
-            try await Task.sleep(
-                for: .milliseconds(SQSLimits.failedReceiveMs - min(SQSLimits.failedReceiveMs, elapsedMs)))
+            // Readings of the clock are rounded down.
+            let endMs = startMs + SQSLimits.failedReceiveMs + 2
+            try await Task.sleep(for: .milliseconds(endMs - min(endMs, SystemClock.monotonicMs)))
             return dialect.response(to: action, [], requestID: call.record.id)
         }
     }
-
-    /// Rounded down.
-    private var elapsedMs: UInt64 { max(SystemClock.monotonicMs - startMs, 1) - 1 }
 
     // MARK: The end
 
