@@ -449,7 +449,8 @@ public struct KeyHeld: Hashable, Sendable {
     }
 }
 
-/// Removes an attempt's intent from a key.
+/// Removes an attempt's intent from a key. Sent one-way with attempt zero, it asks a coordinator for a release
+/// that it has kept back.
 public struct ReleaseKey: Hashable, Sendable {
     public var key: Key
     public var attempt: Ballot
