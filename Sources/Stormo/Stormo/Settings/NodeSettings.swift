@@ -135,7 +135,7 @@ enum NodeSettings {
         "Most data that the node sends per second to replicas of topics that lag behind. The rate adapts to their disks; "
             + "lower this only where the network link is needed for something else.")
     static let partitionMovesMax = Setting.integer(
-        .node, "partition-moves-max", default: 16, in: 1...10_000, unit: "partitions",
+        .node, "partition-moves-max", default: 64, in: 1...10_000, unit: "partitions",
         "Partitions of topics that are moved at the same time when nodes join, leave or are replaced.")
     static let balanceInterval = Setting.duration(
         .node, "balance-interval", default: "10s", in: 100...86_400_000,
