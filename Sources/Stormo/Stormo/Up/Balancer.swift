@@ -120,8 +120,8 @@ struct Balancer: Sendable {
             backend sqs-receives
                 balance roundrobin
                 timeout server 27s
-                option httpchk GET /ready
-                http-check expect status 200,503
+                option httpchk OPTIONS /ready
+                http-check expect status 204
                 default-server check inter 500ms fall 1 rise 2 maxconn 4000
             \(servers.joined(separator: "\n"))
 
