@@ -92,6 +92,7 @@ struct Balancer: Sendable {
                 use_backend streams if { req.hdr(Accept) -m sub text/event-stream } || { path_end /stream /missions /watch /receive } || { url_param(wait_ms) -m found }
                 use_backend streams if { path /lock/acquire } { req.body -m sub wait_ms }
                 use_backend sqs-receives if { req.hdr(X-Amz-Target) AmazonSQS.ReceiveMessage } || { req.hdr(Content-Type) -m beg application/x-www-form-urlencoded } { req.body_param(Action) -m str ReceiveMessage }
+                use_backend sqs if { req.fhdr(Authorization) -m beg AWS4- }
                 use_backend slow if !METH_GET { path_beg /imports } || { method DELETE } { path_beg /floors/ }
                 use_backend slow if { path /admin/destinations/test /building/report /fleet/ground /fleet/recall /fleet/resume }
                 default_backend gateways
@@ -117,9 +118,23 @@ struct Balancer: Sendable {
                 default-server check inter 500ms fall 1 rise 2 maxconn 4000
             \(servers.joined(separator: "\n"))
 
+            backend sqs
+                balance roundrobin
+                retry-on conn-failure
+                http-error status 502
+                http-error status 503
+                http-error status 504
+                option httpchk GET /ready
+                http-check expect status 200
+                default-server check inter 500ms fall 1 rise 2 maxconn 4000
+            \(servers.joined(separator: "\n"))
+
             backend sqs-receives
                 balance roundrobin
                 timeout server 27s
+                http-error status 502
+                http-error status 503
+                http-error status 504
                 option httpchk OPTIONS /ready
                 http-check expect status 204
                 default-server check inter 500ms fall 1 rise 2 maxconn 4000
