@@ -17,7 +17,7 @@ METER ?=
 THRESHOLDS ?= deploy/sample-data/thresholds.json
 # Random histories that `make sim` looks at.
 SEEDS ?= 1000
-# How long `make fuzz` runs each target, and which: frames messages batches captures json csv zones dates workbooks calendars nem12 dsmr.
+# How long `make fuzz` runs each target, and which: frames messages batches captures json csv zones dates workbooks calendars nem12 dsmr forms signatures.
 FUZZ_SECONDS ?= 600
 FUZZ_TARGETS ?=
 # How often `make measure` kills each thing that it kills.
@@ -205,9 +205,14 @@ test-tools: test-packages
 # The process tests' Python environment: an OpenAPI tester, a client generator, and the tools that build and test the client packages.
 PYTHON_PACKAGES := schemathesis==4.32.5 openapi-python-client==0.29.1 httpx==0.28.1 httptools==0.9.0 pytest==9.2.0 flit_core==4.2.0 \
   pymavlink==2.4.50 pyserial==3.5 shapely==2.2.0 mavsdk==4.1.0 deno==2.9.8
+# SQS clients. The older boto3 speaks the Query protocol, and has a folder of its own.
+PYTHON_PACKAGES += boto3==1.45.10 botocore==1.45.10 awscli==1.46.3 celery==5.7.0 kombu==5.7.0 pycurl==7.49.1
+QUERY_CLIENT := boto3==1.26.27 botocore==1.29.27 s3transfer==0.6.2 urllib3==1.26.20
 http-clients:
 	.build/python/bin/schemathesis --version > /dev/null 2>&1 || { rm -rf .build/python && python3 -m venv .build/python; }
 	.build/python/bin/pip install --quiet --disable-pip-version-check $(PYTHON_PACKAGES)
+	[ -d .build/python/query-client ] || \
+	  .build/python/bin/pip install --quiet --disable-pip-version-check --no-deps --target .build/python/query-client $(QUERY_CLIENT)
 	@.ci/node
 
 sim: stormo-sim-with-mutants
