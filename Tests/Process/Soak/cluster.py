@@ -144,7 +144,7 @@ class Cluster:
                 flags += ["--data", self.disks[name].data, "--bootstrap-expect", str(len(nodes)), *NODE_FLAGS]
                 self.servers[name] = Server(name, folder, address, [program, "node", *flags])
             else:
-                self.servers[name] = Server(name, folder, address, [program, "gateway", *flags], ADMIN_TOKEN=TOKEN)
+                self.servers[name] = Server(name, folder, address, [program, "gateway", "--sqs", *flags], ADMIN_TOKEN=TOKEN)
         front = f"127.0.0.1:{8080 + subnet}"
         self.url = f"http://{front}"
         (folder / "haproxy.cfg").write_text(proxy_configuration(front, [f"{addresses[name]}:7400" for name in GATEWAYS]))

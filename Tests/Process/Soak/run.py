@@ -20,13 +20,14 @@ from loads.lifetimes import Lifetimes
 from loads.locks import Locks
 from loads.ordered import Ordered
 from loads.redrives import Redrives
+from loads.sqs import SQS
 from loads.timers import Timers
 from loads.topics import Topics
 from loads.transfers import Transfers
 from tempo import Tempo
 from worker import REQUEST_SECONDS, WORK
 
-LOADS = {load.name: load for load in (Keys, Counters, Locks, Lifetimes, Topics, Ordered, Transfers, Redrives, Fragile, Timers, Backups)}
+LOADS = {load.name: load for load in (Keys, Counters, Locks, Lifetimes, Topics, Ordered, Transfers, Redrives, Fragile, Timers, SQS, Backups)}
 # The shortest round. The number of rounds follows from it, so that a slow machine takes longer and leaves nothing out.
 ROUND_SECONDS = 20
 FAULT_SECONDS_MIN = 8

@@ -63,6 +63,7 @@ def run_isolated():
     namespaces = ["--net", "--pid", "--mount-proc", "--kill-child", *(["--map-root-user"] if os.geteuid() else [])]
     command = ["setpriv", "--pdeathsig", "KILL", "unshare", *namespaces, sys.executable, "-B", *sys.argv]
     environment = {"PATH": path, "HOME": folder, "PYTHONPATH": PACKAGE, "TZ": "UTC", "SOAK_FOLDER": folder}
+    environment["AWS_EC2_METADATA_DISABLED"] = "true"
     if subprocess.run(command, env=environment, check=False).returncode != 0:
         sys.exit(f"verdict: FAILED; the logs and the nodes' data are in {folder}")
     shutil.rmtree(folder)
