@@ -47,6 +47,8 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     private var seedMembers: [NodeID]?
     private var hasRing = false
     private var refusals: [String: ErrorMessage] = [:]
+    /// A refusal that came after `refusedAfterMs`. An earlier one may be from a peer that has died since.
+    private var lateRefusal: String?
     private var failedHandshakes = LogPause()
     private var spareOutputs: [NodeOutput] = []
     private var prefetcher = KeyPrefetcher()
@@ -121,7 +123,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
             storage.maintain(nowMs: nowMs)
             for line in storage.takeWarnings() { observer.note(.warning, "\(transport.identity.name) \(line)") }
             if let damage = storage.damage { onFailure?(.storage(.corrupt(damage))) }
-            if nowMs > refusedAfterMs, let refusal { onFailure?(.refused(refusal)) }
+            if !hasJoined, let lateRefusal { onFailure?(.refused(lateRefusal)) }
         }
         planTick()
     }
@@ -532,6 +534,9 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     }
 
     func handshakeFailed(with remoteAddress: String, isOutgoing: Bool, reason: CloseReason) {
+        if case .refusedByPeer(let error) = reason, SystemClock.monotonicMs > refusedAfterMs {
+            lateRefusal = "\(remoteAddress) refused this node: \(error.detail)"
+        }
         if case .refusedByPeer(let error) = reason, refusals[remoteAddress] != error {
             refusals[remoteAddress] = error
             observer.note(.error, "\(remoteAddress) refused this node: \(error.detail)")
@@ -544,11 +549,4 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     }
 
     func lookupFailed(_ line: String) { observer.note(.warning, line) }
-
-    /// Why this node is refused by everyone it has reached since its start; nil when somebody took it, or none was
-    /// reached.
-    private var refusal: String? {
-        guard !hasJoined, let first = refusals.sorted(by: { $0.key < $1.key }).first else { return nil }
-        return "\(first.key) refused this node: \(first.value.detail)"
-    }
 }
