@@ -9,6 +9,7 @@ package struct QueueOwnership: Hashable, Sendable {
 
     /// Times of day, in milliseconds since 1970.
     package var createdMs: UInt64 = 0
+    /// When the settings last changed.
     package var modifiedMs: UInt64 = 0
     /// Deduplication keys have this count in their names, so one write voids them all.
     package var purges: UInt64 = 0

@@ -21,7 +21,10 @@ struct QueueInquiry: Sendable {
 
     private var client: StormoClient { request.client }
 
-    func url() async throws -> SQSOutput.Members { [("QueueUrl", request.url(of: try await request.readQueue().name))] }
+    func url() async throws -> SQSOutput.Members {
+        let queue = try await request.readQueue()
+        return [("QueueUrl", request.url(of: queue.name))]
+    }
 
     func tags() async throws -> SQSOutput.Members {
         let tags = try await request.readQueue().configuration.tags.sorted(by: <)

@@ -10,6 +10,7 @@ extension CoreCounters {
         package internal(set) var retries: UInt64 = 0
         package internal(set) var aborted: UInt64 = 0
         package internal(set) var recovered: UInt64 = 0
+        /// Releases that shared a round with the next hold of their key.
         package internal(set) var releasesCarried: UInt64 = 0
         var outcomesRefused: UInt64 = 0
 

@@ -7,9 +7,11 @@ package struct QueueDescription: Hashable, Sendable {
     /// New at each creation.
     package let id: UInt64
     package let configuration: QueueConfiguration
+    /// The incarnation of the topic that the queue reads, if known.
     package let topicID: TopicID?
     /// Times of day, in milliseconds since 1970; 0 unless the queue owns its topic.
     package let createdMs: UInt64
+    /// When the settings last changed, likewise.
     package let modifiedMs: UInt64
     /// Grows with each purge of a queue that owns its topic. With `id`, it names the queue's deduplication keys.
     package let purges: UInt64

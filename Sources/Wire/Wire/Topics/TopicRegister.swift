@@ -6,6 +6,7 @@ package struct TopicRegister: Hashable, Sendable {
         /// The queue's incarnation.
         package let id: UInt64
 
+        /// Names one incarnation of a queue.
         package init(queue: String, id: UInt64) { (self.queue, self.id) = (queue, id) }
     }
 
