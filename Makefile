@@ -43,13 +43,15 @@ SWIFT_BUILD := env LD_PRELOAD=$$(compgen -G /usr/lib/$$(uname -m)-linux-gnu/libj
 COMPILE := $(SWIFT_BUILD) -c release -Xswiftc -gline-tables-only -Xcc -gline-tables-only
 BUILD := PKG_CONFIG_PATH=$(STATIC) deploy/with-pages $(RELEASE) $(COMPILE) -Xcxx -gline-tables-only -Xcxx -include-pch -Xcxx $(CXX_HEADERS).pch
 # Each batch of files parses its whole module again, so the batches are large.
-BUILD_DEBUG := deploy/with-pages $(DEBUG) $(SWIFT_BUILD) -debug-info-format none -Xswiftc -index-ignore-system-modules -Xswiftc -use-ld=lld \
+BUILD_DEBUG := STORMO_WITHOUT_PROCESS_TESTS=1 deploy/with-pages $(DEBUG) $(SWIFT_BUILD) -debug-info-format none \
+  -Xswiftc -index-ignore-system-modules -Xswiftc -use-ld=lld \
   -Xswiftc -driver-batch-size-limit -Xswiftc 200 -Xcxx -include-pch -Xcxx $(CXX_HEADERS)-debug.pch
 # Package.swift reads these. Every target sets them, so that the program and its tests share one build.
 export STORMO_PINNED := 1
 export STORMO_TESTABLE := 1
 export STORMO_UNCHECKED_CORE := 1
-TEST := Tests/run .build/$(CONFIGURATION)/stormoPackageTests.xctest --testing-library swift-testing
+LONG_SUITES := $(if $(filter debug,$(CONFIGURATION)),$(shell grep '^[A-Z]' Tests/long-suites))
+TEST := @Tests/run .build/$(CONFIGURATION)/stormoPackageTests.xctest --testing-library swift-testing $(LONG_SUITES:%=--skip ^%/)
 TEST_RELEASE := STORMO_BINARY=$(CURDIR)/$(RELEASE) Tests/run $(RELEASE)PackageTests.xctest --testing-library swift-testing --no-parallel
 RUN_LANES = STORMO_BINARY=$(CURDIR)/$(RELEASE) Tests/run-lanes --lanes $(LANES) $(RELEASE)PackageTests.xctest
 # Suites without connections, processes and waiting.
@@ -81,7 +83,7 @@ help:
 	@echo "make release build the optimised program, $(RELEASE)"
 	@echo "make sample-data  generate the sample orders and meter readings again"
 	@echo "make deb     make a Debian package of the release build, in .build"
-	@echo "make test    build and run the tests of everything that runs within one process"
+	@echo "make test    build and run the tests that need one process; OPTIMISED=1 adds those of Tests/long-suites"
 	@echo "make test-long  test mutants, and real clusters, faults and pages with the release build; STORMO_LONG=1 adds many more rounds"
 	@echo "make test-slow  the slowest of such tests, which test-long leaves out; make test-processes runs both"
 	@echo "make test-all  run the linters, every test, and the rolling upgrade from the last release"
@@ -154,6 +156,7 @@ sample-data: packages
 test: $(if $(filter debug,$(CONFIGURATION)),debug-tests,tests)
 	$(TEST) --filter $(DECISIONS)
 	$(TEST) --no-parallel --skip $(DECISIONS) --skip $(PROCESSES)
+	@[ -z "$(LONG_SUITES)" ] || echo "not run: long suites, which OPTIMISED=1 and 'make test-long' add: $(LONG_SUITES)"
 
 # The program that users run, and everything that tests it.
 tests: test-packages static-libraries
@@ -181,6 +184,7 @@ else
 endif
 
 test-long: sim-mutants-recorded
+	$(MAKE) test OPTIMISED=1
 	$(MAKE) test-processes SUITES="'^(?!.*[./]($(SLOW))/)ProcessTests\.'"
 
 test-slow:

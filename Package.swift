@@ -331,3 +331,8 @@ let package = Package(
         tests("Support/TidyTests", []),
     ]
 )
+
+// The process tests drive the release build, so the Makefile's debug build does not compile them.
+if Context.environment["STORMO_WITHOUT_PROCESS_TESTS"] != nil {
+    package.targets.removeAll { $0.name == "ProcessTests" }
+}
