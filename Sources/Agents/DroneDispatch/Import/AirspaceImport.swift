@@ -15,6 +15,7 @@ struct AirspaceImport {
     private var ids = UniqueIDs()
     /// The areas so far without their ids, so that loading a file twice adds nothing.
     private var known: Set<NoFlyArea>
+    private var notesByArea: [String: [String]] = [:]
     private var usedExceptions: Set<String> = []
 
     init(within bounds: GeoBounds, keeping stored: [NoFlyArea], options: CityImport.Options) {
@@ -28,6 +29,12 @@ struct AirspaceImport {
     /// An exception that matched nothing is probably misspelt.
     var unusedException: String? { options.exceptions.first { !usedExceptions.contains($0) } }
 
+    /// Returns the notes on areas as lines, for a refusal that names them.
+    func notes(on areas: [NoFlyArea]) -> [String] {
+        var seen: Set<String> = []
+        return areas.flatMap { notesByArea[$0.id] ?? [] }.filter { seen.insert($0).inserted }
+    }
+
     mutating func add(_ file: CityFile) throws(DocumentError) -> AirspaceReport {
         var report = AirspaceReport(path: file.path)
         if let endMs = file.edition?.endMs, endMs <= options.nowMs {
@@ -39,10 +46,14 @@ struct AirspaceImport {
             if role == .information { report.add(feature, as: .information, notes: []) }
             guard role == .restriction else { return }
             var reader = RestrictionReader(feature, defaultRadiusM: options.radiusM)
+            let first = areas.count
             let outcome = try add(feature, readBy: &reader)
-            report.add(
-                feature, as: outcome, notes: outcome.isKept ? reader.notes + reader.unreadNotes : [],
-                isSilent: evidence.isSilent)
+            var notes = outcome.isKept ? feature.notes + reader.notes + reader.unreadNotes : []
+            if outcome == .outside, case .failure = feature.parts {
+                notes.append("its shape cannot be read, but it lies far outside the bounds")
+            }
+            for area in areas[first...] { notesByArea[area.id] = notes.map { "note on \(feature.label): \($0)" } }
+            report.add(feature, as: outcome, notes: notes, isSilent: evidence.isSilent)
         }
         return report
     }
@@ -53,6 +64,12 @@ struct AirspaceImport {
         let exceptions = options.exceptions.filter { [feature.id, feature.name, "#\(feature.number)"].contains($0) }
         usedExceptions.formUnion(exceptions)
         guard exceptions.isEmpty else { return .excepted }
+        // An illegible corner may lie as far out as the legible ones are apart.
+        if let box = feature.roughExtent,
+            !box.intersects(bounds.widened(byM: Self.reachM + max(Self.reachM, box.widthM, box.heightM)))
+        {
+            return .outside
+        }
         let outline = try feature.parts.get().flatMap(\.shape.outline)
         let published: [NoFlyArea]
         do { published = try reader.areas(id: feature.wantedID) } catch {

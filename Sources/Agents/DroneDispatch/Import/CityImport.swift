@@ -1,4 +1,5 @@
 package import ApplicationKit
+import CommandKit
 package import DroneDispatchRules
 import Tables
 
@@ -19,6 +20,8 @@ package struct CityImport: Sendable {
             self.nowMs = nowMs
         }
     }
+
+    private static let refusalNotesMax = 20
 
     package let city: City
     /// Whether the files describe a city of their own.
@@ -48,8 +51,9 @@ package struct CityImport: Sendable {
         var airspace = AirspaceImport(within: base.bounds, keeping: base.areas, options: options)
         reports = try files.map { file throws(DocumentError) in try airspace.add(file) }
         if let name = airspace.unusedException { throw refusal("--except \(name) matches no restriction") }
-        let published = zip(files, reports).filter { !$0.0.isCity }.map(\.1)
-        if published.contains(where: { $0.count(.outside) > 0 }), published.allSatisfy(\.hasNothingInside) {
+        let published = zip(files, reports).filter { !$0.0.isCity }
+        let isAllOutside = published.contains { $0.1.count(.outside) > 0 } && published.allSatisfy(\.1.hasNothingInside)
+        if isAllOutside, !published.contains(where: { $0.0.surrounds(base.bounds.center) }) {
             throw refusal(
                 "none of the airspace lies in the city around \(base.bounds.center.rounded): "
                     + "give the file of the right city too, and check that longitudes come before latitudes")
@@ -57,12 +61,17 @@ package struct CityImport: Sendable {
         city = base.with(areas: airspace.areas, rules: options.rules, atMs: options.nowMs)
         if let problem = city.problem ?? city.coverageProblem {
             let hint = reports.contains { $0.silentCount > 0 } ? "; a polygon that is a zone needs the kind zone" : ""
-            throw refusal(problem + hint)
+            let covering = city.chargePoints.map(\.position).flatMap { [city] in city.airspace.areas(at: $0).reversed()
+            }
+            let notes = airspace.notes(on: covering).prefix(Self.refusalNotesMax).map(TerminalText.line)
+            throw refusal(([problem + hint] + notes).joined(separator: "\n  "))
         }
+        let gap =
+            isAllOutside ? ["the airspace lies around the city, and none in it: check that the file covers it"] : []
         notes =
             files.filter(\.isPresumedCity).map {
                 "no feature of \($0.path) has a kind, so its points are charge points and its polygons zones"
-            } + city.warnings
+            } + gap + city.warnings
     }
 
     /// Whether a presumed city is more likely a drawing of restrictions: it lies in the operator's own city, and has none of its charge points.
@@ -91,6 +100,12 @@ package struct CityImport: Sendable {
 extension CityFile {
     /// The features that one error names.
     private static let problemsMax = 10
+
+    /// Whether there are features in all four quadrants around a place, as in the file of its country.
+    fileprivate func surrounds(_ place: GeoPoint) -> Bool {
+        let corners = features.compactMap { try? $0.feature.parts.get().first?.shape.outline.first }
+        return Set(corners.map { [$0.latitude > place.latitude, $0.longitude > place.longitude] }).count == 4
+    }
 
     /// Passes each feature with its role to `body`, and then throws the problems of all features as one error.
     func forEachFeature(

@@ -143,10 +143,7 @@ extension AreaShape {
         if let place = border.crossing { return "its border crosses itself near \(place)" }
         for hole in holes {
             if let place = hole.crossing { return "the border of a hole crosses itself near \(place)" }
-            // The corners of a clipped hole may all lie on the border.
-            guard
-                hole.corners.contains(where: border.contains) || hole.bounds.map({ border.contains($0.center) }) == true
-            else {
+            guard border.canHave(hole: hole) else {
                 return "the hole at \(hole.corners[0]) lies outside its border: write separate parts as a MultiPolygon"
             }
         }
@@ -160,6 +157,11 @@ extension GeoBounds {
 }
 
 extension GeoPolygon {
+    /// Whether a ring lies at least partly inside. The corners of a clipped hole may all lie on the border.
+    package func canHave(hole: GeoPolygon) -> Bool {
+        hole.corners.contains(where: contains) || hole.bounds.map { contains($0.center) } == true
+    }
+
     /// Whether it has a corner at each of those of its bounds, to a hundredth of its size: somebody may have drawn it by hand.
     package var isRectangle: Bool {
         guard let bounds else { return false }

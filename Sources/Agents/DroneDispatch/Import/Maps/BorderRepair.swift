@@ -5,19 +5,26 @@ import DroneDispatchRules
 /// Each is cut out of its ring and covered by a rectangle, so the area only grows.
 enum BorderRepair {
     /// A loop that reaches farther than this from its own axis, in metres, may mean another shape.
-    private static let faultMaxM = 10.0
+    static let faultMaxM = 10.0
     /// The loops of one ring. Each takes a pass over the ring.
     private static let faultsMax = 100
 
     /// A larger fault stays, so that the area is still refused for it.
-    static func repaired(_ shape: AreaShape) -> [AreaShape] {
+    static func repaired(_ shape: AreaShape, faultMaxM: Double) -> [AreaShape] {
         guard case .polygon(let border, let holes) = shape else { return [shape] }
         var patches: [AreaShape] = []
-        let rings = ([border] + holes).map { untangled($0, patches: &patches) }
+        let rings = ([border] + holes).map { untangled($0, faultMaxM: faultMaxM, patches: &patches) }
         return [.polygon(rings[0], holes: Array(rings.dropFirst()))] + patches
     }
 
-    private static func untangled(_ ring: GeoPolygon, patches: inout [AreaShape]) -> GeoPolygon {
+    /// Turns each hole outside its border into a part of the area, which its publisher may have meant.
+    static func closingStrayHoles(_ shape: AreaShape) -> [AreaShape] {
+        guard case .polygon(let border, let holes) = shape else { return [shape] }
+        let strays = holes.filter { !border.canHave(hole: $0) }
+        return [.polygon(border, holes: holes.filter(border.canHave))] + strays.map { .polygon($0, holes: []) }
+    }
+
+    private static func untangled(_ ring: GeoPolygon, faultMaxM: Double, patches: inout [AreaShape]) -> GeoPolygon {
         var ring = ring
         for _ in 0..<faultsMax {
             guard let (first, second, place) = ring.crossingEdges else { break }

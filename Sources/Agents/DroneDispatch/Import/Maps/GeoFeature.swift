@@ -36,6 +36,12 @@ struct GeoFeature {
     let properties: FeatureProperties
     /// Never empty. A failure refuses the file only if the feature is needed.
     let parts: Result<[Part], FileProblem>
+    /// The reader's doubts, for the report.
+    var notes: [String] = []
+    /// Where a feature with unreadable parts lies, as far as its file shows that.
+    var roughExtent: GeoBounds?
+    /// The largest loop in a border that the precision of its format explains.
+    var faultMaxM = BorderRepair.faultMaxM
 
     init(number: Int, properties: FeatureProperties, reading read: () throws(FileProblem) -> [Part]) {
         self.number = number
@@ -46,9 +52,12 @@ struct GeoFeature {
     }
 
     func applying(_ mappings: [PropertyMapping]) -> GeoFeature {
-        GeoFeature(number: number, properties: properties.applying(mappings)) { () throws(FileProblem) -> [Part] in
+        var mapped = GeoFeature(number: number, properties: properties.applying(mappings)) {
+            () throws(FileProblem) -> [Part] in
             try parts.get().map { Part(shape: $0.shape, properties: $0.properties.applying(mappings)) }
         }
+        (mapped.notes, mapped.roughExtent, mapped.faultMaxM) = (notes, roughExtent, faultMaxM)
+        return mapped
     }
 
     var name: String? { properties.text(.name) }

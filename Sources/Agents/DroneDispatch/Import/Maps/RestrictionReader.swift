@@ -42,9 +42,13 @@ struct RestrictionReader {
     /// Repairs the small faults of a clipped area's borders, and throws for any other problem.
     mutating func repair(_ area: inout NoFlyArea) throws(FileProblem) {
         guard area.problem != nil else { return }
-        area.shapes = area.shapes.flatMap(BorderRepair.repaired)
+        let untangled = area.shapes.flatMap { BorderRepair.repaired($0, faultMaxM: feature.faultMaxM) }
+        if untangled.count > area.shapes.count {
+            notes.append("its border crosses itself slightly, and is repaired outwards")
+        }
+        area.shapes = untangled.flatMap(BorderRepair.closingStrayHoles)
+        if area.shapes.count > untangled.count { notes.append("a hole lies outside its border, and is closed too") }
         if let problem = area.problem { throw FileProblem(problem) }
-        notes.append("its border crosses itself by a few metres, and is repaired outwards")
     }
 
     private mutating func shapes(_ shape: GeoFeature.Shape, _ properties: FeatureProperties) throws(FileProblem)

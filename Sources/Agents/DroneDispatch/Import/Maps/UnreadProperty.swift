@@ -15,6 +15,8 @@ struct UnreadProperty {
         """
     /// The size of the thing itself, which is not a distance to keep from it.
     private static let sizes: Words.Vocabulary = "len leng* perimeter area width"
+    /// These have numbers of ten digits that are not times.
+    private static let identifiers: Words.Vocabulary = "*id *ids ref node* way* *phone* tel fax area"
     /// A longer text is prose, in which a length may mean anything.
     private static let valueCharactersMax = 40
 
@@ -41,14 +43,15 @@ struct UnreadProperty {
     /// `bareUnitM` is the largest unit that a number without one may have.
     private init?(_ entry: FeatureProperties.Entry, bareUnitM: Double) {
         let text = String(((entry.value["value"] ?? entry.value).scalarText ?? entry.text ?? "").prefix(300))
-        guard text.contains(where: \.isNumber) else { return nil }
+        let hasTime = Self.hasTime(entry.value, countsSeconds: !Words(entry.key).has(Self.identifiers))
+        guard hasTime || text.contains(where: \.isNumber) else { return nil }
         key = String(entry.key.prefix(80))
         let name = Words(entry.key)
         let suffixes = name.list.dropFirst().suffix(1).filter(Length.isQualifier)
         let whole = Length(
             FeatureProperties.Entry(key: key, value: entry.value, field: nil, suffixes: suffixes), unit: nil)
         let namesLength = name.has(Self.lengths)
-        let isTime = name.has(Self.times) || Self.hasTime(text)
+        let isTime = name.has(Self.times) || hasTime
         let length = whole ?? Self.length(within: text, suffixes: suffixes, needsUnit: !namesLength || isTime)
         if name.has(Self.heights) || length?.reference != nil {
             (kind, meanings) = ("height", "lower, upper")
@@ -82,13 +85,24 @@ struct UnreadProperty {
         return found.filter { !needsUnit || $0.unitM != nil }.max { metres($0) < metres($1) }
     }
 
-    /// Whether a text has a date or a time of day, or is a Unix time in milliseconds.
-    private static func hasTime(_ text: String) -> Bool {
+    /// Whether a value has a date, a time of day or a Unix time, at any depth.
+    private static func hasTime(_ value: JSONValue, countsSeconds: Bool) -> Bool {
+        switch value {
+        case .array(let elements): return elements.contains { hasTime($0, countsSeconds: countsSeconds) }
+        case .object(let object): return object.members.contains { hasTime($0.value, countsSeconds: countsSeconds) }
+        default:
+            let text = String(value.scalarText?.prefix(300) ?? "")
+            let numbers = text.split { !$0.isNumber && !$0.isLetter && !".+".contains($0) }.compactMap { Double($0) }
+            return hasDate(text)
+                || numbers.contains { (1e12..<2e12).contains($0) || countsSeconds && (1e9..<2e9).contains($0) }
+        }
+    }
+
+    private static func hasDate(_ text: String) -> Bool {
         let shape = String(
             text.map { (character: Character) -> Character in
                 character.isNumber ? "9" : character == "." || character == "/" ? "-" : character
             })
         return ["9999-99-99", "9-99-9999", "9-9-9999", "9:99", "99999999T99"].contains { shape.contains($0) }
-            || (shape == "9999999999999" && text.hasPrefix("1"))
     }
 }

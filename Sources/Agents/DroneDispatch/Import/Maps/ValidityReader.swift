@@ -15,6 +15,9 @@ struct ValidityReader {
     mutating func validity(_ properties: FeatureProperties) -> Validity {
         let listed = properties[.periods].map { Self.objects(in: $0.value) } ?? [properties]
         let periods = listed.map { period($0) }
+        if let entry = properties[.periods], listed.contains(where: { $0.entries.allSatisfy { $0.field == nil } }) {
+            notes.append("\(entry.key.prefix(40)) has a period without a start or an end, so it is closed at all times")
+        }
         return periods.contains(Validity.Period()) ? Validity() : Validity(periods: periods)
     }
 
