@@ -3,6 +3,7 @@
 The autopilot's numbers are written out here, so that the tests do not share a wrong constant with the bridge.
 """
 
+import itertools
 import math
 import random
 from collections import deque
@@ -318,3 +319,11 @@ class World:
                 self._inputs.append(Answer(self.fleet.answer(output)))
             case Notice(_, text):
                 self.log.append(f"{self.now} {text}")
+
+
+def assert_parcel_moved(grips, origin, destination):
+    """The gripper opens and closes at the origin, and opens at the destination. A command may be repeated."""
+    runs = [(action, list(run)) for action, run in itertools.groupby(grips, key=lambda grip: grip[0])]
+    assert [action for action, _ in runs] == ["release", "grab", "release"]
+    for (_, run), place in zip(runs, (origin, origin, destination), strict=True):
+        assert all(altitude == 0 and position.distance_m(place) < 1 for _, position, altitude in run)

@@ -16,7 +16,7 @@ import pytest
 import shapely
 from kit import eventually
 from mavsdk_vehicle import LossyRelay, MavsdkVehicle
-from models import PLANE, at, position_of, square
+from models import PLANE, assert_parcel_moved, at, position_of, square
 from pymavlink.dialects.v20 import common
 from stormo.mavlink._geometry import Position
 
@@ -116,9 +116,7 @@ def test_a_delivery_through_lost_packets_a_closed_area_a_restart_and_an_outage(s
     assert len(fence) <= 64
     assert nearest.buffer(0.02).covers(shapely.Polygon([PLANE.metres(Position(lat, lon)) for lon, lat in closed]))
     assert not nearest.intersects(PLANE.line(vehicle.trail))
-    assert {action for action, _, _ in vehicle.grips} == {"grab", "release"}
-    for action, position, altitude in vehicle.grips:
-        assert altitude == 0 and position.distance_m(ORIGIN if action == "grab" else DESTINATION) < 1
+    assert_parcel_moved(vehicle.grips, ORIGIN, DESTINATION)
     transfers = ("MISSION_COUNT", "MISSION_REQUEST_INT", "MISSION_ITEM_INT", "MISSION_ACK", "COMMAND_LONG", "COMMAND_ACK")
     assert relay.dropped >= {getattr(common, f"MAVLINK_MSG_ID_{name}") for name in transfers}
 

@@ -12,6 +12,7 @@ from models import (
     TAKEOFF,
     WAYPOINT,
     World,
+    assert_parcel_moved,
     at,
     position_of,
     square,
@@ -42,10 +43,7 @@ def assert_delivered(world):
     for event, place in zip(world.fleet.events[1:], (ORIGIN, DESTINATION), strict=True):
         assert event["report"]["altitude"] == 0
         assert event["report"]["position"] == pytest.approx(place._asdict(), abs=1e-6)
-    assert {action for action, _, _ in world.copter.grips} == {"grab", "release"}
-    for action, position, altitude in world.copter.grips:
-        assert altitude == 0
-        assert position.distance_m(ORIGIN if action == "grab" else DESTINATION) < 1
+    assert_parcel_moved(world.copter.grips, ORIGIN, DESTINATION)
 
 
 def close_the_way(world):
@@ -136,7 +134,7 @@ def test_the_vehicle_waits_for_the_parcel(kind):
     world = ordered(kind, ground_time_s=40)
     world.until(lambda: "picked_up" in world.fleet.progress)
     world.run(39)
-    assert not world.copter.is_armed and not world.copter.grips
+    assert not world.copter.is_armed and [action for action, _, _ in world.copter.grips] == ["release"]
     assert_delivered(world)
 
 
@@ -222,7 +220,7 @@ def test_a_parcel_stays_on_board_during_a_stop_on_the_way(kind, action, is_in_fl
     world.fleet.stops.insert(0, (action, CHARGE_POINT))
     world.run(120)
     assert world.copter.position.distance_m(CHARGE_POINT) < 1
-    assert [action for action, _, _ in world.copter.grips] == ["grab"]
+    assert [action for action, _, _ in world.copter.grips] == ["release", "grab"]
     del world.fleet.stops[0]
     world.until(lambda: not world.fleet.stops)
     assert world.fleet.progress == DELIVERED and not world.has_logged("may still be on board")
@@ -252,7 +250,7 @@ def test_no_flight_starts_during_an_outage(kind):
     world.until(lambda: "picked_up" in world.fleet.progress)
     world.fleet.is_away = True
     world.run(100)
-    assert not world.copter.is_armed and not world.copter.grips
+    assert not world.copter.is_armed and [action for action, _, _ in world.copter.grips] == ["release"]
     world.fleet.is_away = False
     assert_delivered(world)
 
@@ -296,7 +294,7 @@ def test_after_an_emergency_landing_the_bridge_neither_delivers_nor_arms(kind):
     world.restart()
     world.run(200)
     assert not world.copter.is_armed and world.fleet.progress == DELIVERED[:2]
-    assert [action for action, _, _ in world.copter.grips] == ["grab"]
+    assert [action for action, _, _ in world.copter.grips] == ["release", "grab"]
     assert world.has_logged("its last flight ended irregularly")
 
 
@@ -311,13 +309,14 @@ def test_an_abandoned_parcel_does_not_join_the_next_delivery(kind):
     world.fleet.offer("c", ORIGIN, DESTINATION)
     world.run(60)
     assert world.copter.position.distance_m(CHARGE_POINT) < 1
-    assert [action for action, _, _ in world.copter.grips] == ["grab"]
+    assert [action for action, _, _ in world.copter.grips] == ["release", "grab"]
 
 
 def test_one_delivery_follows_another(kind):
     world = ordered(kind)
     assert_delivered(world)
     world.fleet.events.clear()
+    world.copter.grips.clear()
     world.fleet.offer("b", ORIGIN, DESTINATION)
     assert_delivered(world)
 
@@ -363,6 +362,13 @@ def test_a_parcel_is_not_delivered_until_the_gripper_opens(kind):
     assert world.fleet.progress == DELIVERED[:2] and world.has_logged("refused to open the gripper")
     world.copter.refused_commands.clear()
     assert_delivered(world)
+
+
+def test_a_gripper_that_stays_closed_returns_the_order(kind):
+    world = ordered(kind)
+    world.copter.refused_commands.add(GRIPPER)
+    world.until(lambda: "refused" in world.fleet.progress)
+    assert "picked_up" not in world.fleet.progress and "open the gripper" in world.fleet.events[-1]["reason"]
 
 
 def test_a_vehicle_can_do_without_a_gripper_and_a_fence(kind):

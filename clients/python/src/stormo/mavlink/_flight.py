@@ -236,14 +236,19 @@ class Flight:
     def _serve_stop(self, stop: Stop, state: VehicleState, now: float) -> None:
         self._withdraw_leg(state)
         if stop.task is Task.PICK_UP:
-            self.event = Event(stop.delivery_id, Progress.PICKED_UP)
+            # PX4 closes the gripper when it starts, so no parcel could be loaded.
+            self._open_gripper(Event(stop.delivery_id, Progress.PICKED_UP), now)
         elif stop.task is Task.DROP_OFF:
             self._take_off_at = now + self._settings.ground_time_s
             # ArduPilot ends a mission at its landing, and neither autopilot confirms a gripper item. A command does both.
-            if not self._settings.has_gripper or (self._phase is _Phase.RELEASE and self._procedure.is_over):
-                self.event = Event(stop.delivery_id, Progress.DELIVERED)
-            elif self._procedure.is_over and now >= self._retry_at:
-                self._begin(_Phase.RELEASE, [_RELEASE])
+            self._open_gripper(Event(stop.delivery_id, Progress.DELIVERED), now)
+
+    def _open_gripper(self, event: Event, now: float) -> None:
+        """The event becomes due once the vehicle has acknowledged the command."""
+        if not self._settings.has_gripper or (self._phase is _Phase.RELEASE and self._procedure.is_over):
+            self.event = event
+        elif self._procedure.is_over and now >= self._retry_at:
+            self._begin(_Phase.RELEASE, [_RELEASE])
 
     def _prepare_take_off(self, state: VehicleState, autopilot: Autopilot, mission: Mission, is_fresh: bool, now: float) -> None:
         if self._waits_since is None:
@@ -352,6 +357,8 @@ class Flight:
         self._notices.warn(failure)
         if self._phase in (_Phase.LOAD, _Phase.START) and not self.journal.holds:
             self._start_failure = failure, now
+            self._refuse(failure)
+        elif self._phase is _Phase.RELEASE:
             self._refuse(failure)
         self._retry_at = now + pause_s
         self._begin(_Phase.IDLE)
