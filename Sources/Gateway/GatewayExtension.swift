@@ -18,11 +18,25 @@ package struct GatewayExtension: Sendable {
     package var computedKeys: (any ComputedKeys)?
     /// Appends its metrics to `/metrics`.
     package var metrics: (@Sendable (inout PrometheusText) -> Void)?
+    /// Returns its present problem for `/health`, without asking the cluster.
+    package var problem: (@Sendable () -> ApplicationProblem?)?
     /// Work that goes on as long as the gateway runs. It is cancelled at the end.
     package var background: [@Sendable () async -> Void] = []
 
     /// Adds nothing.
     package init() {}
+}
+
+/// The reason why an application cannot work. `/health` needs no token, so it must reveal no data.
+package struct ApplicationProblem: Sendable, Hashable {
+    package let kind: String
+    package let text: String
+    /// Whether it turns the status `ok` into `degraded`.
+    package let isDegrading: Bool
+
+    package init(kind: String, text: String, isDegrading: Bool) {
+        (self.kind, self.text, self.isDegrading) = (kind, text, isDegrading)
+    }
 }
 
 /// A page for people.

@@ -41,6 +41,10 @@ package protocol ApplicationCluster: KeyStore {
     func traced<Result, Failure: Error>(
         _ name: String, in context: TraceContext?, detail: String, _ work: () async throws(Failure) -> Result
     ) async throws(Failure) -> Result
+    /// Returns a topic's position at a Unix time, or with nil its end.
+    func mark(of topic: String, atMs: UInt64?) async throws(ClientError) -> TopicMark
+    /// Passes the records of one range for each partition to `handle`. Throws `offsetOutOfRange` if some are gone.
+    func read(_ topic: String, in ranges: [Range<Offset>], _ handle: (Record) -> Void) async throws(ClientError)
 }
 
 extension ApplicationCluster {

@@ -40,6 +40,7 @@ package enum DroneDispatchApplication: Application {
         }
         let history = FleetHistory(client: gateway.client, logger: gateway.logger)
         let alerts = AlertMetrics(fleet)
+        let dispatcher = DispatcherMonitor(fleet)
         let map = try MapRoutes(settings)
         if map.tiles != nil, map.credit == nil {
             gateway.logger.warning(
@@ -49,7 +50,7 @@ package enum DroneDispatchApplication: Application {
 
         var addition = GatewayExtension(pagesOf: Self.self)
         addition.routes += HistoryRoutes(history: history, fleet: fleet).routes
-        addition.routes += FleetRoutes(statistics: statistics, stream: stream).routes
+        addition.routes += FleetRoutes(statistics: statistics, dispatcher: dispatcher, stream: stream).routes
         addition.routes += CityRoutes(fleet: fleet).routes
         addition.routes += DeliveryRoutes(gateway: gateway, fleet: fleet).routes
         addition.routes += DroneRoutes(gateway: gateway, fleet: fleet).routes
@@ -63,9 +64,11 @@ package enum DroneDispatchApplication: Application {
         addition.metrics = {
             statistics.write(to: &$0)
             alerts.write(to: &$0)
+            dispatcher.write(to: &$0)
         }
+        addition.problem = { dispatcher.problem }
         addition.background = [
-            { await statistics.run() }, { await history.run() },
+            { await statistics.run() }, { await history.run() }, { await dispatcher.run() },
             // Streams of missions use `lastCity`, and cannot wait for a read.
             { await every(ms: UInt64(fleet.settings.cityRememberedMs / 2)) { await fleet.refreshCity() } },
             { await alerts.followEvents() }, { await alerts.countOpenAlerts() },

@@ -104,6 +104,7 @@ extension Schema {
         .required("nodes", .object([.required("alive", .count), .required("total", .count)])),
         .required("epoch", .count, "Increases with every ring change."),
         .required("version", .text),
+        .optional("problems", .map(.text), "The problems of applications by kind, such as `no_dispatcher`."),
     ]).named("Health")
 
     fileprivate static let readiness = object([.required("ready", .flag), .required("status", .text)])

@@ -21,7 +21,9 @@ struct ServiceRoutes {
     }
 
     private func health(_ call: Call) async -> Response {
-        let health = await services.health.health()
+        var health = await services.health.health()
+        let problems = services.extensions.compactMap { $0.problem?() }
+        if health.status == .ok, problems.contains(where: \.isDegrading) { health.status = .degraded }
         return Response.object(status: health.status == .unavailable ? .serviceUnavailable : .ok) {
             $0.member("status", health.status.rawValue)
             $0.name("nodes")
@@ -31,6 +33,9 @@ struct ServiceRoutes {
             }
             $0.member("epoch", health.epoch)
             $0.member("version", services.configuration.version)
+            guard !problems.isEmpty else { return }
+            $0.name("problems")
+            $0.object { for problem in problems { $0.member(problem.kind, problem.text) } }
         }
     }
 

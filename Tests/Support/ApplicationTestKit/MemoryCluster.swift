@@ -1,4 +1,4 @@
-import ApplicationKit
+package import ApplicationKit
 package import Logging
 package import StormoClient
 import Synchronization
@@ -269,6 +269,19 @@ package final class MemoryCluster: ApplicationCluster {
     package func group(_ name: String) async throws(ClientError) -> GroupState? { nil }
 
     package func ensureTopic(_ name: String, _ configuration: TopicConfiguration) async throws(ClientError) {}
+
+    package func mark(of topic: String, atMs: UInt64?) async throws(ClientError) -> TopicMark {
+        let all = records(topic)
+        let first = atMs.flatMap { atMs in all.firstIndex { $0.timestampMs >= atMs } }
+        return TopicMark(incarnation: "1", offsets: [Offset(first ?? all.count)])
+    }
+
+    package func read(_ topic: String, in ranges: [Range<Offset>], _ handle: (Record) -> Void) async throws(ClientError)
+    {
+        _ = try fault(.scan(topic))
+        let all = records(topic)
+        for offset in ranges.joined() { handle(all[Int(offset)]) }
+    }
 
     package func follow(
         _ topic: String, logger: Logger, _ handle: @escaping @Sendable ([PositionedRecord]) async throws -> Void

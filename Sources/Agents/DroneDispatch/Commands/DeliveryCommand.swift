@@ -67,8 +67,7 @@ struct DeliveryCommand: AsyncParsableCommand {
             }
             let (status, reference, limit) = (filter.status, filter.reference, limit)
             let deliveries = try await FleetSession(flags).run {
-                try await $0.deliveries(limit: limit, statuses: status.map { [$0] }, reference: reference).deliveries
-                    .map(\.value)
+                try await $0.newestDeliveries(limit: limit, status: status, reference: reference)
             }
             let documents = deliveries.map { DeliveryDocument.shown($0) }
             format.print(

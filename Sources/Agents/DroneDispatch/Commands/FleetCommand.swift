@@ -71,11 +71,13 @@ struct FleetCommand: AsyncParsableCommand {
                     counts[status.rawValue] = drones.count { $0.value.status == status }
                 }
                 let levels = try await ServiceLevelReport(fleet)
-                return FleetReport(drones: counts, serviceLevels: levels)
+                return FleetReport(
+                    drones: counts, serviceLevels: levels, hasDispatcher: try await fleet.hasDispatcher())
             }
             let drones = DroneStatus.allCases.map { "\(report.drones[$0.rawValue] ?? 0) \($0.rawValue)" }
             format.print(
                 report, lines: ["drones      \(drones.joined(separator: ", "))"] + report.serviceLevels.lines)
+            if !report.hasDispatcher { Console.error("note: no dispatcher leads; start 'stormo agent dispatcher'") }
         }
     }
 
@@ -122,6 +124,7 @@ private struct ListedDrone: Encodable, Sendable {
 private struct FleetReport: Encodable, Sendable {
     let drones: [String: Int]
     let serviceLevels: ServiceLevelReport
+    let hasDispatcher: Bool
 }
 
 extension DroneStatus: ExpressibleByArgument {}

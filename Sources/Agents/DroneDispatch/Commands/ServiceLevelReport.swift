@@ -36,13 +36,8 @@ struct ServiceLevelReport: Encodable, Sendable {
 
     /// Reads what is open and what was closed lately.
     init(_ fleet: FleetStore<StormoClient>) async throws {
-        var levels = ServiceLevels(deliveriesMax: Self.deliveriesMax)
-        let now = fleet.nowMs()
-        // Deliveries of a day: nothing that was placed earlier is delivered now.
-        try await fleet.forEachDelivery(from: DeliveryID.lowerBound(timeMs: now - 86_400_000)) {
-            levels.handle($0.value, nowMs: $0.value.deliveredAtMs ?? now)
-        }
-        let summary = levels.summary(nowMs: now)
+        var levels = try await fleet.serviceLevels(spanMs: ServiceLevels.windowMs, deliveriesMax: Self.deliveriesMax)
+        let summary = levels.summary(nowMs: fleet.nowMs())
         byStatus = Dictionary(summary.byStatus.map { ($0.status.rawValue, $0.count) }) { first, _ in first }
         deliveriesPerMinute = summary.deliveriesPerMinute
         assignmentMs = Durations(summary.assignment)

@@ -47,7 +47,6 @@ package final class Dispatcher<Cluster: ApplicationCluster>: Service {
     private let lease = Mutex<HeldLease?>(nil)
     private let state: Mutex<DispatcherState?> = Mutex(nil)
     let backoff: SharedBackoff
-    private let newest = Mutex(NewestIDs(capacity: FleetStore<Cluster>.indexedDeliveriesMax))
     let traces = Mutex(OrderTraces())
     private let outputs: AsyncStream<DispatcherState.Output>
     private let outputsWriter: AsyncStream<DispatcherState.Output>.Continuation
@@ -74,6 +73,8 @@ package final class Dispatcher<Cluster: ApplicationCluster>: Service {
     /// How many deliveries it knows that are not settled.
     package var openDeliveries: Int { state.withLock { $0?.openDeliveryIDs.count ?? 0 } }
 
+    var openDeliveryIDs: [String] { state.withLock { $0?.openDeliveryIDs ?? [] } }
+
     /// Works until the task is cancelled or the process is shut down; then gives the lease back.
     package func run() async {
         try? await untilEnded { try await self.work() }
@@ -94,6 +95,7 @@ package final class Dispatcher<Cluster: ApplicationCluster>: Service {
                 }
             }
             group.addTask { await self.keepLease() }
+            group.addTask { await self.findOrders() }
             group.addTask { await self.store.followCity(from: city, self.adopt) }
             group.addTask { await every(ms: self.configuration.housekeepingMs) { await self.clearEndedClosures() } }
             group.addTask { await every(ms: self.configuration.roundMs) { self.feed(.round) } }
@@ -169,45 +171,16 @@ package final class Dispatcher<Cluster: ApplicationCluster>: Service {
         }
     }
 
-    /// So many of the oldest open deliveries are read one by one.
-    private static var readSingly: Int { 100 }
-
     /// Lists what there is; returns false when the cluster did not answer.
     @discardableResult
     private func rescan(isFirst: Bool) async -> Bool {
-        let known = state.withLock { ($0?.droneIDs ?? [], $0?.openDeliveryIDs ?? []) }
+        let known = state.withLock { $0?.droneIDs ?? [] }
         do {
             let drones = try await store.drones(isPaced: !isFirst)
             for drone in drones { feed(.drone(drone)) }
             let present = Set(drones.map(\.value.id))
-            for id in known.0 where !present.contains(id) { feed(.droneGone(id)) }
-
-            let knownDeliveries = Set(known.1)
-            // What is older than all open deliveries is closed and stays so; a minute covers ids of clocks behind ours.
-            let recent = DeliveryID.lowerBound(timeMs: store.nowMs() - 60_000)
-            // A few that have been open for long are read one by one, so that not everything since them has to be listed.
-            let from = isFirst ? "" : min(known.1.dropFirst(Self.readSingly).first ?? recent, recent)
-            var unpublished: [Versioned<Delivery>] = []
-            for id in known.1.prefix(Self.readSingly) where id < from {
-                if let old = try await look(at: id, takesDamaged: true), !old.value.events.isEmpty {
-                    unpublished.append(old)
-                }
-            }
-            var found: Set<String> = []
-            try await store.forEachDelivery(from: from, isPaced: !isFirst) { delivery in
-                found.insert(delivery.value.id)
-                newest.withLock { $0.insert(delivery.value.id) }
-                if !delivery.value.events.isEmpty { unpublished.append(delivery) }
-                if !delivery.value.status.isClosed || knownDeliveries.contains(delivery.value.id) {
-                    feed(.delivery(delivery))
-                }
-            }
-            // Releases up to 0.2.0 left these events in the documents. Any write publishes them.
-            for delivery in unpublished where isFirst || isLeading {
-                feed(.delivery(try await store.update(delivery, with: []) { _, _ in }.delivery))
-            }
-            for id in known.1 where id >= from && !found.contains(id) { feed(.deliveryGone(id)) }
-            try await writeIndex()
+            for id in known where !present.contains(id) { feed(.droneGone(id)) }
+            if isFirst { try await loadOpenOrders() } else { try await load(Set(openDeliveryIDs), isPaced: true) }
             return true
         } catch {
             counters.add(.clusterErrors)
@@ -216,16 +189,12 @@ package final class Dispatcher<Cluster: ApplicationCluster>: Service {
         }
     }
 
-    /// Keeps `deliveries_index` for those who look for it; nothing of ours depends on it.
-    private func writeIndex() async throws(FleetStoreError) {
-        guard isLeading, let ids = newest.withLock({ $0.takeIfChanged() }) else { return }
-        try await store.writeDeliveriesIndex(ids)
-    }
-
     // MARK: The lease
 
+    private var renewalMs: UInt64 { max(100, configuration.leaseMs / 3) }
+
     private func keepLease() async {
-        await every(ms: max(100, configuration.leaseMs / 3)) {
+        await every(ms: renewalMs) {
             guard let held = self.lease.withLock({ $0 }) else { return await self.tryToLead() }
             do {
                 guard let renewed = try await self.holder.renew(held) else { return self.stopLeading("it was lost") }
@@ -241,8 +210,8 @@ package final class Dispatcher<Cluster: ApplicationCluster>: Service {
     private func tryToLead() async {
         do {
             guard let held = try await holder.acquire(FleetNames.dispatcherLock) else { return }
-            // Scanning the fleet may take longer than a lease; what is held must not run out meanwhile.
-            guard await rescan(isFirst: true), let renewed = try await holder.renew(held) else {
+            guard await loadFleet(renewing: held), let renewed = try await holder.renew(held) else {
+                logger.warning("gave up a takeover, because the fleet could not be read or the lease was lost")
                 return await holder.release(held)
             }
             lease.withLock { $0 = renewed }
@@ -253,6 +222,19 @@ package final class Dispatcher<Cluster: ApplicationCluster>: Service {
         } catch {
             counters.add(.clusterErrors)
             logger.debug("cannot request the lease", metadata: ["reason": "\(error)"])
+        }
+    }
+
+    /// Reading a large fleet may take longer than a lease. Returns false when the cluster did not answer.
+    private func loadFleet(renewing held: HeldLease) async -> Bool {
+        await withDiscardingTaskGroup { group in
+            group.addTask {
+                while (try? await Task.sleep(for: .milliseconds(self.renewalMs))) != nil {
+                    _ = try? await self.holder.renew(held)
+                }
+            }
+            defer { group.cancelAll() }
+            return await rescan(isFirst: true)
         }
     }
 

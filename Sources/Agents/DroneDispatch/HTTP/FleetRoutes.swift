@@ -3,11 +3,13 @@ import DroneDispatchRules
 import Gateway
 import HTTPTypes
 import JSON
+import StormoClient
 import Wire
 
 /// Calls of the fleet as a whole: its statistics and its events.
 struct FleetRoutes {
     let statistics: FleetStatistics
+    let dispatcher: DispatcherMonitor<StormoClient>
     let stream: StreamFeed
 
     var routes: [Route] {
@@ -51,6 +53,7 @@ struct FleetRoutes {
                 $0.object { for (status, count) in deliveries.byStatus { $0.member(status.rawValue, count) } }
             }
             $0.member("backlog", deliveries.byStatus.first { $0.status == .pending }?.count ?? 0)
+            if let leads = dispatcher.hasDispatcher { $0.member("has_dispatcher", leads) }
             $0.member("window_ms", ServiceLevels.windowMs)
             $0.member("deliveries_per_minute", deliveries.deliveriesPerMinute)
             $0.quantiles("assignment_ms", deliveries.assignment)

@@ -8,7 +8,7 @@ import Telemetry
 import Wire
 import WireTransport
 
-/// Follows the fleet's deliveries for `/fleet/stats`: reads all of them once, then their events.
+/// Follows the fleet's deliveries for `/fleet/stats`: reads the open ones and the last hour's events, then the new events.
 final class FleetStatistics: Sendable {
     /// Drones by status and class.
     struct Drones: Sendable {
@@ -94,10 +94,9 @@ final class FleetStatistics: Sendable {
             try await untilReachable(pausesMs: Self.pauseMs, logger, level: .debug) {
                 let requests = try await TopicEnds.of(FleetNames.deliveryRequests, by: client)
                 let changes = try await TopicEnds.of(FleetNames.deliveryStatus, by: client)
-                var levels = ServiceLevels(deliveriesMax: Self.deliveriesMax)
-                let now = Int64(SystemClock.wallMs)
                 // What happened between the ends and the reading comes twice, which changes nothing.
-                try await fleet.forEachDelivery { levels.handle($0.value, nowMs: $0.value.deliveredAtMs ?? now) }
+                let levels = try await fleet.serviceLevels(
+                    spanMs: ServiceLevels.minutesMs, deliveriesMax: Self.deliveriesMax)
                 state.withLock { $0.levels = levels }
                 await follow(requests, changes)
             }

@@ -53,6 +53,8 @@ package enum FleetNames {
     package static let dronesIndex = Key("drones_index")
     /// The newest deliveries' ids; nothing here reads it.
     package static let deliveriesIndex = Key("deliveries_index")
+    /// The ``OrderCheckpoint``.
+    static let openDeliveries = Key("deliveries_open")
     /// How far the playback of recorded orders is.
     package static let orderReplay = Key("order_replay")
     /// The lock of the dispatcher that decides.

@@ -36,6 +36,10 @@ extension FleetStore {
             ])
         }
         let wanted = max(1, min(limit, WireLimits.scanItemsMax))
+        if reference == nil, let statuses, !statuses.contains(where: \.isClosed), let ids = try await openCandidates() {
+            let older = ids.reversed().filter { id in cursor.map { id < $0 } ?? true }
+            return try await page(among: older, limit: wanted, statuses: statuses)
+        }
         let pageSize = statuses == nil ? wanted : WireLimits.scanItemsMax
         var found: [Versioned<Delivery>] = []
         var lookedAt = 0
@@ -62,13 +66,41 @@ extension FleetStore {
         return DeliveryPage(deliveries: found, nextCursor: nil)
     }
 
-    /// All deliveries with ids from `from` on, oldest first, page by page.
-    package func forEachDelivery(
-        from: String = "", isPaced: Bool = false, _ body: (Versioned<Delivery>) -> Void
-    ) async throws(FleetStoreError) {
-        let after = from.isEmpty ? [] : Array((FleetNames.deliveryPrefix + from.dropLast()).utf8)
-        try await forEach(Delivery.self, after: after, isPaced: isPaced) { delivery in
-            if delivery.value.id >= from { body(delivery) }
+    private func page(among ids: [String], limit: Int, statuses: Set<DeliveryStatus>) async throws(FleetStoreError)
+        -> DeliveryPage
+    {
+        let read = Array(ids.prefix(settings.deliveriesLookedAtMax))
+        var page = DeliveryPage(deliveries: [], nextCursor: read.count < ids.count ? read.last : nil)
+        try await forEachDelivery(withIDs: read) { _, found in
+            guard let found, statuses.contains(found.value.status) else { return true }
+            guard page.deliveries.count < limit else {
+                page.nextCursor = page.deliveries.last?.value.id
+                return false
+            }
+            page.deliveries.append(found)
+            return true
+        }
+        return page
+    }
+
+    /// Returns the newest deliveries that match, however many pages lie before them.
+    func newestDeliveries(limit: Int, status: DeliveryStatus?, reference: String?) async throws(FleetStoreError)
+        -> [Delivery]
+    {
+        var (found, cursor) = ([Delivery](), String?.none)
+        repeat {
+            let page = try await deliveries(
+                cursor: cursor, limit: limit - found.count, statuses: status.map { [$0] }, reference: reference)
+            found += page.deliveries.map(\.value)
+            cursor = page.nextCursor
+        } while cursor != nil && found.count < limit
+        return found
+    }
+
+    /// Passes all deliveries to `body`, oldest first.
+    package func forEachDelivery(_ body: (Versioned<Delivery>) -> Void) async throws(FleetStoreError) {
+        try await forEach(Delivery.self, isPaced: false) { delivery in
+            body(delivery)
             return true
         }
     }

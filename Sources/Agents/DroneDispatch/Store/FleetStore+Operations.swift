@@ -38,7 +38,7 @@ extension FleetStore {
     @discardableResult
     package func closeOpenDeliveries() async throws(FleetStoreError) -> Int {
         var open: [Versioned<Delivery>] = []
-        try await forEachDelivery { if !$0.value.status.isClosed { open.append($0) } }
+        try await forEachOpenDelivery { open.append($0) }
         for delivery in open {
             let now = nowMs()
             let closed = try await updateDelivery(delivery) { delivery throws(DeliveryRefusal) in

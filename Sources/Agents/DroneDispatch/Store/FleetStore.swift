@@ -184,10 +184,14 @@ package final class FleetStore<Cluster: ApplicationCluster>: Sendable {
                 }
                 guard body(document) else { return }
             }
-            guard isPaced, pages.resumeAfter != nil else { continue }
-            let pauseMs = Double(SystemClock.monotonicMs - begunMs) * (1 / settings.scanShare - 1)
-            do { try await Task.sleep(for: .milliseconds(pauseMs)) } catch { throw .cluster(.closed) }
+            if isPaced, pages.resumeAfter != nil { try await pause(afterPageBegunAtMs: begunMs) }
         }
+    }
+
+    /// Keeps a paced scan to its share of the time.
+    func pause(afterPageBegunAtMs begunMs: UInt64) async throws(FleetStoreError) {
+        let pauseMs = Double(SystemClock.monotonicMs - begunMs) * (1 / settings.scanShare - 1)
+        do { try await Task.sleep(for: .milliseconds(pauseMs)) } catch { throw .cluster(.closed) }
     }
 
     func next(of pages: inout KeyPages, limit: Int) async throws(FleetStoreError) -> [ScanItem]? {

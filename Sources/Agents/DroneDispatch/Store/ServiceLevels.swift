@@ -96,7 +96,7 @@ package struct ServiceLevels: Sendable {
         package var assignment: Quantiles
         /// From order to drop-off, for those delivered within the window.
         package var delivery: Quantiles
-        /// Drop-offs within the window, by the minute.
+        /// Drop-offs within the window, by the minute. A younger fleet counts from its first order, and at least a minute.
         package var deliveriesPerMinute: Double
     }
 
@@ -104,7 +104,7 @@ package struct ServiceLevels: Sendable {
     package static let windowMs: Int64 = 300_000
 
     /// How far the minutes go back.
-    private static let minutesMs: Int64 = 3_600_000
+    static let minutesMs: Int64 = 3_600_000
     /// How late a delivery is, and how long it waits, in ms, before somebody should look at it.
     private static let lateMs: Int64 = 60_000
     private static let waitingMs: Int64 = 120_000
@@ -113,21 +113,28 @@ package struct ServiceLevels: Sendable {
     private let deliveriesMax: Int
     private var entries: [String: Entry] = [:]
     private var minutes: [Int64: Minute] = [:]
+    private var activeSinceMs = Int64.max
 
     package init(deliveriesMax: Int) { self.deliveriesMax = deliveriesMax }
 
     /// How many deliveries are remembered.
     package var count: Int { entries.count }
 
+    /// Records that the fleet had orders at a time.
+    mutating func recordActivity(atMs: Int64) { activeSinceMs = min(activeSinceMs, atMs) }
+
     /// Takes in a delivery as somebody saw it; an older state than the one that is known changes nothing.
-    package mutating func handle(_ delivery: Delivery, nowMs: Int64) {
+    /// - Parameter changedMs: the time of an event that is replayed.
+    package mutating func handle(_ delivery: Delivery, changedMs: Int64? = nil, nowMs: Int64) {
+        recordActivity(atMs: delivery.timestampMs)
         let known = entries[delivery.id]
         if let known, known.revision >= delivery.revision { return }
         entries[delivery.id] = Entry(
             revision: delivery.revision, status: delivery.status, readyMs: delivery.readyMs,
             latestMs: delivery.terms.latestMs,
             assignedAtMs: delivery.assignedAtMs, deliveredAtMs: delivery.deliveredAtMs, etaMs: delivery.etaMs,
-            droneID: delivery.droneID, reason: delivery.reason, reference: delivery.terms.reference, heardMs: nowMs)
+            droneID: delivery.droneID, reason: delivery.reason, reference: delivery.terms.reference,
+            heardMs: changedMs ?? nowMs)
         if known == nil { count(at: delivery.timestampMs, nowMs) { $0.placed += 1 } }
         if let atMs = delivery.assignedAtMs, known?.assignedAtMs == nil {
             count(at: atMs, nowMs) {
@@ -215,7 +222,8 @@ package struct ServiceLevels: Sendable {
         return Summary(
             byStatus: DeliveryStatus.allCases.map { ($0, counts[$0] ?? 0) }, assignment: Quantiles(assignments),
             delivery: Quantiles(deliveries),
-            deliveriesPerMinute: Double(deliveries.count) * 60_000 / Double(Self.windowMs))
+            deliveriesPerMinute: Double(deliveries.count) * 60_000
+                / Double(max(60_000, nowMs - max(since, activeSinceMs))))
     }
 
     private mutating func forget(_ nowMs: Int64) {
