@@ -22,7 +22,8 @@ export function setUpHealth() {
         }
         const nodes = health.nodes ?? {};
         const count = `${nodes.alive ?? "?"}/${nodes.total ?? "?"} nodes`;
-        show(node, health.status, health.status === "ok" ? count : `${count}, ${health.status}`);
+        const causes = Object.keys(health.problems ?? {}).map((kind) => kind.replaceAll("_", " "));
+        show(node, health.status, health.status === "ok" ? count : [count, health.status, ...causes].join(", "));
         node.title = `Cluster ${health.status}, epoch ${health.epoch ?? "?"}, version ${health.version ?? "?"}`;
     });
 }

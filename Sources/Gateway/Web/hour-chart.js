@@ -19,8 +19,11 @@ export class HourChart {
     #samples = [];
     #endMs = 0;
     #spanMs = hourMs;
+    #gapMs;
 
-    constructor(place, series, format) {
+    /** Samples that are `gapMs` or more apart are not joined. */
+    constructor(place, series, format, gapMs = 35_000) {
+        this.#gapMs = gapMs;
         this.#place = place;
         this.#series = series;
         this.#format = format;
@@ -29,7 +32,7 @@ export class HourChart {
         new ResizeObserver(() => this.#draw()).observe(place);
     }
 
-    /** Shows samples, the oldest first, up to a moment (ms). `spanMs` is a multiple of four minutes. */
+    /** Shows samples, the oldest first, up to a moment (ms). `spanMs` is a multiple of a minute. */
     show(samples, endMs, spanMs = hourMs) {
         this.#spanMs = spanMs;
         this.#samples = samples.map((sample) => ({ at: Date.parse(sample.time), sample }));
@@ -54,7 +57,7 @@ export class HourChart {
             parts.push(line(margin.left, y(part * top), width - margin.right, y(part * top)));
             parts.push(label(margin.left - 6, y(part * top) + 4, this.#format(part * top), "end"));
         }
-        const stepMs = this.#spanMs / 4;
+        const stepMs = Math.ceil(this.#spanMs / 240_000) * 60_000;
         for (let quarter = Math.ceil(startMs / stepMs) * stepMs; quarter <= this.#endMs; quarter += stepMs) {
             parts.push(label(Math.min(x(quarter), width - 18), height - 5, clock.format(quarter), "middle"));
         }
@@ -83,7 +86,7 @@ export class HourChart {
             }
             const point = `${x(at).toFixed(1)} ${y(found).toFixed(1)}`;
             // A lone value is a dot.
-            path += last !== null && at - last < 35_000 ? `L${point}` : `M${point}h.1`;
+            path += last !== null && at - last < this.#gapMs ? `L${point}` : `M${point}h.1`;
             last = at;
         }
         const node = document.createElementNS(svg, "path");

@@ -68,6 +68,18 @@ def click_map(*points):
         page.click(box["x"] + x * box["width"], box["y"] + y * box["height"])
 
 
+def check_layout():
+    share = """(() => {
+        const zones = [...document.querySelectorAll('#map path.zone')].map((zone) => zone.getBoundingClientRect());
+        return Math.max(0, Math.max(...zones.map((box) => box.bottom)) - Math.min(...zones.map((box) => box.top)));
+    })() / document.querySelector('#map').clientHeight"""
+    page.expect("the zones fill the map's height", lambda: 0.8 < page.evaluate(share) < 1.02, True)
+    sides = page.evaluate("""import('/web/height-labels.js').then(({ HeightLabels }) => new HeightLabels().place(
+        [1, 2, 3, 4, 5].map((id) => ({ id, x: 0, y: 0, altitude: 60 })), [{ x: 40, y: 0, half: 20, tall: 9 }], () => 24,
+    ).map(({ side }) => side))""")
+    page.expect("the heights of five drones left of a name", lambda: sides, [[-1, 0], [0, 1], [0, -1]])
+
+
 def check_tiles():
     with urllib.request.urlopen(URL + "/dashboard") as response:
         page.expect("the policy", lambda: f"img-src 'self' data: http://{server.netloc};" in response.headers["Content-Security-Policy"], True)
@@ -140,6 +152,7 @@ server = urllib.parse.urlsplit(call("GET", "/fleet/tiles")["url"])
 threading.Thread(target=http.server.ThreadingHTTPServer(("127.0.0.1", server.port), Tiles).serve_forever, daemon=True).start()
 with Browser(1400, 900) as page:
     page.open(URL + "/dashboard")
+    check_layout()
     check_tiles()
     check_closures()
     check_vehicles()

@@ -38,6 +38,12 @@ export function baseMap(L, map, pane, collection, labels) {
     const names = readNames(features, world);
     const layer = canvasLayer(L, { pane, draw, margin: MARGIN });
     onThemeChange(() => layer.redraw());
+    let written = { boxes: [] };
+    /** Returns the boxes of all names on the map, in the pixels of another layer's view. */
+    layer.nameBoxes = (view) => written.boxes.map((box) => {
+        const { scale, left, top } = written.view;
+        return { ...box, x: (box.x + left) * view.scale / scale - view.left, y: (box.y + top) * view.scale / scale - view.top };
+    });
     return layer;
 
     function draw(context, view) {
@@ -60,7 +66,7 @@ export function baseMap(L, map, pane, collection, labels) {
             }
         }
         context.setLineDash([]);
-        writeNames(context, view, zoom, names, labels(view));
+        written = { view, boxes: writeNames(context, view, zoom, names, labels(view)) };
     }
 }
 

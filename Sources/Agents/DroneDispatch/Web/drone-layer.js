@@ -8,6 +8,7 @@ import { Looks, Sheet } from "./drone-stamps.js";
 import { droneStatuses, droneTypes, paintSymbol } from "./drone-symbols.js";
 import { SILENT_AFTER_MS } from "./fleet-stores.js";
 import { isBreach } from "./fleet-words.js";
+import { HeightLabels } from "./height-labels.js";
 
 /** How near a click must be to a drone, in pixels. */
 const REACH = 15;
@@ -43,8 +44,12 @@ export class DroneLayer {
     #pause = 0;
     #timer = null;
     #view = null;
+    #heights = new HeightLabels();
+    #nameBoxes;
 
-    constructor(L, pane) {
+    /** `nameBoxes(view)` returns the boxes of the map's names, which no height may cover. */
+    constructor(L, pane, nameBoxes) {
+        this.#nameBoxes = nameBoxes;
         this.layer = canvasLayer(L, {
             pane, margin: MARGIN, isPixels: true, draw: (context, view) => this.#draw(context, view),
         });
@@ -199,21 +204,33 @@ export class DroneLayer {
     /** Rings the drones that have a breach or a conflict, and writes the heights of those in the air. */
     #annotate(context, hasLabels) {
         context.save();
-        context.font = "10px system-ui, sans-serif";
-        context.fillStyle = themeColor("--text");
+        const drones = [];
         context.strokeStyle = themeColor("--bad");
         context.lineWidth = 2;
         for (const first of this.#first) {
             for (let slot = first; slot >= 0; slot = this.#next[slot]) {
-                const { altitude, alerts } = this.#motions.records[slot].drone;
-                if (hasLabels && altitude >= 1) context.fillText(`${Math.round(altitude)} m`, this.#x[slot] + 16, this.#y[slot] + 4);
+                const { id, altitude, alerts } = this.#motions.records[slot].drone;
+                if (hasLabels) drones.push({ id, altitude, x: this.#x[slot], y: this.#y[slot] });
                 if (!alerts?.some(isBreach)) continue;
                 context.beginPath();
                 context.arc(this.#x[slot], this.#y[slot], 14, 0, Math.PI * 2);
                 context.stroke();
             }
         }
+        if (hasLabels) this.#writeHeights(context, drones);
         context.restore();
+    }
+
+    #writeHeights(context, drones) {
+        Object.assign(context, {
+            font: "10px system-ui, sans-serif", textAlign: "center", textBaseline: "middle", lineJoin: "round", lineWidth: 3,
+            fillStyle: themeColor("--text"), strokeStyle: themeColor("--map-halo"),
+        });
+        const widthOf = (text) => context.measureText(text).width;
+        for (const { text, x, y } of this.#heights.place(drones, this.#nameBoxes(this.#view), widthOf)) {
+            context.strokeText(text, x, y);
+            context.fillText(text, x, y);
+        }
     }
 
     /** The chosen drone: larger, on a ring. */

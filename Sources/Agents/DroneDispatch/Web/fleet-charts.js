@@ -2,11 +2,12 @@
 
 import { byId } from "./dom.js";
 import { serverNow } from "./api.js";
-import { duration, number } from "./format.js";
+import { duration, nothing, number } from "./format.js";
 import { HourChart } from "./hour-chart.js";
 
 /** Points of a line that a chart shows at most. */
 const POINTS_MAX = 240;
+const MINUTE_MS = 60_000;
 
 /** The charts. */
 export class FleetCharts {
@@ -20,7 +21,7 @@ export class FleetCharts {
         { name: "delivered p50", color: "var(--accent)", value: ({ delivery_ms: times }) => times.p50 },
         { name: "delivered p95", color: "var(--drone-retiring)", value: ({ delivery_ms: times }) => times.p95 },
         { name: "assigned p95", color: "var(--drone-charging)", value: ({ assignment_ms: times }) => times.p95 },
-    ], (value) => duration(value));
+    ], (value) => (value === null ? nothing : duration(value)), 1.5 * MINUTE_MS);
 
     /** The minute in which a moment lies (ms); undefined when nothing happened in it. */
     minuteOf(time) {
@@ -30,12 +31,19 @@ export class FleetCharts {
     /** The moments of `GET /fleet/history`. */
     showMoments(items) {
         const step = Math.max(1, Math.ceil(items.length / POINTS_MAX));
-        this.#work.show(items.filter((_, index) => index % step === 0).map((item) => ({ ...item, time: item.at })), serverNow());
+        plot(this.#work, items.filter((_, index) => index % step === 0));
     }
 
     /** The minutes of `GET /fleet/service-levels`. */
     showMinutes(items) {
         this.#minutes = items;
-        this.#times.show(items.map((item) => ({ ...item, time: item.at })), serverNow());
+        plot(this.#times, items);
     }
+}
+
+/** Shows items over the whole minutes since the first of them, up to an hour. */
+function plot(chart, items) {
+    const now = serverNow();
+    const minutes = items.length > 0 ? Math.ceil((now - Date.parse(items[0].at)) / MINUTE_MS) : 1;
+    chart.show(items.map((item) => ({ ...item, time: item.at })), now, Math.min(60, Math.max(1, minutes)) * MINUTE_MS);
 }

@@ -31,6 +31,7 @@ export class FleetMap {
     #city = null;
     #shownCity = null;
     #bounds = null;
+    #servedArea = null;
     #areas;
     #chargePoints = new Map();
     #lines = null;
@@ -52,7 +53,7 @@ export class FleetMap {
             this.#map.getPane(name).style.pointerEvents = "none";
         }
         L.control.scale({ imperial: false, maxWidth: 140 }).addTo(this.#map);
-        this.#setBounds(city.bounds);
+        this.#setBounds(city);
         this.#followSize(container);
 
         this.#areas = new AreaLayer(L, "areas");
@@ -65,9 +66,9 @@ export class FleetMap {
         this.#trailLine = L.polyline([], { className: "trail", interactive: false }).addTo(this.#map);
         this.#lines = L.layerGroup().addTo(this.#map);
         this.#plan = L.layerGroup().addTo(this.#map);
-        this.drones = new DroneLayer(L, "drones");
+        this.drones = new DroneLayer(L, "drones", (view) => this.ground.nameBoxes(view));
         this.drones.layer.addTo(this.#map);
-        this.past = new DroneLayer(L, "drones");
+        this.past = new DroneLayer(L, "drones", (view) => this.ground.nameBoxes(view));
 
         const pick = (place) => {
             if (onPlace(place)) return;
@@ -80,7 +81,10 @@ export class FleetMap {
             if (event.key === "Enter" && event.target === container) pick(this.#map.getCenter());
         });
         this.#hover(container, describe);
-        this.#map.on("zoomend", () => this.#fitLabels());
+        this.#map.on("zoomend", () => {
+            this.#fitLabels();
+            this.ground.redraw();
+        });
         this.#fitLabels();
     }
 
@@ -88,7 +92,7 @@ export class FleetMap {
     setCity(city, nowMs) {
         if (city === this.#shownCity) return;
         this.#shownCity = city;
-        if (this.#setBounds(city.bounds)) this.ground.setBounds(this.#bounds);
+        if (this.#setBounds(city)) this.ground.setBounds(this.#bounds);
         this.#map.closePopup();
         this.#city.clearLayers();
         this.#labels = [];
@@ -121,20 +125,22 @@ export class FleetMap {
         this.#map.openPopup(el("div", { class: "area-popup", role: "status" }, ...parts), place, { maxWidth: 240, maxHeight: 180 });
     }
 
-    /** Limits the map to a city's bounds and shows all of it. Returns false if the bounds have not changed. */
-    #setBounds({ min_lat: south, min_lon: west, max_lat: north, max_lon: east }) {
+    /** Limits the map to a city's bounds and shows the served area. Returns false if the bounds have not changed. */
+    #setBounds(city) {
+        const { min_lat: south, min_lon: west, max_lat: north, max_lon: east } = city.bounds;
         const bounds = this.#L.latLngBounds([south, west], [north, east]);
+        this.#servedArea = servedArea(this.#L, city) ?? bounds;
         if (this.#bounds?.equals(bounds)) return false;
         this.#bounds = bounds;
         this.#isMoved = false;
         // The old limits would pull the view back to the old city.
         this.#map.setMaxBounds(null).setMinZoom(0);
-        this.#map.fitBounds(bounds, { animate: false });
-        this.#map.setMaxBounds(bounds.pad(0.6)).setMinZoom(this.#map.getZoom() - 1);
+        this.#map.fitBounds(this.#servedArea, { animate: false });
+        this.#map.setMaxBounds(bounds.pad(0.6)).setMinZoom(this.#map.getBoundsZoom(bounds) - 1);
         return true;
     }
 
-    /** Shows the whole city after the window has changed, until the user moves the map. */
+    /** Shows the served area after the window has changed, until the user moves the map. */
     #followSize(container) {
         for (const event of ["pointerdown", "wheel", "keydown"]) {
             container.addEventListener(event, () => {
@@ -143,7 +149,7 @@ export class FleetMap {
         }
         new ResizeObserver(() => {
             this.#map.invalidateSize();
-            if (!this.#isMoved) this.#map.fitBounds(this.#bounds, { animate: false });
+            if (!this.#isMoved) this.#map.fitBounds(this.#servedArea, { animate: false });
         }).observe(container);
     }
 
@@ -388,4 +394,10 @@ function middle(area) {
         lng += (a.lng + b.lng) * cross;
     });
     return doubled === 0 ? area.getBounds().getCenter() : [lat / (3 * doubled), lng / (3 * doubled)];
+}
+
+/** The box around a city's zones and charge points; null without zones, because orders may then lie anywhere in its bounds. */
+function servedArea(L, { zones = [], charge_points: chargePoints = [] }) {
+    const corners = zones.flatMap(({ polygon }) => latLngs(polygon) ?? []);
+    return corners.length > 0 ? L.latLngBounds([...corners, ...chargePoints.map(({ position }) => position)]) : null;
 }

@@ -4,6 +4,7 @@ import { byId, el, setData, setText } from "./dom.js";
 import { duration, nothing, number, words } from "./format.js";
 import { droneStatuses, droneTypes } from "./drone-symbols.js";
 import { isSilent } from "./fleet-stores.js";
+import { report, resolved } from "./problems.js";
 
 /** States as people look for them: work first. */
 const statusOrder = [...droneStatuses].reverse();
@@ -55,6 +56,12 @@ export function pastStats({ deliveries = {} }, minute) {
         delivery_ms: minute?.delivery_ms,
         deliveries: { by_status: deliveries },
     };
+}
+
+/** Shows a banner while `GET /fleet/stats` says that no dispatcher leads. */
+export function showDispatcher({ has_dispatcher: hasDispatcher }) {
+    if (hasDispatcher !== false) return resolved("fleet");
+    report("fleet", "The fleet has no dispatcher.", "No order is assigned and no flight is cleared. Start one with “stormo agent dispatcher”.");
 }
 
 /** The tiles of `GET /fleet/stats`. */

@@ -16,7 +16,7 @@ import { FleetMap } from "./fleet-map.js";
 import { Details } from "./fleet-details.js";
 import { OrderForm } from "./fleet-order.js";
 import { Selection } from "./fleet-selection.js";
-import { fleetTile, pastStats, showStats } from "./fleet-statistics.js";
+import { fleetTile, pastStats, showDispatcher, showStats } from "./fleet-statistics.js";
 import { droneStatuses, droneTypes, symbolElement } from "./drone-symbols.js";
 import { History, MOMENTS_EVERY_MS } from "./fleet-history.js";
 import { FleetCharts } from "./fleet-charts.js";
@@ -206,6 +206,7 @@ stream.start();
 poll("statistics", STATS_EVERY_MS, async () => {
     try {
         stats = await get("/fleet/stats");
+        showDispatcher(stats);
         if (!history.isLookingBack) showStats(stats);
         byId("statistics").classList.remove("old");
         setText(byId("served-by"), gateway.name ? `Served by ${gateway.name}` : "");

@@ -45,6 +45,11 @@ export class MapGround {
         this.#drawingLayer.redraw();
     }
 
+    /** Returns the boxes of the drawing's names and of the labels above them, in the pixels of a view. */
+    nameBoxes(view) {
+        return this.#drawingLayer.nameBoxes(view);
+    }
+
     #rebuild() {
         const [L, bounds] = [this.#L, this.#bounds];
         const isDrawn = hasGround(this.#drawing, bounds);

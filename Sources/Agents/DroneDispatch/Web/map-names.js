@@ -46,7 +46,7 @@ export function readNames(features, world) {
     return names.sort((a, b) => b.weight - a.weight || (b.width ?? 0) - (a.width ?? 0));
 }
 
-/** Writes the names that have room beside `taken`, the texts that are on the map already: `{ text, x, y, half }`. */
+/** Writes the names that have room beside `taken`, the texts that are on the map already: `{ text, x, y, half }`. Returns all boxes. */
 export function writeNames(context, view, zoom, names, taken) {
     const known = new Set(taken.map(({ text }) => text?.toLowerCase()));
     const boxes = taken.map(({ x, y, half }) => ({ x, y, half, tall: 9 }));
@@ -79,9 +79,11 @@ export function writeNames(context, view, zoom, names, taken) {
             if (!name.paths) break;
         }
     }
+    return boxes;
 }
 
-function overlap(a, b) {
+/** Whether two boxes overlap. Each has its centre, half its width and half its height. */
+export function overlap(a, b) {
     return Math.abs(a.x - b.x) < a.half + b.half && Math.abs(a.y - b.y) < a.tall + b.tall;
 }
 
