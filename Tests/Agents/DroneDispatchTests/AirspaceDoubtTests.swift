@@ -136,6 +136,12 @@ struct AirspaceDoubtTests {
         #expect(Map.refusal(area("45:06", "7:42")).contains("crosses itself near"))
     }
 
+    @Test func `a border of two points is a line`() throws {
+        let axis = openAir("DP TOP\nDP BOTTOM")
+        #expect(Map.refusal(axis).contains("--radius"))
+        #expect(try Map.load(axis) { $0.radiusM = 300 }.closesCentre(to: 300))
+    }
+
     @Test func `a refusal has the notes on its areas`() {
         let wide = Map.feature(#""kind":"no_fly","base_ft":4500"#, Map.square(5_000))
         let refusal = Map.refusal(Map.collection(wide, Map.feature(#""kind":"no_fly","top_ft":90"#)))

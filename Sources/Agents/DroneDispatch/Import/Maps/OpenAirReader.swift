@@ -130,7 +130,11 @@ struct OpenAirReader {
 
     private var parts: [GeoFeature.Part] {
         var parts = circles
-        if !border.isEmpty { parts.append(GeoFeature.Part(shape: .polygon(GeoPolygon(border), holes: []))) }
+        if border.count == 2 {
+            parts.append(GeoFeature.Part(shape: .line(border)))
+        } else if !border.isEmpty {
+            parts.append(GeoFeature.Part(shape: .polygon(GeoPolygon(border), holes: [])))
+        }
         if !airway.isEmpty { parts.append(Self.part(.line(airway), radiusM: widthM.map { $0 / 2 })) }
         return parts
     }
