@@ -101,10 +101,10 @@ func targets(of application: Application) -> [Target] {
     let name = application.name
     let common: [Target.Dependency] = [
         .target(name: "\(name)Rules"), "ApplicationKit", "CommandKit", "Settings", "JSON", "Wire", "StormoClient",
-        arguments, logging,
+        "Gateway", arguments, logging,
     ]
     let own: [Target.Dependency] = [
-        "Gateway", "CSV", "Tables", "Telemetry", "TimeZones", "WireTransport", httpTypes, lifecycle,
+        "CSV", "Tables", "Telemetry", "TimeZones", "WireTransport", httpTypes, lifecycle,
     ]
     return [
         library("\(name)Rules", "Agents/\(name)/Rules", ["Wire", "JSON", "TimeZones"]),

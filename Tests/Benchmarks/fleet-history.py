@@ -13,7 +13,15 @@ import subprocess
 import time
 import urllib.request
 
-from figures_kit import absolute, local_cluster, machine, markdown, number, positive, progress
+from figures_kit import (
+    absolute,
+    local_cluster,
+    machine,
+    markdown,
+    number,
+    positive,
+    progress,
+)
 from storage_kit import Store
 
 ORDER = {"origin": {"lat": 41.9028, "lon": 12.4964}, "destination": {"lat": 41.8902, "lon": 12.4922}, "weight": 0.5}
