@@ -32,7 +32,7 @@ export class HourChart {
         new ResizeObserver(() => this.#draw()).observe(place);
     }
 
-    /** Shows samples, the oldest first, up to a moment (ms). `spanMs` is a multiple of a minute. */
+    /** Shows samples, the oldest first, up to a moment (ms). `spanMs` is at least a minute. */
     show(samples, endMs, spanMs = hourMs) {
         this.#spanMs = spanMs;
         this.#samples = samples.map((sample) => ({ at: Date.parse(sample.time), sample }));

@@ -72,7 +72,7 @@ def check_layout():
     share = """(() => {
         const zones = [...document.querySelectorAll('#map path.zone')].map((zone) => zone.getBoundingClientRect());
         return Math.max(0, Math.max(...zones.map((box) => box.bottom)) - Math.min(...zones.map((box) => box.top)));
-    })() / document.querySelector('#map').clientHeight"""
+    })() / (document.querySelector('#map')?.clientHeight || 1)"""
     page.expect("the zones fill the map's height", lambda: 0.8 < page.evaluate(share) < 1.02, True)
     sides = page.evaluate("""import('/web/height-labels.js').then(({ HeightLabels }) => new HeightLabels().place(
         [1, 2, 3, 4, 5].map((id) => ({ id, x: 0, y: 0, altitude: 60 })), [{ x: 40, y: 0, half: 20, tall: 9 }], () => 24,
@@ -99,10 +99,11 @@ def check_closures():
     press("#closure-submit")
     expect_text("#closure-message.alarm", "crosses itself")
     press("#closure [value=circle]")
-    click_map((0.5, 0.12), (0.58, 0.12))
+    # Outside the zones, no drone stands that would take the click.
+    click_map((0.66, 0.88), (0.74, 0.88))
     press("#closure-submit")
     page.expect("the closures", lambda: page.texts("#closures-list .link"), [MARKUP])
-    click_map((0.5, 0.12))
+    click_map((0.66, 0.88))
     expect_text(".area-popup", MARKUP)
 
     press("#closures-list .small")

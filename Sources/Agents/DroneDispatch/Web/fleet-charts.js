@@ -41,9 +41,9 @@ export class FleetCharts {
     }
 }
 
-/** Shows items over the whole minutes since the first of them, up to an hour. */
+/** Shows items over the time since the first of them, up to an hour. */
 function plot(chart, items) {
     const now = serverNow();
-    const minutes = items.length > 0 ? Math.ceil((now - Date.parse(items[0].at)) / MINUTE_MS) : 1;
-    chart.show(items.map((item) => ({ ...item, time: item.at })), now, Math.min(60, Math.max(1, minutes)) * MINUTE_MS);
+    const passedMs = items.length > 0 ? now - Date.parse(items[0].at) : 0;
+    chart.show(items.map((item) => ({ ...item, time: item.at })), now, Math.min(60 * MINUTE_MS, Math.max(MINUTE_MS, passedMs)));
 }

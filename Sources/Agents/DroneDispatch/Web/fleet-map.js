@@ -46,7 +46,7 @@ export class FleetMap {
         this.#L = L;
         // Leaflet 1.6 answers a tap twice where the browser has pointer events: `tap` is off.
         this.#map = L.map(container, {
-            attributionControl: false, zoomSnap: 0.25, zoomDelta: 0.5, maxZoom: 18, tap: false,
+            attributionControl: false, zoomSnap: 0.125, zoomDelta: 0.5, maxZoom: 18, tap: false,
         });
         for (const [name, level] of Object.entries(panes)) {
             this.#map.createPane(name).style.zIndex = level;
