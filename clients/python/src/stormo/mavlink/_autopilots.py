@@ -1,9 +1,13 @@
 """Everything in which PX4 and ArduPilot differ."""
 
 import enum
+from collections.abc import Mapping
 from dataclasses import dataclass
 
 from ._messages import UNSET, Action, Command
+
+# The names that a parameter has in the versions of an autopilot, each with its unit in m/s.
+Speed = Mapping[str, float]
 
 
 class Mode(enum.Enum):
@@ -32,15 +36,17 @@ class Autopilot:
     rewind: tuple[Command, ...]
     take_off: tuple[Command, ...]
     resume: tuple[Command, ...]
-    # The parameter with the cruise speed, its unit, and the speed that the autopilot is shipped with.
-    speed_parameter: str
-    speed_unit_mps: float
+    # For each speed that a vehicle registers, its parameters. The first one that is above 0 counts.
+    speeds: Mapping[str, tuple[Speed, ...]]
+    # The cruise speed that the autopilot is shipped with.
     default_speed_mps: float
     fence_parameters: tuple[str, ...]
 
     @property
-    def parameters(self) -> tuple[str, ...]:
-        return (self.speed_parameter, *self.fence_parameters)
+    def parameters(self) -> list[tuple[str, ...]]:
+        """The names of each parameter that the bridge reads. A vehicle knows one of them."""
+        speeds = [tuple(speed) for choices in self.speeds.values() for speed in choices]
+        return speeds + [(name,) for name in self.fence_parameters]
 
     def mode(self, custom_mode: int) -> Mode:
         return {self.mission_mode: Mode.MISSION, self.hold_mode: Mode.HOLD}.get(custom_mode, Mode.OTHER)
@@ -70,8 +76,12 @@ PX4 = Autopilot(
     take_off=(_PX4_MISSION, _ARM),
     # Not MISSION_START, which also arms PX4.
     resume=(_PX4_MISSION,),
-    speed_parameter="MPC_XY_CRUISE",
-    speed_unit_mps=1,
+    speeds={
+        "speed": ({"MPC_XY_CRUISE": 1},),
+        "climb_speed": ({"MPC_Z_V_AUTO_UP": 1},),
+        "descent_speed": ({"MPC_Z_V_AUTO_DN": 1},),
+        "landing_speed": ({"MPC_LAND_SPEED": 1},),
+    },
     default_speed_mps=5,
     fence_parameters=("GF_MAX_HOR_DIST", "GF_MAX_VER_DIST"),
 )
@@ -87,8 +97,13 @@ ARDUPILOT = Autopilot(
     rewind=(Command("rewind the mission", Action.DO_SET_MISSION_CURRENT, (1,)),),
     take_off=(_GUIDED, _ARM, _START),
     resume=(_START,),
-    speed_parameter="WPNAV_SPEED",
-    speed_unit_mps=0.01,
+    # ArduCopter 4.7 has the second name of each pair.
+    speeds={
+        "speed": ({"WPNAV_SPEED": 0.01, "WP_SPD": 1},),
+        "climb_speed": ({"WPNAV_SPEED_UP": 0.01, "WP_SPD_UP": 1},),
+        "descent_speed": ({"LAND_SPEED_HIGH": 0.01, "LAND_SPD_HIGH_MS": 1}, {"WPNAV_SPEED_DN": 0.01, "WP_SPD_DN": 1}),
+        "landing_speed": ({"LAND_SPEED": 0.01, "LAND_SPD_MS": 1},),
+    },
     default_speed_mps=10,
     fence_parameters=("FENCE_ENABLE", "FENCE_TYPE", "FENCE_RADIUS", "FENCE_ALT_MAX"),
 )

@@ -11,6 +11,7 @@ from ._messages import Message
 _CEILING, _CIRCLE, _POLYGONS = 1, 2, 4
 # The speeds that a gateway registers.
 _SPEED_MAX_MPS = 100
+_RATE_MIN_MPS, _RATE_MAX_MPS = 0.1, 20
 
 
 @dataclass(frozen=True)
@@ -20,15 +21,25 @@ class Parameters:
     def updated(self, message: Message, autopilot: Autopilot) -> "Parameters":
         """Ignores the other parameters, which a ground station may be reading."""
         name, value = message["param_id"], message["param_value"]
-        return Parameters({**self.values, name: value}) if name in autopilot.parameters and math.isfinite(value) else self
+        is_wanted = any(name in names for names in autopilot.parameters)
+        return Parameters({**self.values, name: value}) if is_wanted and math.isfinite(value) else self
 
     def requests(self, autopilot: Autopilot) -> list[Message]:
-        missing = (name for name in autopilot.parameters if name not in self.values)
+        missing = (name for names in autopilot.parameters if self.values.keys().isdisjoint(names) for name in names)
         return [Message("PARAM_REQUEST_READ", {"param_id": name.encode(), "param_index": -1}) for name in missing]
 
     def cruise_mps(self, autopilot: Autopilot) -> float | None:
-        speed = round(self.values.get(autopilot.speed_parameter, 0) * autopilot.speed_unit_mps, 2)
+        speed = self._speed_mps(autopilot, "speed")
         return speed if 0 < speed <= _SPEED_MAX_MPS else None
+
+    def rates_mps(self, autopilot: Autopilot) -> dict[str, float]:
+        """Returns the known rates of climb and descent, by their fields in a registration."""
+        rates = {name: self._speed_mps(autopilot, name) for name in autopilot.speeds if name != "speed"}
+        return {name: rate for name, rate in rates.items() if _RATE_MIN_MPS <= rate <= _RATE_MAX_MPS}
+
+    def _speed_mps(self, autopilot: Autopilot, kind: str) -> float:
+        found = (self.values.get(name, 0) * unit for speed in autopilot.speeds[kind] for name, unit in speed.items())
+        return next((round(speed, 2) for speed in found if speed > 0), 0)
 
     @property
     def needs_polygon(self) -> bool:

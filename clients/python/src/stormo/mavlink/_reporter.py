@@ -22,6 +22,8 @@ _AIRBORNE_ALTITUDE_MIN_M = 0.1
 _DETAIL_BYTES_MAX = 255
 # A gateway of release 0.2.0 refuses a report with a state. The reports then go without one for this long.
 _STATE_PAUSE_S = 60.0
+# The same for a registration with rates of climb and descent, which needs release 0.4.0 in the whole fleet.
+_RATES_PAUSE_S = 600.0
 
 
 class Progress(enum.Enum):
@@ -78,6 +80,8 @@ class Reporter:
         self._registration_due = float("-inf")
         self._must_register = True
         self._cruise_mps = settings.speed_mps
+        self._rates_mps: dict[str, float] = {}
+        self._rates_due = float("-inf")
         self._state_due = float("-inf")
         self._first_state_at = float("inf")
         self._is_gateway_away = False
@@ -98,6 +102,10 @@ class Reporter:
         own_mps = state.parameters.cruise_mps(state.autopilot) if state.autopilot else None
         if self._settings.speed_mps is None and own_mps not in (None, self._cruise_mps):
             self._cruise_mps, self._must_register = own_mps, True
+        rates = state.parameters.rates_mps(state.autopilot) if state.autopilot and now >= self._rates_due else {}
+        # A fleet in an upgrade delays this registration, and with it the reports.
+        if state.is_landed and not rates.items() <= self._rates_mps.items():
+            self._rates_mps, self._must_register = self._rates_mps | rates, True
         if self._must_register and None in (state.battery_percent, self._cruise_mps) and now < self._first_state_at + BATTERY_WAIT_S:
             return None
         if self._must_register and now >= self._registration_due:
@@ -127,6 +135,11 @@ class Reporter:
         call, self._call = self._call, None
         assert call is not None, "the shell answers each call once"
         result = answer.result
+        is_too_new = isinstance(result, StormoError) and result.code in ("invalid_body", "upgrade_required")
+        if is_too_new and call.route is Route.REGISTER and self._rates_mps:
+            self._notices.warn(f"the vehicle registers without its rates of climb and descent: {result}")
+            self._rates_mps, self._rates_due, self._registration_due = {}, now + _RATES_PAUSE_S, now
+            return
         if isinstance(result, StormoError) and not isinstance(result, Refused):
             self._is_gateway_away, self._announced = True, None
             self._notices.remind(f"no gateway responds; a flight under way continues: {result}", now, "gateway")
@@ -171,7 +184,7 @@ class Reporter:
     def _registration(self, state: VehicleState, now: float) -> Document:
         speed_mps = self._cruise_mps
         if speed_mps is None and state.autopilot:
-            name, speed_mps = state.autopilot.speed_parameter, state.autopilot.default_speed_mps
+            name, speed_mps = " or ".join(state.autopilot.speeds["speed"][0]), state.autopilot.default_speed_mps
             self._notices.remind(f"the vehicle does not send {name}, so the fleet plans with {speed_mps:g} m/s; see --speed", now)
         return present(
             type=self._settings.drone_type,
@@ -179,6 +192,7 @@ class Reporter:
             battery=state.battery_percent,
             payload_kg=self._settings.payload_kg,
             speed=speed_mps,
+            **self._rates_mps,
         )
 
 
