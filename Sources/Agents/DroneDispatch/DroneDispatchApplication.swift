@@ -16,6 +16,7 @@ package enum DroneDispatchApplication: Application {
     ]
     package static let benchmarks: [any ParsableCommand.Type] = [
         RouteBenchCommand.self, AssignmentBenchCommand.self, DispatchBenchCommand.self, SeparationBenchCommand.self,
+        FailureBenchCommand.self,
     ]
     package static let pages = [Page(path: "/dashboard", title: "Fleet", file: "fleet.html")]
     /// Grants can name a drone by its id.

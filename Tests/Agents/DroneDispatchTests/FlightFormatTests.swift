@@ -8,6 +8,14 @@ import Testing
 import Wire
 
 struct FlightFormatTests {
+    @Test func `a leg, a diversion and rates open whole`() throws {
+        let file = URL(filePath: #filePath).appending(path: "../../../Process/Released/fleet-leg-1.json").standardized
+        let bytes = Array(try Data(contentsOf: file).dropLast())
+        let drone = try Drone(storedBytes: bytes)
+        #expect(drone.leg?.path.count == 2 && drone.clearance?.isDiversion == true && drone.rates?.landing == 0.5)
+        #expect(drone.storedBytes() == bytes)
+    }
+
     @Test func `clearances, flight logs, the wind and a stop of version 1 open whole`() async throws {
         let file = URL(filePath: #filePath).appending(path: "../../../Process/Released/fleet-flights-1.json")
             .standardized

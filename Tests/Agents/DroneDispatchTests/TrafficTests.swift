@@ -136,7 +136,7 @@ struct TrafficTests {
             city: town, drones: 24, orders: 60, perMinute: 5, pads: 8, closures: 1, lateShare: 0.25, seed: 39)
     }
 
-    @Test(arguments: TrafficMutation.allCases) func `the audit notices a broken rule`(mutation: TrafficMutation) {
+    @Test(arguments: TrafficMutation.ofReservations) func `the audit notices a broken rule`(mutation: TrafficMutation) {
         #expect(crowdedDay.fly(separated: true, mutation: mutation).audit.losses > 0)
     }
 

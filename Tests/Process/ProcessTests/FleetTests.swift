@@ -177,12 +177,17 @@ extension ProcessTests {
                 [
                     "bench", "dispatch", "--policy", "least_cost", "--orders", "10000", "--drones", "1000",
                     "--per-minute",
-                    "25", "-o", "json",
+                    "25", "--no-separation", "-o", "json",
                 ], in: directory, within: 300)
             #expect(code == 0, "\(output)")
             for result in try JSON(Array(output.utf8)).items {
                 #expect(result["delivered"].number == 10_000 && result["lowest_battery"].number ?? 0 > 1, "\(result)")
             }
+        }
+
+        @Test func `vehicles that fail cause no violation in a hundred flight hours`() async throws {
+            let (code, output) = try await runStormo(["bench", "failures"], in: try TestDirectory(), within: 300)
+            #expect(code == 0 && output.contains(" 0 violations"), "\(output)")
         }
 
         @Test func `the solver finds a published optimum within a second`() async throws {

@@ -42,6 +42,7 @@ struct DispatchBenchCommand: ParsableCommand {
     var replay: String?
     @Option(help: "A city file. Default: Rome.") var city: String?
     @Flag(inversion: .prefixedNo, help: "Let least_cost send drones towards recent demand.") var reposition = true
+    @Flag(inversion: .prefixedNo, help: "Keep the drones apart, as the dispatcher does.") var separation = true
     @OptionGroup var format: OutputOptions
 
     /// Orders a minute for 60 drones, which keep up with about 2.5 scattered ones over Rome.
@@ -93,7 +94,9 @@ struct DispatchBenchCommand: ParsableCommand {
             guard !drawn.isEmpty else { throw ValidationError("no drone can fly any of the orders over this city") }
             let day = DispatchDay(city: city, settings: settings, drones: fleet, orders: drawn)
             boundsMs += day.lowerBoundsMs
-            for (index, policy) in policies.enumerated() { outcomes[index].add(day.run(policy)) }
+            for (index, policy) in policies.enumerated() {
+                outcomes[index].add(day.run(policy, traffic: separation ? DispatchDay.Traffic() : nil))
+            }
         }
         return zip(policies, outcomes).map { Result($0, $1, perMinute: perMinute, boundsMs: boundsMs) }
     }

@@ -53,6 +53,10 @@ extension Operation {
                 .optional(
                     "payload_kg", .number(above: 0, upTo: rules.heaviestPayloadKg), "Maximum payload, kilograms."),
                 .optional("speed", .number(above: 0, upTo: 100), "Cruise speed, metres per second."),
+                .optional("climb_speed", .number(VerticalRates.rangeMps), "Metres per second. Default: 2.5."),
+                .optional("descent_speed", .number(VerticalRates.rangeMps), "Metres per second. Default: 2."),
+                .optional(
+                    "landing_speed", .number(VerticalRates.rangeMps), "The same below 10 m. Default: `descent_speed`."),
             ]).example(#"{"type":"light","position":{"lat":41.9,"lon":12.5},"battery":98}"#),
             answers: [
                 .json(.drone, "the vehicle was updated", headers: ["Location"]),
@@ -169,7 +173,19 @@ extension Schema {
             object([
                 .required("to", position), .required("altitude", number), .required("depart_at", moment),
                 .required("depart_by", moment),
+                .optional("diversion", flag, "The vehicle's next stop is not free, so it lands and waits at `to`."),
             ]), "The height and the time that are reserved for its present or next flight."),
+        .optional(
+            "leg",
+            object([
+                .required("path", list(position)), .required("altitude", number), .required("heard_at", moment),
+                .optional("home", position, "The place of the take-off."),
+            ]),
+            "The flight that a vehicle had at its last report. Other drones keep clear of it while the vehicle is silent."
+        ),
+        .optional(
+            "rates", object([.required("climb", number), .required("descent", number), .required("landing", number)]),
+            "The vertical speeds that a vehicle has registered."),
         .optional("updated_at", moment),
         .optional("vehicle", flag, "True for a real vehicle, as opposed to a simulated drone."),
     ]).named("Drone")

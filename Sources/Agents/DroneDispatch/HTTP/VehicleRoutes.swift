@@ -77,6 +77,9 @@ struct VehicleRoutes {
         if battery == nil { drone.batteryUnknownSinceMs = fleet.nowMs() }
         drone.payloadLimitKg = body.given("payload_kg")?.number
         drone.cruiseSpeedMps = body.given("speed")?.number
+        drone.rates = fleet.rules.rates(
+            climb: body.given("climb_speed")?.number, descent: body.given("descent_speed")?.number,
+            landing: body.given("landing_speed")?.number)
         let (vehicle, isNew) = try await fleet.putVehicle(drone)
         return .json(
             StoredJSON.encode(DroneDocument(vehicle.value)), status: isNew ? .created : .ok,

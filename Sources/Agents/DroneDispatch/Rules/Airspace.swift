@@ -1,7 +1,8 @@
 /// The no-fly areas that are in force at one time, and the routes around them.
 ///
 /// Routes are the shortest that keep the margin from every area's original shape and bend only within the bounds.
-package struct Airspace: Sendable {
+/// It never changes, and is a class because every copy of a ``City`` would otherwise retain dozens of arrays.
+package final class Airspace: Sendable {
     /// A drone this near to the last leg of a route, in metres, is on it.
     private static let onLegM = 1.0
 

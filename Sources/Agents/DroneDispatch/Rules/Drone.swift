@@ -110,6 +110,8 @@ package struct Drone: Sendable, Hashable {
     package var alerts: [DroneAlert] = []
     /// The route that a vehicle was given for its present leg, beginning at its position at that time.
     package var route: [GeoPoint] = []
+    /// The flight that a vehicle has on board; nil while it stands without a route.
+    package var leg: VehicleLeg?
     /// Whether it takes off only with a clearance. The dispatcher sets this, so no drone waits for a dispatcher that gives none.
     package var needsClearance = false
     /// How much faster than real time its simulator flies it; nil for a vehicle, and until a simulator has said so.
@@ -134,6 +136,8 @@ package struct Drone: Sendable, Hashable {
     package var payloadLimitKg: Double?
     /// Its cruise speed in metres per second, where that is not its class's.
     package var cruiseSpeedMps: Double?
+    /// Its rates of climb and descent, if it has registered any.
+    package var rates: VerticalRates?
     /// What it flies; only a busy drone has one.
     package var mission: Mission?
     /// The fencing token of the dispatcher that gave the mission.

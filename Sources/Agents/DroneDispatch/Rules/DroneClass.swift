@@ -19,6 +19,8 @@ package struct ClassProfile: Sendable, Hashable {
     package var batteryWh: Double
     /// Power into the battery at a charge point, watts; by default what charges it in half an hour.
     package var chargePowerW: Double
+    /// A vehicle's own rates; nil for those of the fleet.
+    var rates: VerticalRates?
 
     /// Makes a profile from its statistics.
     package init(

@@ -99,13 +99,14 @@ package struct EnergyModel: Sendable {
     }
 
     private func phases(_ profile: ClassProfile, distanceM: Double, altitudeM: Double) -> PhaseTimes {
+        let rates = profile.rates ?? settings.rates
         if distanceM <= settings.arrivalToleranceM {
-            return PhaseTimes(descentS: max(0, altitudeM) / settings.descentSpeedMps)
+            return PhaseTimes(descentS: rates.secondsToLand(fromM: max(0, altitudeM)))
         }
         return PhaseTimes(
-            climbS: max(0, settings.cruiseAltitudeM - altitudeM) / settings.climbSpeedMps,
+            climbS: max(0, settings.cruiseAltitudeM - altitudeM) / rates.climb,
             cruiseS: distanceM / profile.cruiseSpeedMps,
-            descentS: max(altitudeM, settings.cruiseAltitudeM) / settings.descentSpeedMps)
+            descentS: rates.secondsToLand(fromM: max(altitudeM, settings.cruiseAltitudeM)))
     }
 
     /// Watt-hours as percent of a class's battery.

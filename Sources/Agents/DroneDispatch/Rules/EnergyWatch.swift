@@ -62,7 +62,9 @@ struct EnergyWatch: Sendable {
         }
         if isLanded, !drone.isAtCharge, drone.has(.lowEnergy),
             let stop = Itinerary(of: drone, in: city).stops.first,
-            let needed = percent(of: drone, to: stop.position), drone.battery < needed
+            let needed = percent(of: drone, to: stop.position),
+            // A vehicle that took off with less would be told to land again.
+            drone.battery < needed + min(needed * 0.6, settings.reservePercent / 3)
         {
             drone = drone.stopped(by: .outOfReach)
         }

@@ -109,6 +109,7 @@ package struct FleetSettings: Sendable, Hashable {
         if let limit = drone.payloadLimitKg { profile.payloadLimitKg = limit }
         // The floor keeps every time of flight within the range of integers.
         if let speed = drone.cruiseSpeedMps { profile.cruiseSpeedMps = max(0.01, speed) }
+        profile.rates = drone.rates
         return profile
     }
 

@@ -25,7 +25,7 @@ package struct Itinerary: Sendable {
     package private(set) var altitudeM: Double
     /// The clearance for the next flight.
     package private(set) var clearance: Clearance?
-    /// Whether the vehicle stands and has no clearance for its next flight yet.
+    /// Whether the vehicle has no clearance for the flight to its next stop yet.
     package private(set) var lacksClearance = false
     private var isWaiting = false
     private let drone: Drone
@@ -33,6 +33,12 @@ package struct Itinerary: Sendable {
 
     /// The routes at the height of the flight to the first stop.
     package var airspace: Airspace { city.airspace(atM: altitudeM) }
+
+    /// Whether the vehicle has to descend without climbing to the height of the cruise first.
+    package var landsNow: Bool {
+        guard drone.isDiverted, drone.isAirborne, !isWaiting, let clearance else { return drone.landingSite != nil }
+        return drone.position.distance(to: clearance.target) <= Drone.overheadM
+    }
 
     /// Finds the stops; routes are planned only on demand.
     /// - Parameter nowMs: with a time, the itinerary includes the wait for a clearance or for the parcel.
@@ -45,6 +51,9 @@ package struct Itinerary: Sendable {
             return
         }
         stops = drone.mission.map { Self.stops(of: $0, drone, city) } ?? Self.chargeStop(of: drone, city)
+        if drone.isDiverted, let place = drone.clearance?.target {
+            stops = [Stop(action: .hold, position: place)] + (drone.mission == nil ? [] : stops)
+        }
         guard let stop = stops.first else { return }
         clearance = drone.clearance(to: stop.position)
         if let level = (drone.isAirborne ? drone.clearance : clearance)?.altitudeM,
@@ -59,7 +68,8 @@ package struct Itinerary: Sendable {
     /// A wait on the ground is a `hold` stop, and one in the air an empty route. Programs that know no clearances obey both.
     private mutating func addWait(before stop: Stop, nowMs: Int64) {
         if drone.isAirborne {
-            isWaiting = nowMs + Self.clockSkewMs < clearance?.departureMs.lowerBound ?? .min
+            lacksClearance = drone.needsClearance && clearance == nil
+            isWaiting = lacksClearance || nowMs + Self.clockSkewMs < clearance?.departureMs.lowerBound ?? .min
             return
         }
         if drone.position.distance(to: stop.position) <= Drone.overheadM {
@@ -111,7 +121,7 @@ package struct Itinerary: Sendable {
         switch stop.action {
         case .pickUp, .dropOff: return false
         case .charge: return isThere && drone.isAtCharge
-        case .hold: return isThere || stop.position == drone.position
+        case .hold: return isThere || (stop.position == drone.position && !drone.needsClearance)
         }
     }
 }

@@ -14,8 +14,7 @@ struct PositionWatch: Sendable {
     ///
     /// Every response plans anew from the vehicle's position, so the latest plan cannot show a deviation. It replaces the
     /// stored route only for a new stop, or if it leads a vehicle that is on its route away from that route.
-    func checkRoute(_ drone: inout Drone, of itinerary: Itinerary, nowMs: Int64) {
-        let leg = drone.mission?.isAccepted == false ? [] : itinerary.firstLeg()
+    func checkRoute(_ drone: inout Drone, leg: [GeoPoint], nowMs: Int64) {
         let stored = drone.route
         defer { checkProgress(&drone, along: leg, isNew: drone.route != stored, nowMs: nowMs) }
         let planned = leg.isEmpty ? [] : [drone.position] + leg
@@ -28,6 +27,8 @@ struct PositionWatch: Sendable {
             return drone.raise(.offRoute, "The vehicle is \(Int(offM)) m away from its route.", atMs: nowMs)
         }
         if offM < settings.offRouteM * 2 / 3 { drone.clear(.offRoute) }
+        // A straight line to the stop comes no farther from a straight route than it begins.
+        guard planned.count > 2 || drone.route.count > 2 else { return }
         if Self.strays(planned, from: drone.route, byM: max(offM + 1, settings.offRouteM / 2)) { drone.route = planned }
     }
 

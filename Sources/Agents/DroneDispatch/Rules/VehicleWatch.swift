@@ -70,6 +70,7 @@ package struct VehicleWatch: Sendable {
         if drone.position.distance(to: joining.position) > Itinerary.arrivalM { drone = drone.awayFromCharge() }
         (drone.type, drone.position, drone.isVehicle) = (joining.type, joining.position, true)
         (drone.payloadLimitKg, drone.cruiseSpeedMps) = (joining.payloadLimitKg, joining.cruiseSpeedMps)
+        drone.rates = joining.rates
         (drone.reportedMs, drone.behindSinceMs) = (nil, nil)
         let level = drone.isBatteryOnlyFalling ? min(drone.battery, joining.battery) : joining.battery
         setBattery(of: &drone, to: joining.isBatteryUnknown ? nil : level, nowMs: nowMs)
@@ -116,12 +117,12 @@ package struct VehicleWatch: Sendable {
         energy.check(&drone, isLanded: report.altitudeM != nil && !drone.isAirborne, nowMs: nowMs)
         drone = drone.checked()
         position.confirmStop(&drone)
-        let itinerary = Itinerary(of: drone, in: city, nowMs: nowMs)
-        position.checkRoute(&drone, of: itinerary, nowMs: nowMs)
+        let leg = LegWatch(city: city).record(&drone, after: present, nowMs: nowMs)
+        position.checkRoute(&drone, leg: leg.route, nowMs: nowMs)
         let previous = present.reportedMs.map { Fix(present.position, altitudeM: present.altitudeM, atMs: $0) }
         breaches += breach.breaches(along: track, after: previous, of: drone, nowMs: nowMs)
         if drone.route == present.route,
-            let alert = breach.wrongHeight(along: track, of: drone, plannedM: itinerary.altitudeM, nowMs: nowMs)
+            let alert = breach.wrongHeight(along: track, of: drone, plannedM: leg.altitudeM, nowMs: nowMs)
         {
             breaches.append(alert)
         }
@@ -172,7 +173,7 @@ package struct VehicleWatch: Sendable {
         // A vehicle that reports the event before its position is given the next leg by that report.
         drone.route = []
         if drone.doubtfulStop == nil {
-            position.checkRoute(&drone, of: Itinerary(of: drone, in: city, nowMs: nowMs), nowMs: nowMs)
+            position.checkRoute(&drone, leg: Itinerary(of: drone, in: city, nowMs: nowMs).firstLeg(), nowMs: nowMs)
         }
         return drone
     }

@@ -53,11 +53,13 @@ package struct DroneDocument: Sendable, Hashable {
             $0.member("id", drone.id)
             if drone.ignoredOffers > 0 { $0.member("ignored_offers", drone.ignoredOffers) }
             if let site = drone.landingSite { $0.member("landing_site", site) }
+            if let leg = drone.leg { $0.member(leg) }
             if let mission = drone.mission { $0.member(mission) }
             if drone.needsClearance { $0.member("needs_clearance", true) }
             if let limit = drone.payloadLimitKg { $0.member("payload_kg", limit) }
             $0.member("position", drone.position)
             if drone.isQueued { $0.member("queued", true) }
+            if let rates = drone.rates { $0.member(rates) }
             if let reported = drone.reportedMs { $0.member("reported_at", Moment(reported).text) }
             if let since = drone.behindSinceMs { $0.member("reports_behind_since", Moment(since).text) }
             if !drone.route.isEmpty {
@@ -108,8 +110,30 @@ extension JSONWriter {
             $0.member("altitude", clearance.altitudeM)
             $0.member("depart_at", Moment(clearance.departureMs.lowerBound).text)
             $0.member("depart_by", Moment(clearance.departureMs.upperBound).text)
+            if clearance.isDiversion { $0.member("diversion", true) }
             if let changed = clearance.heightChangedMs { $0.member("height_changed_at", Moment(changed).text) }
             $0.member("to", clearance.target)
+        }
+    }
+
+    fileprivate mutating func member(_ leg: VehicleLeg) {
+        name("leg")
+        object {
+            $0.member("airspace", Hex.fixed(leg.airspace))
+            $0.member("altitude", leg.altitudeM)
+            $0.member("heard_at", Moment(leg.heardMs).text)
+            if let home = leg.home { $0.member("home", home) }
+            $0.name("path")
+            $0.array { for point in leg.path { $0.point(point) } }
+        }
+    }
+
+    fileprivate mutating func member(_ rates: VerticalRates) {
+        name("rates")
+        object {
+            $0.member("climb", rates.climb)
+            $0.member("descent", rates.descent)
+            $0.member("landing", rates.landing)
         }
     }
 
@@ -195,7 +219,29 @@ extension FieldReader {
         if has("cruise_speed") { drone.cruiseSpeedMps = number("cruise_speed") }
         readSupervision(into: &drone)
         readFlight(into: &drone)
+        readLegAndRates(into: &drone)
         return drone
+    }
+
+    /// Reads the members that release 0.3.0 does not write. Without a leg, the clearance shows where a vehicle may be.
+    private mutating func readLegAndRates(into drone: inout Drone) {
+        if has("leg"), var leg = fields("leg"), let altitudeM = leg.number("altitude"),
+            (0...10_000).contains(altitudeM),
+            let heardMs = leg.moment("heard_at")
+        {
+            drone.leg = VehicleLeg(
+                home: leg.has("home") ? leg.point("home").flatMap { $0.isValid ? $0 : nil } : nil,
+                path: leg.points("path").filter(\.isValid),
+                altitudeM: altitudeM, heardMs: heardMs,
+                airspace: leg.text("airspace").flatMap { UInt64($0, radix: 16) } ?? 0)
+        }
+        if has("rates"), var rates = fields("rates"), let climb = rates.number("climb"),
+            let descent = rates.number("descent"),
+            let landing = rates.number("landing"),
+            [climb, descent, landing].allSatisfy(VerticalRates.rangeMps.contains)
+        {
+            drone.rates = VerticalRates(climb: climb, descent: descent, landing: landing)
+        }
     }
 
     /// Reads the members that release 0.2.0 does not write. An unreadable clearance or log is left out, and is made anew.
@@ -209,7 +255,8 @@ extension FieldReader {
         {
             drone.clearance = Clearance(
                 target: target, altitudeM: altitudeM, departureMs: fromMs...toMs,
-                heightChangedMs: fields.has("height_changed_at") ? fields.moment("height_changed_at") : nil)
+                heightChangedMs: fields.has("height_changed_at") ? fields.moment("height_changed_at") : nil,
+                isDiversion: fields.has("diversion") && fields.flag("diversion") == true)
         }
         if let log = object["flight_log"] {
             drone.log =
@@ -225,13 +272,17 @@ extension FieldReader {
         if has("battery_unknown_since") { drone.batteryUnknownSinceMs = moment("battery_unknown_since") }
         if has("ignored_offers") { drone.ignoredOffers = whole("ignored_offers", 0...1_000_000) ?? 0 }
         drone.alerts = objects("alerts") { $0.alert()?.alert }
-        drone.route = objects("route") { point in
-            point.number("lat").flatMap { lat in point.number("lon").map { GeoPoint(latitude: lat, longitude: $0) } }
-        }
+        drone.route = points("route")
         if has("doubtful_stop"), var stop = fields("doubtful_stop"), let place = stop.point("place"),
             var fields = stop.fields("alert"), let alert = fields.alert()?.alert
         {
             drone.doubtfulStop = DoubtfulStop(place: place, alert: alert)
+        }
+    }
+
+    private mutating func points(_ name: String) -> [GeoPoint] {
+        objects(name) { point in
+            point.number("lat").flatMap { lat in point.number("lon").map { GeoPoint(latitude: lat, longitude: $0) } }
         }
     }
 

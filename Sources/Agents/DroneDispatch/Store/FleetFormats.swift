@@ -11,6 +11,9 @@ extension StoredFormat {
     static let corrections = fleet("corrections and returns of orders", since: .transactions)
     static let wind = fleet("a wind", since: .transactions)
 
+    /// Release 0.3.0 drops these when it rewrites a drone.
+    static let verticalRates = fleet("a vehicle's rates of climb and descent", since: .fourthRelease)
+
     private static func fleet(_ name: String, since feature: ProtocolFeatures = .secondRelease) -> StoredFormat {
         StoredFormat(
             name, feature: feature, roles: [.gateway], agents: ["dispatcher", "drone-sim", "order-gen"])

@@ -142,6 +142,7 @@ extension FleetStore {
             next.position = position
             next.altitudeM = 0
             next.speed = 0
+            next.leg = nil
             let point = city.nearestChargePoint(to: position).flatMap {
                 $0.distanceM <= rules.arrivalToleranceM ? $0.chargePoint : nil
             }

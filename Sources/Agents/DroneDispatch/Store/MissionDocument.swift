@@ -68,7 +68,7 @@ package struct MissionDocument: Encodable, Sendable, Hashable {
         departAt = itinerary.clearance.flatMap {
             $0.departureMs.lowerBound > nowMs ?? .max ? Moment($0.departureMs.lowerBound) : nil
         }
-        landNow = drone.landingSite == nil ? nil : true
+        landNow = itinerary.landsNow ? true : nil
         noFly = Self.noFly(in: city, atM: altitude, along: [drone.position] + waypoints)
         airspace = Hex.fixed(itinerary.airspace.fingerprint)
     }

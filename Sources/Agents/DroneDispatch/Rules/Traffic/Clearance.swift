@@ -7,12 +7,18 @@ package struct Clearance: Sendable, Hashable {
     package var departureMs: ClosedRange<Int64>
     /// When the height was last changed in flight; nil if it is that of the take-off.
     package var heightChangedMs: Int64?
+    /// Whether the target replaces a vehicle's next stop, which is not free. The vehicle lands and waits there.
+    package var isDiversion: Bool
 
-    package init(target: GeoPoint, altitudeM: Double, departureMs: ClosedRange<Int64>, heightChangedMs: Int64? = nil) {
+    package init(
+        target: GeoPoint, altitudeM: Double, departureMs: ClosedRange<Int64>, heightChangedMs: Int64? = nil,
+        isDiversion: Bool = false
+    ) {
         self.target = target
         self.altitudeM = altitudeM
         self.departureMs = departureMs
         self.heightChangedMs = heightChangedMs
+        self.isDiversion = isDiversion
     }
 }
 
@@ -70,9 +76,14 @@ extension Drone {
         clearance.flatMap { $0.target.distance(to: place) < 1 ? $0 : nil }
     }
 
-    /// Whether it flies or has a place to fly to.
-    var isTraffic: Bool {
-        if isAirborne || mission?.nextLanding != nil { return true }
+    var isDiverted: Bool { clearance?.isDiversion == true && hasErrand }
+
+    /// Whether it flies, may be taking off, or has a place to fly to.
+    var isTraffic: Bool { isAirborne || leg != nil || hasErrand }
+
+    /// Whether it has a place to fly to.
+    var hasErrand: Bool {
+        if mission?.nextLanding != nil || landingSite != nil { return true }
         return isSentToCharge && (!isAtCharge || (sentToID != nil && sentToID != chargePointID))
     }
 }

@@ -9,17 +9,20 @@ struct PadUse: Sendable {
 
     init?(of drone: Drone, settings: FleetSettings, city: City) {
         guard drone.needsClearance, drone.isTraffic else { return nil }
-        let climbMs = settings.cruiseAltitudeM / settings.climbSpeedMps * 1_000
+        let rates = drone.rates ?? settings.rates
+        let climbMs = settings.cruiseAltitudeM / rates.climb * 1_000
         if drone.mission != nil, drone.speed == 0, let point = city.pad(at: drone.position) {
             (chargePointID, waitMs) = (
-                point.id, max(0, climbMs - drone.altitudeM / settings.climbSpeedMps * 1_000) + Self.gapMs
+                point.id, max(0, climbMs - drone.altitudeM / rates.climb * 1_000) + Self.gapMs
             )
             return
         }
         guard drone.mission == nil, drone.isAirborne, let target = drone.clearance?.target else { return nil }
         let cruiseMs = drone.position.distance(to: target) / settings.profile(of: drone).cruiseSpeedMps * 1_000
         guard cruiseMs < climbMs + Self.gapMs, let point = city.pad(at: target) else { return nil }
-        (chargePointID, waitMs) = (point.id, cruiseMs + drone.altitudeM / settings.descentSpeedMps * 1_000 + Self.gapMs)
+        (chargePointID, waitMs) = (
+            point.id, cruiseMs + rates.secondsToLand(fromM: drone.altitudeM) * 1_000 + Self.gapMs
+        )
     }
 }
 

@@ -4,6 +4,13 @@ struct Passage: Sendable {
         case takeOff, flight
         /// The time after a landing in which the site is kept free for a take-off.
         case turnaround
+        /// A stray vehicle is here at this time if it flies on or returns as expected.
+        case predicted
+        /// A stray vehicle may be anywhere on the passage at any time. It is likely to be where it was last heard.
+        case possible, likely
+
+        var isLasting: Bool { self == .possible || self == .likely }
+        var isStray: Bool { isLasting || self == .predicted }
     }
 
     /// The longest piece on the ground, in metres.
@@ -23,6 +30,22 @@ struct Passage: Sendable {
         return passage
     }
 
+    func with(kind: Kind) -> Passage {
+        var passage = self
+        passage.kind = kind
+        return passage
+    }
+
+    func lasting(as kind: Kind, fromMs: Double, heightsM: (Double, Double)) -> Passage {
+        Passage(track: track, heightsM: heightsM, startMs: fromMs, endMs: .infinity, slackMs: slackMs, kind: kind)
+    }
+
+    /// From 0 at the reserved distance from the other passage to 1 on it, whatever their times.
+    func intrusion(into other: Passage) -> Double {
+        let vertical = max(0, gapM(to: other.heightsM)) / Reservations.verticalM
+        return vertical >= 1 ? 0 : max(0, 1 - max(vertical, track.distance(to: other.track) / Reservations.horizontalM))
+    }
+
     /// The delays of this passage with which it would be near the other while that one is near it.
     func delaysMs(meeting other: Passage) -> Range<Double> {
         let (own, others, slack) = (timesMs(near: other), other.timesMs(near: self), slackMs + other.slackMs)
@@ -31,6 +54,7 @@ struct Passage: Sendable {
 
     /// Climbs and descents meet each other as a whole, so that one drone at a time uses a site.
     private func timesMs(near other: Passage) -> (start: Double, end: Double) {
+        if kind.isLasting { return (startMs, endMs) }
         let along = track.b - track.a
         var (ends, margin) = ((0.0, 1.0), 0.0)
         if levelM != nil, along.dot(along) > 1 {
@@ -49,6 +73,7 @@ struct Passage: Sendable {
     /// The part that is flown within a span of time; nil if there is none.
     func part(fromMs: Double, toMs: Double) -> Passage? {
         guard fromMs <= endMs, startMs <= toMs else { return nil }
+        if kind.isLasting { return self }
         let duration = max(endMs - startMs, 1e-9)
         let (first, last) = (max(0, (fromMs - startMs) / duration), min(1, (toMs - startMs) / duration))
         let (along, rise) = (track.b - track.a, heightsM.end - heightsM.start)
@@ -108,6 +133,7 @@ struct Reservations: Sendable {
     /// The reserved passages that this one meets if it is flown with one of the delays.
     /// - Parameter comparisons: grows by the number of passages that were examined.
     func entries(meeting passage: Passage, delaysMs: ClosedRange<Double>, comparisons: inout Int) -> [Entry] {
+        guard !flights.isEmpty else { return [] }
         let middle = passage.track.middle
         let reachM = (middle - passage.track.a).length + Self.horizontalM + Passage.lengthMaxM / 2
         var entries: [Entry] = []

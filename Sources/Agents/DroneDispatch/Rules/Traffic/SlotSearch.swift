@@ -1,6 +1,12 @@
 /// Finds the height and the time at which one flight lands soonest without meeting another.
 struct SlotSearch {
+    /// Returns the reserved passages to which a passage of this flight gives way, if it is flown with one of the delays.
+    typealias Obstacles = (Passage, _ delaysMs: ClosedRange<Double>) -> [Passage]
+
     struct Slot {
+        var target: GeoPoint
+        /// Empty if only the descent is left.
+        var route: [GeoPoint]
         var altitudeM: Double
         var departureMs: Double
         var descentMs: Double
@@ -10,45 +16,67 @@ struct SlotSearch {
         var costMs = 0.0
     }
 
-    let drone: Drone
-    let target: GeoPoint
-    let settings: FleetSettings
-    let city: City
-    let plane: Plane
+    let path: FlightPath
     /// The time at which the drone is at its position.
     let startMs: Double
-    /// The landing site is occupied until then.
-    let descentMinMs: Double
-    /// Returns the reserved passages to which a passage of this flight gives way, if it is flown with one of the delays.
-    let obstacles: (Passage, _ delaysMs: ClosedRange<Double>) -> [Passage]
+    let obstacles: Obstacles
 
-    private var limits: TrafficLimits { TrafficLimits(of: drone, settings) }
-    private var heightM: Double { drone.isAirborne ? drone.altitudeM : 0 }
-    private var here: Vector { plane.vector(drone.position) }
+    private var drone: Drone { path.drone }
+    private var city: City { path.city }
+    private var limits: TrafficLimits { path.limits }
+    private var presentLevel: Double { city.airspace.rules.level(nearest: drone.clearance?.altitudeM ?? path.heightM) }
 
-    /// A drone on the ground gets a free slot or none. One in the air gets the slot with the least risk.
-    func best() -> Slot? {
-        if drone.isOver(target, settings) || drone.landingSite != nil { return landing() }
-        guard drone.position.distance(to: target) <= TrafficLimits.routeMaxM else { return nil }
-        let present = city.airspace.rules.level(nearest: drone.clearance?.altitudeM ?? heightM)
+    /// A simulated drone in the air gets the slot with the least risk. Any other drone gets a free slot or none.
+    /// - Parameter descentMinMs: the landing site is occupied until then.
+    func best(to target: GeoPoint, descentMinMs: Double = 0) -> Slot? {
+        if drone.isOver(target, path.settings) || drone.landingSite != nil { return landing(at: target) }
+        let present = presentLevel
         var best: Slot?
-        var planned: (layer: Int, route: [GeoPoint]?)?
-        for level in city.airspace.rules.levelsM where mayReach(level, from: present) {
-            let layer = city.layer(atM: level)
-            if planned?.layer != layer {
-                planned = (layer, city.airspace(atM: level).route(from: drone.position, to: target))
-            }
-            guard let route = planned?.route, level == present || hasEnergy(for: route, at: level) else { continue }
+        for (level, route) in routes(to: target) where level == present || hasEnergy(for: route, at: level) {
             let changeMs =
                 drone.clearance != nil && level != present && (drone.isAirborne || drone.isVehicle)
                 ? limits.heightChangeCostMs : 0
             let bound = best.flatMap { $0.risk == 0 ? $0.costMs - changeMs : nil } ?? .infinity
-            for var slot in slots(along: route, at: level, cheaperThan: bound) {
+            let direct = immediateSlot(along: route, at: level)
+            guard direct.costMs < bound else { continue }
+            let slots =
+                drone.isAirborne
+                ? (drone.isVehicle ? freeSlotsInAir(like: direct) : riskedSlots(like: direct))
+                : takeOffs(like: direct, descentMinMs: descentMinMs, cheaperThan: bound)
+            for var slot in slots {
                 slot.costMs += changeMs
                 if best.map({ (slot.risk, slot.costMs) < ($0.risk, $0.costMs) }) ?? true { best = slot }
             }
         }
         return best
+    }
+
+    /// The flights that begin at once, one for each level, whatever they meet.
+    func immediateSlots(to target: GeoPoint) -> [Slot] {
+        if drone.isOver(target, path.settings) { return [landing(at: target)] }
+        return routes(to: target).map { immediateSlot(along: $0.route, at: $0.level) }
+    }
+
+    func landing(at target: GeoPoint) -> Slot {
+        let end = path.plane.vector(drone.position.stepped(towards: target, metres: Passage.lengthMaxM))
+        var descent = path.descent(at: end, from: path.heightM, startMs: startMs)
+        descent[0].track.a = path.here
+        return Slot(
+            target: target, route: [], altitudeM: drone.clearance?.altitudeM ?? path.settings.cruiseAltitudeM,
+            departureMs: startMs, descentMs: startMs, passages: descent + [path.turnaround(after: descent)])
+    }
+
+    private func routes(to target: GeoPoint) -> [(level: Double, route: [GeoPoint])] {
+        guard drone.position.distance(to: target) <= TrafficLimits.routeMaxM else { return [] }
+        let present = presentLevel
+        var planned: (layer: Int, route: [GeoPoint]?)?
+        return city.airspace.rules.levelsM.filter { mayReach($0, from: present) }.compactMap { level in
+            let layer = city.layer(atM: level)
+            if planned?.layer != layer {
+                planned = (layer, city.airspace(atM: level).route(from: drone.position, to: target))
+            }
+            return planned?.route.map { (level, $0) }
+        }
     }
 
     /// A drone changes its height where it is, so no area may begin or end above that place.
@@ -63,78 +91,67 @@ struct SlotSearch {
     /// The assignment has paid for the lowest level. A higher one may take up to a third of the reserve.
     private func hasEnergy(for route: [GeoPoint], at level: Double) -> Bool {
         level == city.airspace.rules.cruiseAltitudeM
-            || spareSeconds(after: route, at: level, keeping: settings.reservePercent * 2 / 3) > 0
+            || path.spareSeconds(after: route, at: level, keeping: drone.isVehicle && drone.isAirborne ? 1 / 3 : 2 / 3)
+                > 0
     }
 
-    private func spareSeconds(after route: [GeoPoint], at level: Double, keeping percent: Double) -> Double {
-        var raised = settings
-        raised.cruiseAltitudeM = level
-        let (energy, profile) = (EnergyModel(raised), settings.profile(of: drone))
-        let metres =
-            drone.position.length(along: route)
-            * city.wind.stretch(from: drone.position, to: target, airspeed: profile.cruiseSpeedMps)
-        let left =
-            drone.battery - percent
-            - energy.percent(drone, metres: metres, payloadKg: drone.carriedKg, altitudeM: heightM)
-        return energy.wattHours(profile, percent: left) * 3_600
-            / max(1, energy.power(profile, .cruise, payloadKg: drone.carriedKg))
-    }
-
-    private func slots(along route: [GeoPoint], at level: Double, cheaperThan boundMs: Double) -> [Slot] {
-        var climb = vertical(at: here, from: heightM, to: level, startMs: startMs)
-        if !drone.isAirborne { climb.kind = .takeOff }
-        let cruise = cruise(along: route, at: level, startMs: climb.endMs)
-        let descent = vertical(at: plane.vector(target), from: level, to: 0, startMs: cruise.last?.endMs ?? climb.endMs)
+    private func immediateSlot(along route: [GeoPoint], at level: Double) -> Slot {
+        let (climb, cruise, descent) = path.flight(from: drone.position, along: route, at: level, startMs: startMs)
+        let turnaround = path.turnaround(after: descent)
         // Time in the air counts twice, because it also has to be charged.
-        let costMs = 2 * (descent.endMs - startMs)
-        guard costMs < boundMs else { return [] }
-        let rest = cruise + [descent]
-        let leastMs = max(0, descentMinMs - descent.startMs)
-        func slot(after first: [Passage], departureMs: Double, delayMs: Double) -> Slot {
-            Slot(
-                altitudeM: level, departureMs: departureMs, descentMs: descent.startMs + delayMs,
-                passages: first + (rest + [turnaround(after: descent)]).map { $0.delayed(byMs: delayMs) },
-                costMs: costMs + delayMs)
-        }
-        guard drone.isAirborne else {
-            let (ends, mostMs) = (
-                [climb, descent, turnaround(after: descent)], min(limits.horizonMs, boundMs - costMs)
-            )
-            // In a dense city most searches fail at a pad, and need not examine the cruise.
-            guard let soonestMs = freeDelayMs(of: ends, from: leastMs, to: mostMs),
-                let delay = freeDelayMs(of: ends + cruise, from: soonestMs, to: mostMs)
-            else { return [] }
-            return [slot(after: [climb.delayed(byMs: delay)], departureMs: startMs + delay, delayMs: delay)]
-        }
-        let mostMs = hoverMaxMs(before: route, at: level)
-        let hoverMs = freeDelayMs(of: rest, from: leastMs, to: mostMs) ?? mostMs
+        return Slot(
+            target: route.last ?? drone.position, route: route, altitudeM: level, departureMs: startMs,
+            descentMs: descent[0].startMs, passages: [climb] + cruise + descent + [turnaround],
+            costMs: 2 * (turnaround.startMs - startMs))
+    }
+
+    private func delayed(_ direct: Slot, byMs delay: Double) -> Slot {
+        var slot = direct
+        slot.passages = direct.passages.map { $0.delayed(byMs: delay) }
+        (slot.departureMs, slot.descentMs) = (startMs + delay, direct.descentMs + delay)
+        slot.costMs += drone.isAirborne ? 2 * delay : delay
+        return slot
+    }
+
+    private func takeOffs(like direct: Slot, descentMinMs: Double, cheaperThan boundMs: Double) -> [Slot] {
+        let ends = [direct.passages[0]] + direct.passages.suffix(2)
+        let mostMs = min(limits.horizonMs, boundMs - direct.costMs)
+        // In a dense city most searches fail at a pad, and need not examine the cruise.
+        guard let soonestMs = freeDelayMs(of: ends, from: max(0, descentMinMs - direct.descentMs), to: mostMs),
+            let delay = freeDelayMs(of: direct.passages, from: soonestMs, to: mostMs)
+        else { return [] }
+        return [delayed(direct, byMs: delay)]
+    }
+
+    /// A vehicle hovers before it changes its height, because a mission without a route cannot express that change.
+    private func freeSlotsInAir(like direct: Slot) -> [Slot] {
+        let mostMs = max(0, min(2 * limits.vacateMs, hoverMaxMs(before: direct)))
+        guard let delay = freeDelayMs(of: direct.passages.dropLast(), from: 0, to: mostMs) else { return [] }
+        guard delay > 0 else { return [direct] }
+        var slot = delayed(direct, byMs: delay)
+        slot.passages.insert(path.hover(atM: path.heightM, startMs: startMs, forMs: delay), at: 0)
+        return obstacles(slot.passages[0], 0...0).isEmpty ? [slot] : []
+    }
+
+    private func riskedSlots(like direct: Slot) -> [Slot] {
+        let (climb, mostMs) = (direct.passages[0], hoverMaxMs(before: direct))
+        let hoverMs = freeDelayMs(of: direct.passages.dropFirst().dropLast(), from: 0, to: mostMs) ?? mostMs
         return (hoverMs > 0 ? [0, hoverMs] : [0]).map { delay in
-            var hover = vertical(at: here, from: level, to: level, startMs: climb.endMs)
-            hover.endMs += delay
+            let hover = path.hover(atM: direct.altitudeM, startMs: climb.endMs, forMs: delay)
+            var slot = delayed(direct, byMs: delay)
+            slot.passages.replaceSubrange(0...0, with: [climb, hover])
             // A simulator's step can begin before its last write, and would hover until a departure at that time.
-            let departureMs = delay > 0 ? hover.endMs : startMs - (drone.isVehicle ? 0 : TrafficLimits.writeDelayMs)
-            var slot = slot(after: [climb, hover], departureMs: departureMs, delayMs: delay)
-            slot.risk = risk(of: slot.passages) + max(0, leastMs - delay) / limits.horizonMs
-            slot.costMs += delay
+            slot.departureMs = delay > 0 ? hover.endMs : startMs - TrafficLimits.writeDelayMs
+            slot.risk = risk(of: slot.passages)
             return slot
         }
     }
 
-    /// No drone lingers in an area, and a vehicle's mission cannot express a change of height without a route.
-    private func hoverMaxMs(before route: [GeoPoint], at level: Double) -> Double {
-        if city.airspace(atM: level).exit(from: drone.position) != nil { return 0 }
-
-        if drone.isVehicle, abs(level - heightM) > AirspaceRules.levelStepM / 2 { return 0 }
+    /// No drone plans to linger in an area.
+    private func hoverMaxMs(before slot: Slot) -> Double {
+        if city.airspace(atM: slot.altitudeM).exit(from: drone.position) != nil { return 0 }
         return min(
-            limits.horizonMs, limits.ms(spareSeconds(after: route, at: level, keeping: settings.reservePercent / 3)))
-    }
-
-    private func landing() -> Slot {
-        var descent = vertical(at: here, from: heightM, to: 0, startMs: startMs)
-        descent.track.b = plane.vector(drone.position.stepped(towards: target, metres: Passage.lengthMaxM))
-        return Slot(
-            altitudeM: drone.clearance?.altitudeM ?? settings.cruiseAltitudeM, departureMs: startMs, descentMs: startMs,
-            passages: [descent, turnaround(after: descent)])
+            limits.horizonMs, limits.ms(path.spareSeconds(after: slot.route, at: slot.altitudeM, keeping: 1 / 3)))
     }
 
     // MARK: Conflicts
@@ -160,49 +177,6 @@ struct SlotSearch {
             }
         }
         return risk
-    }
-
-    // MARK: Passages
-
-    private func vertical(at place: Vector, from: Double, to: Double, startMs: Double) -> Passage {
-        let seconds = abs(to - from) / (to > from ? settings.climbSpeedMps : settings.descentSpeedMps)
-        return Passage(
-            track: Capsule(at: place), heightsM: (from, to), startMs: startMs, endMs: startMs + limits.ms(seconds),
-            slackMs: limits.slackMs)
-    }
-
-    private func turnaround(after descent: Passage) -> Passage {
-        var passage = vertical(
-            at: descent.track.b, from: 0, to: settings.cruiseAltitudeM + AirspaceRules.levelStepM,
-            startMs: descent.endMs)
-        (passage.kind, passage.heightsM) = (.turnaround, (0, 0))
-        passage.endMs += 2 * passage.slackMs
-        return passage
-    }
-
-    /// A drone that is slower than planned now is expected to stay so.
-    private func cruise(along route: [GeoPoint], at level: Double, startMs: Double) -> [Passage] {
-        let airspeed = settings.profile(of: drone).cruiseSpeedMps
-        let expected = city.wind.groundSpeed(from: drone.position, to: route.first ?? target, airspeed: airspeed)
-        let pace = drone.isAirborne && drone.speed >= expected / 4 ? min(2, drone.speed / expected) : 1
-        var (passages, timeMs) = ([Passage](), startMs)
-        let slackMs = limits.slackMs
-        for (from, to) in zip([drone.position] + route, route) {
-            let metres = from.distance(to: to)
-            let count = max(1, (metres / Passage.lengthMaxM).rounded(.up))
-            let stepMs = limits.ms(
-                metres / count / pace / city.wind.groundSpeed(from: from, to: to, airspeed: airspeed))
-            let step = (plane.vector(to) - plane.vector(from)) * (1 / count)
-            for index in 0..<Int(count) {
-                let start = plane.vector(from) + step * Double(index)
-                passages.append(
-                    Passage(
-                        track: Capsule(a: start, b: start + step), heightsM: (level, level), startMs: timeMs,
-                        endMs: timeMs + stepMs, slackMs: slackMs))
-                timeMs += stepMs
-            }
-        }
-        return passages
     }
 }
 

@@ -27,7 +27,9 @@ struct TrafficLimits: Sendable {
     /// How far ahead a departure is reserved.
     var horizonMs: Double { ms(600) }
     /// The pause after a search that found no slot. It grows with the wait, because thousands of drones may wait for one pad.
-    func retryMs(afterWaitingMs waitedMs: Double) -> Double { max(Self.reactionMs, ms(5), min(ms(120), waitedMs / 4)) }
+    func retryMs(afterWaitingMs waitedMs: Double) -> Double {
+        max(Self.reactionMs, ms(5), min(ms(isVehicle ? 15 : 120), waitedMs / 4))
+    }
     /// A longer wait for a departure raises an alert.
     var congestedMs: Double { max(5_000, ms(300)) }
     /// The gain for which a drone is given another height than it has been told.

@@ -16,6 +16,8 @@ package struct TrackAudit {
     package private(set) var closestM: Double?
     /// The most drones that were in the air at once.
     package private(set) var airborneMax = 0
+    /// The indices of the pairs that have come too close with the last sample.
+    private(set) var newLosses: [[Int]] = []
     private var previous: [Sample] = []
     private var tooClose: Set<[Int]> = []
 
@@ -41,7 +43,8 @@ package struct TrackAudit {
                 if metres < Self.horizontalM { pairs.insert([one, other].sorted()) }
             }
         }
-        losses += pairs.subtracting(tooClose).count
+        newLosses = pairs.subtracting(tooClose).sorted { $0.lexicographicallyPrecedes($1) }
+        losses += newLosses.count
         tooClose = pairs
     }
 
