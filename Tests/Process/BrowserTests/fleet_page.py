@@ -135,6 +135,22 @@ def check_vehicles():
         page.expect(f"the drones' `grounded` after {answer} to {command}", grounded, wanted)
 
 
+def check_occupancy():
+    call("PUT", "/drones/lost", {"type": "light", "position": CENTRE, "battery": 80})
+    call("POST", "/drones/lost/recall")
+    report = {"position": {"lat": 41.92, "lon": 12.52}, "altitude": 60, "battery": 80}
+    page.expect("a route", lambda: bool((call("POST", "/drones/lost/telemetry", report) or {}).get("route")), True)
+    call("POST", "/drones/lost/telemetry", {**report, "link_lost": True})
+    expect_text("#alerts-list", "lost does not report")
+    press('#alerts-list .alert[title="lost"]')
+    expect_text("#details-occupancy", "the rest of its leg")
+    page.expect("the blocked air is drawn", lambda: page.evaluate("document.querySelectorAll('path.occupied').length >= 4"), True)
+    press("#drone-commands [data-command=remove]")
+    press("#confirm [value=yes]")
+    page.expect("the details after the removal", lambda: page.texts("#details-occupancy"), [])
+    page.expect("the vehicle is in the fleet", lambda: "lost" in {drone["id"] for drone in call("GET", "/drones")["items"]}, False)
+
+
 def check_orders():
     order = {"origin": {"lat": 41.88, "lon": 12.47}, "destination": {"lat": 41.89, "lon": 12.46}, "weight": 1}
     call("POST", "/deliveries", order)
@@ -156,6 +172,7 @@ with Browser(1400, 900) as page:
     check_layout()
     check_tiles()
     check_closures()
+    check_occupancy()
     check_vehicles()
     check_orders()
     faults = list(filter(is_fault, page.messages))

@@ -4,6 +4,7 @@ import { byId, el, setText } from "./dom.js";
 import { call } from "./api.js";
 import { number } from "./format.js";
 import { confirmed, refusalText } from "./fleet-forms.js";
+import { occupancyOf, occupancyText } from "./occupancy-layer.js";
 
 /** The commands by the last segment of their path. */
 const commands = {
@@ -43,7 +44,7 @@ export function setUpFleetCommands(allDrones) {
 }
 
 /** Adds the buttons for one drone, and returns a function that points them at a drone. */
-export function setUpDroneCommands() {
+export function setUpDroneCommands(onRemoved) {
     const message = byId("drone-commands-message");
     let shown = null;
     const [ground, land, recall, release] = buttons("", async (command) => {
@@ -59,12 +60,29 @@ export function setUpDroneCommands() {
             return `${commands[command].done} ${id}.`;
         });
     });
-    byId("drone-commands").append(ground, land, recall, release);
+    const click = () => removeVehicle(shown, message).then(onRemoved);
+    const remove = el("button", { type: "button", class: "small", data: { command: "remove" }, on: { click } }, "Remove");
+    byId("drone-commands").append(ground, land, recall, release, remove);
     return (drone) => {
         if (drone.id !== shown?.id) setText(message, "");
         shown = drone;
         release.disabled = !drone.grounded && drone.fault !== "grounded";
+        const occupancy = occupancyOf(drone);
+        remove.hidden = !occupancy?.isSilent;
+        setText(byId("details-occupancy"), occupancyText(occupancy));
     };
+}
+
+async function removeVehicle(drone, message) {
+    const consequence = "Other drones will fly and land where it may be, so make sure that it is gone. It can register again." +
+        (failingParcels("ground", [drone]) > 0 ? " The delivery on board fails." : "");
+    if (!await confirmed({ question: `Remove ${drone.id} from the fleet?`, consequence, action: "Remove" })) return;
+    await showOutcome(message, async () => {
+        // A vehicle cannot be removed while it has a mission.
+        if (drone.mission) await commandDrone(drone.id, "ground");
+        await call("DELETE", `/drones/${encodeURIComponent(drone.id)}`);
+        return `Removed ${drone.id}.`;
+    });
 }
 
 function buttons(suffix, onClick) {

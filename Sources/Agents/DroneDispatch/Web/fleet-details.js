@@ -18,7 +18,7 @@ const CONFIRM_MS = 4_000;
 
 /**
  * The panel of details. `show(record, delivery)` with what there is; both null hides it. `onChange(delivery)` hears of one
- * that was cancelled here.
+ * that was cancelled here, and `onRemoved()` of a vehicle that was removed.
  */
 export class Details {
     #panel = byId("details");
@@ -28,9 +28,10 @@ export class Details {
     #cancel = byId("details-cancel");
     #shown = null;
     #asked = null;
-    #showCommands = setUpDroneCommands();
+    #showCommands;
 
-    constructor({ onClose, onChange }) {
+    constructor({ onClose, onChange, onRemoved }) {
+        this.#showCommands = setUpDroneCommands(onRemoved);
         this.#cancel.addEventListener("click", () => this.#cancelDelivery(onChange));
         byId("details-close").addEventListener("click", onClose);
         addEventListener("keydown", (event) => {

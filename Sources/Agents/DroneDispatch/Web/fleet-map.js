@@ -5,6 +5,7 @@ import { AreaLayer } from "./area-layer.js";
 import { ClosureSketch } from "./closure-sketch.js";
 import { DroneLayer } from "./drone-layer.js";
 import { MapGround } from "./map-ground.js";
+import { occupancyLayer } from "./occupancy-layer.js";
 
 /** Places of the selected drone's trail, at most. */
 const TRAIL_MAX = 1_000;
@@ -63,6 +64,7 @@ export class FleetMap {
         this.#city = L.layerGroup().addTo(this.#map);
         this.setCity(city, nowMs);
         this.sketch = new ClosureSketch(L, this.#map, onDrag);
+        this.showOccupancy = occupancyLayer(L, this.#map);
         this.#trailLine = L.polyline([], { className: "trail", interactive: false }).addTo(this.#map);
         this.#lines = L.layerGroup().addTo(this.#map);
         this.#plan = L.layerGroup().addTo(this.#map);

@@ -77,6 +77,7 @@ const selection = new Selection({
 const details = new Details({
     onClose: () => selection.clear(),
     onChange: (delivery) => take(delivery),
+    onRemoved: () => dronesPoll.now(),
 });
 const charts = new FleetCharts();
 const history = new History({
@@ -304,6 +305,7 @@ setInterval(() => {
     renderFleetTile();
     if (selection.droneId || selection.deliveryId) renderSelection();
     map?.drones.redraw();
+    map?.showOccupancy(history.isLookingBack ? [] : allDrones());
     map?.showQueues(queues());
     setText(byId("map-note"), mapNote(document.body.dataset.connection));
 }, 1_000);
@@ -370,6 +372,6 @@ function setUpLegend() {
     for (const status of droneStatuses.toReversed()) {
         legend.append(filter(status, el("span", { class: `state ${status}` })));
     }
-    const keys = { charge: "charge point", hatch: "no-fly area", "hatch closure": "closure", upcoming: "not yet active" };
+    const keys = { charge: "charge point", hatch: "no-fly area", "hatch closure": "closure", upcoming: "not yet active", occupied: "blocked" };
     for (const [kind, text] of Object.entries(keys)) legend.append(el("li", { class: `key ${kind}` }, text));
 }
