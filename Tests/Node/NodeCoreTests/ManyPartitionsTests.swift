@@ -73,7 +73,7 @@ import Wire
 
     @Test func `a hung follower leaves the set that a publish waits for in time, and no other`() throws {
         let scene = try scene()
-        let found = try configurations(scene).firstIndex { $0.primary == NodeID(1) }
+        let found = configurations(scene).firstIndex { $0.primary == NodeID(1) }
         let index = try #require(found)
         scene.cluster.pause(2, forMs: 1_500)
         scene.cluster.announce(2, .suspect)
