@@ -48,6 +48,18 @@ import Testing
         #expect(outage(kw: 1_000) == "0.18 missing, peak 0.01, jump 0.0 or 4000.06")
     }
 
+    @Test func `a register that changes its scale is disputed, unless its power never agreed`() {
+        func scaled(by factor: Double, after minute: Int) -> String {
+            summary(
+                readings(kw: { _ in 4 }) {
+                    if $0 > minute { $1?.kwh = 8_000 + (Double(minute) + Double($0 - minute) * factor) / 15 }
+                })
+        }
+        #expect(scaled(by: 0.1, after: 720) == "52.8 disputed, peak 4.0, scale 4.8 or 48.0")
+        #expect(scaled(by: 1_000, after: 720) == "48048.0 disputed, peak 4.0, scale 48000.0 or 48.0")
+        #expect(scaled(by: 0.1, after: 0) == "9.6 measured, peak 0.4")
+    }
+
     @Test func `a stuck register is estimated until a correction settles it`() {
         let stuck = readings(kw: { _ in 4 }) { if $0 > 720 { $1?.kwh = 8_048 } }
         #expect(summary(stuck) == "96.0 estimated, peak 4.0, stall 48.0 or 0.0")

@@ -13,11 +13,14 @@ const causes = {
     fall: "The register fell, as after a reset or a change of meter.",
     jump: "The register rose by more than the load explains.",
     stall: "The register stood still.",
+    scale: "The register and the power disagreed for hours.",
 };
 
 function energy({ kwh, exported_kwh: exported }) {
     return amount(kwh, "kWh") + (exported === undefined ? "" : ` and ${amount(exported, "kWh")} exported`);
 }
+
+const atStake = ({ accept, reject }) => Math.abs(accept.kwh - (reject?.kwh ?? 0));
 
 async function settle(floor, correction, comment) {
     await call("POST", `/floors/${floor}/corrections`, { body: { ...correction, comment } });
@@ -37,7 +40,7 @@ function row(node, item, hasButtons) {
 
 /** A section with the doubts of all meters of a report, hidden if there are none. On paper it has no buttons. */
 export function reviewSection({ nodes }, { isPaper = false } = {}) {
-    const shown = nodes.flatMap((node) => (node.review ?? []).map((item) => [node, item])).slice(0, SHOWN_MAX);
+    const shown = nodes.flatMap((node) => (node.review ?? []).map((item) => [node, item])).sort(([, a], [, b]) => atStake(b) - atStake(a)).slice(0, SHOWN_MAX);
     const more = nodes.reduce((sum, node) => sum + (node.review_count ?? 0), 0) - shown.length;
     const notes = [
         more > 0 && `There are ${number(more)} more: choose a meter or a shorter range.`,

@@ -26,6 +26,8 @@ package struct EnergyDoubt: Equatable, Sendable {
         case jump
         /// The register stood still under load.
         case stall
+        /// The register counted far more or less than the power for hours.
+        case scale
     }
 
     package var cause: Cause

@@ -23,6 +23,7 @@ struct RegisterValidation {
     /// The step at an index begins with the sample at that index.
     private let steps: [MeterInterval]
     private let evidence: LoadEvidence
+    private let scaleChanges: ScaleChanges
     private let glitchEndings: [Int64: Double]
     private let opposite: [RegisterSamples.Sample]
     /// The indices of the steps that fall, and of those that rise by more than the load explains.
@@ -42,6 +43,7 @@ struct RegisterValidation {
         (samples, glitchEndings, self.opposite) = (glitches.kept, glitches.endings, opposite.samples)
         steps = isClean ? shown : [MeterInterval](between: glitches.kept)
         evidence = isClean ? unfiltered : LoadEvidence(samples, steps: steps)
+        scaleChanges = ScaleChanges(samples, steps: steps)
         for (index, step) in steps.enumerated() {
             if step.kwh == 0 {
                 let start = standstills.last?.upperBound == index ? standstills.removeLast().lowerBound : index
@@ -90,6 +92,9 @@ struct RegisterValidation {
         let step = steps[index]
         if step.kw < 0 { return validateFall(at: index) }
         if !jumps.isEmpty, isJump(at: index) { return validateJump(at: index) }
+        if scaleChanges.contains(index), oppositeKwh(in: step) == 0 {
+            return step.doubted(.scale, .disputed, counting: step.kwh, alternative: powerKwh(at: index))
+        }
         guard let lossKwh = glitchEndings[step.toMs], lossKwh > 0, let kwh = step.kwh else { return step }
         return step.doubted(
             .fall, .disputed, counting: kwh, alternative: max(kwh + lossKwh, estimateKwh(at: index) ?? 0))
