@@ -61,11 +61,12 @@ def press(selector):
 
 
 def click_map(*points):
+    """Clicks at pixels from the map's centre, which keeps its place when a form narrows the map."""
     # The map takes a frame to change its size when a form opens or closes.
     page.evaluate("new Promise((resume) => requestAnimationFrame(() => requestAnimationFrame(resume)))")
     box = page.on("#map", "getBoundingClientRect().toJSON()")
     for x, y in points:
-        page.click(box["x"] + x * box["width"], box["y"] + y * box["height"])
+        page.click(box["x"] + box["width"] / 2 + x, box["y"] + box["height"] / 2 + y)
 
 
 def check_layout():
@@ -95,15 +96,15 @@ def check_closures():
     press("#closure-open")
     press("#closure [value=polygon]")
     page.enter("#closure [name=name]", MARKUP)
-    click_map((0.6, 0.3), (0.8, 0.55), (0.8, 0.3), (0.6, 0.5))
+    click_map((40, -105), (120, 25), (120, -105), (40, 0))
     press("#closure-submit")
     expect_text("#closure-message.alarm", "crosses itself")
     press("#closure [value=circle]")
     # Outside the zones, no drone stands that would take the click.
-    click_map((0.66, 0.88), (0.74, 0.88))
+    click_map((65, 200), (100, 200))
     press("#closure-submit")
     page.expect("the closures", lambda: page.texts("#closures-list .link"), [MARKUP])
-    click_map((0.66, 0.88))
+    click_map((65, 200))
     expect_text(".area-popup", MARKUP)
 
     press("#closures-list .small")
@@ -147,7 +148,7 @@ def check_occupancy():
     page.expect("the blocked air is drawn", lambda: page.evaluate("document.querySelectorAll('path.occupied').length >= 4"), True)
     press("#drone-commands [data-command=remove]")
     press("#confirm [value=yes]")
-    page.expect("the details after the removal", lambda: page.texts("#details-occupancy"), [])
+    page.expect("the details are shown after the removal", lambda: page.on("#details-occupancy", "checkVisibility()"), False)
     page.expect("the vehicle is in the fleet", lambda: "lost" in {drone["id"] for drone in call("GET", "/drones")["items"]}, False)
 
 

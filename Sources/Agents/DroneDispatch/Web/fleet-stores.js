@@ -48,7 +48,9 @@ export class DroneStore {
     #put(drone, seenAt) {
         const record = this.records.get(drone.id) ?? {};
         record.drone = drone;
-        record.seenAt = seenAt;
+        // The dispatcher also changes a silent vehicle's record, which is no report.
+        const heardAt = Date.parse(drone.leg?.heard_at);
+        record.seenAt = heardAt ? Date.now() - Math.max(0, serverNow() - heardAt) : seenAt;
         this.records.set(drone.id, record);
         this.onChange(record);
     }
