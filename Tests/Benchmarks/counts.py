@@ -35,6 +35,7 @@ IN_FLIGHT = 64
 RECORDS = 16
 PUBLISHERS = 16
 SETTLE_SECONDS = 2
+FLUSH_SECONDS = 40
 PATHS = ("/metrics", "/topics?limit=20", "/queues?limit=20")
 
 
@@ -76,8 +77,8 @@ class Round:
         self.workers = [asyncio.create_task(self.work(topic)) for topic in self.topics]
         while any(self.jobs[topic] < RECORDS for topic in self.topics):
             await asyncio.sleep(0.2)
-        await asyncio.sleep(SETTLE_SECONDS)
-        return {}
+        cpu, _ = await self.cost(asyncio.sleep(FLUSH_SECONDS))
+        return {f"CPU in the first {FLUSH_SECONDS} s, % of a core": 100 * cpu / FLUSH_SECONDS}
 
     async def idle(self):
         seconds = self.system.options.idle_seconds
