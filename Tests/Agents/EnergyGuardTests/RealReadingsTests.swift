@@ -166,6 +166,21 @@ import Testing
         #expect(steps == Array(repeating: nil, count: 7) + [EnergyRegister.Step(kwh: 8, elapsedMs: 7_200_000)])
     }
 
+    @Test(arguments: [2.0, 200, 600, 40_000], [false, true])
+    func `a register without a power is followed at any load, and its swap is no energy`(kw: Double, isSwapped: Bool) {
+        var register = EnergyRegister(kwh: 1_000, atMs: 0)
+        var (shown, used) = (1_000.0, 0.0)
+        for hour in Int64(1)...48 {
+            let isSwap = isSwapped && hour == 20
+            let rise = kw * (isSwap ? 5_000 : hour % 7 == 0 ? 6 : 1)
+            shown += rise
+            used += isSwap ? 0 : rise
+            let step = register.take(kwh: shown, kw: 0, atMs: hour * 3_600_000)
+            if hour > 1 { #expect(step?.kwh == (isSwap ? nil : rise), "hour \(hour)") }
+        }
+        #expect(register.usedKwh == used)
+    }
+
     @Test func aJumpIsNotBelievedForTheTimeOfTwoReadings() {
         var register = EnergyRegister(kwh: 500, atMs: 0)
         for (hour, kwh) in [504.0, 508, 1_012, 1_016].enumerated() {

@@ -56,7 +56,7 @@ package struct EnergyRegister: Equatable, Sendable {
     private var doubtful: Value?
     /// Where it stood before it seemed to be reset or exchanged.
     private var abandoned: Earlier?
-    /// The highest power that was shown, kW.
+    /// The highest power that was shown or sustained, kW.
     private var peakKw: Double?
     /// When the register came to its present value, ms since 1970.
     private var movedMs: Int64?
@@ -86,6 +86,7 @@ package struct EnergyRegister: Equatable, Sendable {
 
     /// Takes in a value with the power shown beside it. Nil when the value cannot be believed yet.
     package mutating func take(kwh: Double, kw: Double, atMs: Int64) -> Step? {
+        if kw == 0 { learnLoad(upTo: Value(kwh: kwh, atMs: atMs)) }
         let peakKw = max(peakKw ?? 0, abs(kw))
         self.peakKw = peakKw
         let mostKw = Self.mostKw(peakKw: peakKw)
@@ -140,6 +141,21 @@ package struct EnergyRegister: Equatable, Sendable {
         }
         doubtful = Value(kwh: kwh, atMs: atMs)
         return nil
+    }
+
+    /// Takes the load that the last two rises sustained for a power that the meter does not show. A glitch or a swap is a single rise.
+    private mutating func learnLoad(upTo next: Value) {
+        func meanKw(_ start: Value, _ end: Value) -> Double {
+            (end.kwh - start.kwh) * 3_600_000 / Double(max(Self.leastMs, end.atMs - start.atMs))
+        }
+        guard let start = doubtful == nil ? earlier?.value : last else { return }
+        let middle = doubtful ?? last
+        let sustainedKw = min(meanKw(start, middle), meanKw(middle, next))
+        guard sustainedKw > peakKw ?? 0 else { return }
+        peakKw = sustainedKw
+        if let doubtful, meanKw(last, doubtful) <= Self.peakFactor * sustainedKw {
+            accept(doubtful.kwh, doubtful.atMs, doubtful.kwh - last.kwh)
+        }
     }
 
     /// What was used between the last value and the first one of a register that has begun again, kWh: what was left to the register's end,
