@@ -81,6 +81,8 @@ import Wire
         #expect(again.position == letter.position && again.reason.utf8.count <= 1_030)
         #expect(DeadLetter.original(of: record).headers == Array(headers.prefix(58)))
         #expect(DeadLetter(original) == nil)
+        #expect(again.reason.hasPrefix("(the last headers did not fit) è"))
+        #expect(DeadLetter(letter.record(of: record))?.reason.first == "è")
     }
 
     /// A second member gets half of the partitions while the first goes on with the others; when it leaves, they return.

@@ -43,15 +43,21 @@ public struct DeadLetter: Sendable, Hashable {
 
     /// The record that is published to the dead letters' topic: for a reader that knows by itself what it cannot handle.
     public func record(of original: Record) -> Record {
+        let original = Self.original(of: original)
+        let record = record(of: original, reason: reason)
+        if record.headers.count == Self.names.count + original.headers.count { return record }
+        return self.record(of: original, reason: "(the last headers did not fit) " + reason)
+    }
+
+    private func record(of original: Record, reason: String) -> Record {
         let values = [
             topic, "\(position.partition)", "\(position.offset)", group, "\(attempts)",
             String(decoding: Array(reason.utf8.prefix(Self.reasonBytesMax)), as: UTF8.self),
         ]
         let own = zip(Self.names, values).map { Record.Header(name: $0, value: Array($1.utf8)) }
         // Its own come first: what does not fit is cut from the end.
-        let others = original.headers.filter { !$0.name.hasPrefix(Self.prefix) }
         var record = original
-        record.headers = Array((own + others).prefix(WireLimits.recordHeadersMax))
+        record.headers = Array((own + original.headers).prefix(WireLimits.recordHeadersMax))
         // The reason makes the record longer than the original, which may have had the full length.
         while record.encodedCount > WireLimits.recordBytesMax, record.headers.count > Self.names.count {
             record.headers.removeLast()
