@@ -35,7 +35,9 @@ package struct ApplicationProblem: Sendable, Hashable {
     package let isDegrading: Bool
 
     package init(kind: String, text: String, isDegrading: Bool) {
-        (self.kind, self.text, self.isDegrading) = (kind, text, isDegrading)
+        self.kind = kind
+        self.text = text
+        self.isDegrading = isDegrading
     }
 }
 

@@ -8,7 +8,10 @@ package struct TopicMark: Codable, Hashable, Sendable {
     /// The next offset by partition. A partition that was added later begins at 0.
     package var offsets: [Offset]
 
-    package init(incarnation: String?, offsets: [Offset]) { (self.incarnation, self.offsets) = (incarnation, offsets) }
+    package init(incarnation: String?, offsets: [Offset]) {
+        self.incarnation = incarnation
+        self.offsets = offsets
+    }
 
     /// Returns the offsets between two marks by partition; nil if `end` does not continue the same log.
     package func ranges(to end: TopicMark) -> [Range<Offset>]? {
