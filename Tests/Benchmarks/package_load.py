@@ -107,6 +107,8 @@ class Nats(Program):
         for first in range(0, count, JOBS_PER_PUBLISH):
             await asyncio.gather(*(self.streams.publish(queue, encoded(first + n)) for n in range(JOBS_PER_PUBLISH)))
         self.consumer = await self.streams.pull_subscribe(queue, queue)
+        # A fetch right after the creation can get a 503. This request makes a round trip to the consumer's leader first.
+        await self.consumer.consumer_info()
 
     async def work(self, queue, at_once, count):
         async def handle(job):
