@@ -16,7 +16,7 @@ DEBIAN_PACKAGES = {
     "Expat": "libexpat1-dev",
     "zlib and MiniZip": "zlib1g-dev",
     "ICU (part of Swift's Foundation)": "libicu-dev",
-    "LibYAML (part of Yams)": "libyaml-0-2",
+    "LibYAML": "libyaml-dev",
     "Leaflet": "libjs-leaflet",
     "Chart.js": "libjs-chart.js",
 }

@@ -79,7 +79,7 @@ extension ProcessTests {
             let products = build.logTail(1)
             let modules = try Files.names(in: "\(products)/Modules")
             #expect(modules.contains("StormoClient.swiftmodule"))
-            for module in ["Yams", "ArgumentParser", "ServiceLifecycle", "NodeCore", "NodeStorage", "Gateway"] {
+            for module in ["CommandKit", "ArgumentParser", "ServiceLifecycle", "NodeCore", "NodeStorage", "Gateway"] {
                 #expect(!modules.contains("\(module).swiftmodule"))
             }
             let libraries = try await runCommand(["/usr/bin/ldd", "\(products)/Examples"], in: directory)

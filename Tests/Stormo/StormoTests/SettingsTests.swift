@@ -159,12 +159,21 @@ import WireTransport
 
     @Test(arguments: [
         "- a\n- b\n", "just text", "node: 4", "node:\n  count:\n    deep: 1\n", "node:\n  count:\n", "a: [",
-        "node: {count: 1, count: 2}",
+        "node: {count: 1, count: 2}", "node: *none", "node: &loop [*loop]", "node:\n---\nnode:\n", "node:\n\tcount: 1",
+        "node: \u{7}", String(repeating: "[", count: 100_000),
     ])
     func `a file that is no settings file is reported in one line`(_ text: String) {
         let answer = problem(file: text)
         #expect(answer.hasPrefix("configuration file stormo.yaml"))
         #expect(!answer.contains("\n"))
+    }
+
+    @Test(arguments: [
+        "node:\r\n  count: 4\r\n", #"{"node": {"count": 4}}"#, "---\nnode:\n  count: '4' # four\n...\n",
+        "node:\n  pause: &four 4\n  count: *four\n", "node:\n  count: !!int 4",
+    ])
+    func `every spelling of YAML gives the same text`(_ text: String) throws {
+        #expect(try ConfigurationFile(text: text, path: "x", known: Self.all).entries["node.count"]?.text == "4")
     }
 
     @Test func `an empty file is fine`() throws {

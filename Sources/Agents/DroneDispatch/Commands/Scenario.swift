@@ -2,7 +2,6 @@ import CommandKit
 import DroneDispatchRules
 import Settings
 import Wire
-import Yams
 
 /// A plan of deliveries, and the fleet that they are to find.
 struct Scenario: Sendable {
@@ -36,23 +35,23 @@ struct Scenario: Sendable {
 
     /// Reads a file in YAML or JSON.
     init(path: String) throws(ConfigurationError) {
-        let root = try ConfigurationFile.document(try ConfigurationFile.text(path: path), path: path)
-        guard case .mapping(let mapping)? = root else {
+        let root = try YAMLNode.document(try ConfigurationFile.text(path: path), path: path)
+        guard case .mapping(let mapping)? = root?.content else {
             throw .file(path: path, problem: "expected `deliveries:`, and as you like `drones:` and `timeout:`")
         }
         for (name, value) in mapping {
-            switch name.string {
+            switch name.text {
             case "drones":
                 drones = try Self.items(value, path).map { item throws(ConfigurationError) in try Self.drone(item) }
             case "deliveries": for item in try Self.items(value, path) { orders += try Self.orders(item) }
             case "timeout":
-                guard let ms = value.scalarText.flatMap({ Quantity.durationMs($0, unit: "s") }) else {
+                guard let ms = value.text.flatMap({ Quantity.durationMs($0, unit: "s") }) else {
                     throw .file(path: path, problem: "timeout is a time, as in 20m")
                 }
                 timeoutMs = ms
             default:
                 throw .file(
-                    path: path, problem: "\(name.string ?? "") is not known; expected drones, deliveries, timeout")
+                    path: path, problem: "\(name.text ?? "") is not known; expected drones, deliveries, timeout")
             }
         }
         guard (1...Self.ordersMax).contains(orders.count) else {
@@ -74,17 +73,17 @@ struct Scenario: Sendable {
         }
     }
 
-    private static func items(_ node: Node, _ path: String) throws(ConfigurationError) -> [Item] {
-        guard case .sequence(let elements) = node else { throw .file(path: path, problem: "expected a list") }
+    private static func items(_ node: YAMLNode, _ path: String) throws(ConfigurationError) -> [Item] {
+        guard case .sequence(let elements) = node.content else { throw .file(path: path, problem: "expected a list") }
         var items: [Item] = []
         for element in elements {
-            let place = "\(path):\(element.mark?.line ?? 1)"
-            guard case .mapping(let mapping) = element else {
+            let place = "\(path):\(element.line)"
+            guard case .mapping(let mapping) = element.content else {
                 throw .file(path: place, problem: "expected fields, as in {from: prati, to: eur}")
             }
             var fields: [String: String] = [:]
             for (name, value) in mapping {
-                guard let name = name.string, let text = value.scalarText else {
+                guard let name = name.text, let text = value.text else {
                     throw .file(path: place, problem: "expected one value for each field")
                 }
                 fields[name] = text
@@ -136,8 +135,4 @@ struct Scenario: Sendable {
         try item.checkEmpty()
         return (0..<count).map { Order(afterMs: after + UInt64($0) * every, from: from, to: to, weightKg: weight) }
     }
-}
-
-extension Node {
-    fileprivate var scalarText: String? { if case .scalar(let scalar) = self { scalar.string } else { nil } }
 }

@@ -1,5 +1,4 @@
 package import Settings
-package import Yams
 
 /// A configuration file: keys of settings with their texts and where each stands.
 package struct ConfigurationFile: Sendable {
@@ -26,30 +25,17 @@ package struct ConfigurationFile: Sendable {
         return text
     }
 
-    /// The YAML in a text, which may be JSON; `path` is only shown.
-    package static func document(_ text: String, path: String) throws(ConfigurationError) -> Node? {
-        // The mark that some editors begin a file with counts as a column: the first line would stand deeper than the next ones.
-        let hasMark = text.unicodeScalars.first == "\u{FEFF}"
-        do { return try compose(yaml: hasMark ? String(text.unicodeScalars.dropFirst()) : text) } catch {
-            throw .file(path: path, problem: oneLine("\(error)"))
-        }
-    }
-
     /// Reads the text of a file; `path` is only shown.
     package init(text: String, path: String, known: [SettingDefinition]) throws(ConfigurationError) {
-        let root = try Self.document(text, path: path)
+        let root = try YAMLNode.document(text, path: path)
         var reader = Reader(path: path, known: known)
-        switch root {
+        switch root?.content {
         case nil: break
         case .mapping(let mapping): try reader.read(mapping, under: "")
-        case .scalar(let scalar) where scalar.string.isEmpty: break
+        case .scalar(""): break
         default: throw .file(path: path, problem: "expected settings, one `name: value` to a line")
         }
         entries = reader.entries
-    }
-
-    private static func oneLine(_ text: String) -> String {
-        text.split(whereSeparator: \.isNewline).map { Text.trimmed($0) }.filter { !$0.isEmpty }.joined(separator: " ")
     }
 
     private struct Reader {
@@ -57,15 +43,17 @@ package struct ConfigurationFile: Sendable {
         let known: [SettingDefinition]
         var entries: [String: FileValue] = [:]
 
-        mutating func read(_ mapping: Node.Mapping, under prefix: String) throws(ConfigurationError) {
+        mutating func read(_ mapping: [(key: YAMLNode, value: YAMLNode)], under prefix: String)
+            throws(ConfigurationError)
+        {
             for (keyNode, value) in mapping {
-                let place = "\(path):\(keyNode.mark?.line ?? 1)"
-                guard let word = keyNode.string else { throw .file(path: place, problem: "a key must be a word") }
+                let place = "\(path):\(keyNode.line)"
+                guard let word = keyNode.text else { throw .file(path: place, problem: "a key must be a word") }
                 let key = prefix.isEmpty ? word : "\(prefix).\(word)"
                 if prefix.isEmpty, known.contains(where: { !$0.section.name.isEmpty && $0.section.name == word }) {
-                    switch value {
+                    switch value.content {
                     case .mapping(let inner): try read(inner, under: word)
-                    case .scalar(let scalar) where scalar.string.isEmpty: break
+                    case .scalar(""): break
                     default:
                         throw .file(
                             path: place, problem: "\"\(word)\" holds settings of its own, one to a line below it")
@@ -84,17 +72,17 @@ package struct ConfigurationFile: Sendable {
             }
         }
 
-        private func text(of value: Node, key: String, place: String) throws(ConfigurationError) -> String {
-            switch value {
+        private func text(of value: YAMLNode, key: String, place: String) throws(ConfigurationError) -> String {
+            switch value.content {
             case .scalar(let scalar):
-                guard !scalar.string.isEmpty else {
+                guard !scalar.isEmpty else {
                     throw .file(path: place, problem: "\"\(key)\" has no value; give one or remove the line")
                 }
-                return scalar.string
+                return scalar
             case .sequence(let sequence):
                 var parts: [String] = []
                 for element in sequence {
-                    guard let text = element.scalar?.string else {
+                    guard let text = element.text else {
                         throw .file(path: place, problem: "\"\(key)\" is a list of plain values")
                     }
                     parts.append(text)
