@@ -2,9 +2,9 @@
 
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help up deb http-clients release static-libraries cxx-headers sample-data tests test test-long test-slow test-processes test-upgrade sim sim-mutants \
+.PHONY: help up deb dist http-clients release static-libraries cxx-headers sample-data tests test test-long test-slow test-processes test-upgrade sim sim-mutants \
   sim-mutants-recorded stormo-sim-with-mutants sim-long bench measure verify fix packages swift lint test-packages test-tools \
-  debug debug-tests test-all stress soak
+  debug debug-tests test-long-suites test-all stress soak
 
 # Flags for `stormo up`, as in: make up ARGS="--http 9000 --apps fleet"
 ARGS ?=
@@ -28,6 +28,10 @@ FROM ?= $(shell cat .ci/last-release)
 TIMES ?= 20
 # With how many keys `make measure` adds a node.
 MEASURE_KEYS ?= 1000000
+# The targets of tests that are compiled, as in: make test ONLY=NodeCoreTests SUITE=Scrub
+ONLY ?=
+# The suites or tests of ONLY that run, as a regular expression.
+SUITE ?=
 RELEASE := .build/release/stormo
 DEBUG := .build/debug/stormo
 # `make up` and `make test` use the debug build, which compiles sooner and runs slower. OPTIMISED=1 gives them the release build.
@@ -41,31 +45,46 @@ SWIFT_BUILD := env LD_PRELOAD=$$(compgen -G /usr/lib/$$(uname -m)-linux-gnu/libj
   MALLOC_CONF=thp:always,metadata_thp:always,dirty_decay_ms:-1 swift build
 # Line tables serve backtraces and profiles, and compile faster than full debug information.
 COMPILE := $(SWIFT_BUILD) -c release -Xswiftc -gline-tables-only -Xcc -gline-tables-only
-BUILD := PKG_CONFIG_PATH=$(STATIC) deploy/with-pages $(RELEASE) $(COMPILE) -Xcxx -gline-tables-only -Xcxx -include-pch -Xcxx $(CXX_HEADERS).pch
+BUILD := env PKG_CONFIG_PATH=$(STATIC) deploy/with-progress .build/release.yaml $(COMPILE) \
+  -Xcxx -gline-tables-only -Xcxx -include-pch -Xcxx $(CXX_HEADERS).pch
 # Each batch of files parses its whole module again, so the batches are large.
-BUILD_DEBUG := STORMO_WITHOUT_PROCESS_TESTS=1 deploy/with-pages $(DEBUG) $(SWIFT_BUILD) -debug-info-format none \
+BUILD_DEBUG := deploy/with-progress .build/debug.yaml $(SWIFT_BUILD) -debug-info-format none \
   -Xswiftc -index-ignore-system-modules -Xswiftc -use-ld=lld \
   -Xswiftc -driver-batch-size-limit -Xswiftc 200 -Xcxx -include-pch -Xcxx $(CXX_HEADERS)-debug.pch
 # Package.swift reads these. Every target sets them, so that the program and its tests share one build.
 export STORMO_PINNED := 1
 export STORMO_TESTABLE := 1
 export STORMO_UNCHECKED_CORE := 1
-LONG_SUITES := $(if $(filter debug,$(CONFIGURATION)),$(shell grep '^[A-Z]' Tests/long-suites))
-TEST := @Tests/run .build/$(CONFIGURATION)/stormoPackageTests.xctest --testing-library swift-testing $(LONG_SUITES:%=--skip ^%/)
+TEST_TARGETS := $(notdir $(patsubst %/,%,$(dir $(wildcard Tests/*/*Tests/*.swift))))
+ifneq ($(filter-out $(TEST_TARGETS),$(ONLY)),)
+  $(error ONLY=$(ONLY) must name some of: $(sort $(TEST_TARGETS)))
+endif
+ifneq ($(SUITE),)
+  $(if $(ONLY),,$(error SUITE needs ONLY, as in: make test ONLY=NodeCoreTests SUITE=$(SUITE)))
+endif
+# The process tests drive the release build, so the debug build compiles them only if they are named.
+IN_PROCESS := $(filter-out ProcessTests,$(sort $(TEST_TARGETS)))
+DEBUG_TESTS = STORMO_TESTS='$(or $(ONLY),$(IN_PROCESS))'
+RELEASE_TESTS := $(if $(ONLY),STORMO_TESTS='$(ONLY)')
+ALL_LONG_SUITES := $(filter $(addsuffix .%,$(or $(ONLY),$(IN_PROCESS))),$(shell grep '^[A-Z]' Tests/long-suites))
+LONG_SUITES = $(if $(SUITE),,$(if $(filter debug,$(CONFIGURATION)),$(ALL_LONG_SUITES)))
+TEST = Tests/run .build/$(CONFIGURATION)/stormoPackageTests.xctest --testing-library swift-testing $(LONG_SUITES:%=--skip ^%/)
 TEST_RELEASE := STORMO_BINARY=$(CURDIR)/$(RELEASE) Tests/run $(RELEASE)PackageTests.xctest --testing-library swift-testing --no-parallel
 RUN_LANES = STORMO_BINARY=$(CURDIR)/$(RELEASE) Tests/run-lanes --lanes $(LANES) $(RELEASE)PackageTests.xctest
 # Suites without connections, processes and waiting.
-DECISIONS := '^(WireTests|QueueCoreTests|SpecTests|MembershipTests|NodeCoreTests|SimulationTests|SampleDataTests|TidyTests)\.'
+DECISIONS := WireTests QueueCoreTests SpecTests MembershipTests NodeCoreTests SimulationTests SampleDataTests TidyTests
+# run-tests FILTERS,FLAGS: runs the tests whose names begin with one of the filters, if there is one.
+run-tests = $(if $(1),@$(TEST) $(2) $(foreach start,$(1),--filter '^$(start)'))
 
 # This build keeps the checks of exclusive access, and can break rules.
 SIMULATOR := .build/mutants/release/stormo-sim
 MUTANTS := $(SIMULATOR) mutants
 RECORDED := Tests/Simulation/SimulationTests/Fixtures/mutants.csv
 
-# Suites that start whole clusters, break them, and open pages. `make test-slow` runs those that CONTRIBUTING.md names as slow, and
+# Suites that start whole clusters, break them, and open pages. `make test-slow` runs those that Tests/suites calls slow, and
 # `make test-long` the others.
 PROCESSES := '^ProcessTests\.'
-SLOW := InstallationTests|BigHostInstallationTests|InventoryTests|NetworkFaultTests|SwiftPackageTests
+SLOW := $(shell awk '$$2 == "slow" { print $$1 }' Tests/suites | paste -sd '|')
 # The suites of `make test-processes`, as a regular expression.
 SUITES ?= $(PROCESSES)
 # With 1, `make test-long` runs every suite alone.
@@ -83,6 +102,8 @@ help:
 	@echo "make release build the optimised program, $(RELEASE)"
 	@echo "make sample-data  generate the sample orders and meter readings again"
 	@echo "make deb     make a Debian package of the release build, in .build"
+	@echo "make dist    write the stripped program and the Debian package, with their checksums, into dist"
+	@echo "make test ONLY=NodeCoreTests SUITE=Scrub  build one target of tests, and run it or some of its suites"
 	@echo "make test    build and run the tests that need one process; OPTIMISED=1 adds those of Tests/long-suites"
 	@echo "make test-long  test mutants, and real clusters, faults and pages with the release build; STORMO_LONG=1 adds many more rounds"
 	@echo "make test-slow  the slowest of such tests, which test-long leaves out; make test-processes runs both"
@@ -104,7 +125,12 @@ help:
 	@echo "make verify  check format and rules; writes nothing"
 	@echo "make fix     renew what follows from the table of messages and the settings, format the sources"
 
-up: $(CONFIGURATION)
+up:
+	@echo "[1/3] Installing missing Debian packages"
+	@$(MAKE) --no-print-directory packages
+	@echo "[2/3] Building the program: several minutes the first time, seconds afterwards"
+	@$(MAKE) --no-print-directory $(CONFIGURATION)
+	@echo "[3/3] Starting the cluster"
 	@$(if $(ORDERS),STORMO_FLEET_REPLAY=$(ORDERS)) STORMO_FLEET_FLIGHT_SPEED=$(FLIGHT_SPEED) STORMO_FLEET_AT_ONCE=20 STORMO_FLEET_DRONES=100 \
 	  STORMO_FLEET_ORDERS=2.3 \
 	  $(if $(METER),STORMO_ENERGY_REPLAY=$(METER) STORMO_ENERGY_REPLAY_SPEED=100000 STORMO_ENERGY_THEN_LIVE=true,$(if $(STORMO_ENERGY_MQTT_BROKER)$(findstring --mqtt-broker,$(ARGS)),,STORMO_ENERGY_SAMPLE_BUILDING=true)) \
@@ -112,10 +138,10 @@ up: $(CONFIGURATION)
 	  exec .build/$(CONFIGURATION)/stormo up --speed $(SPEED) $(ARGS)
 
 release: packages static-libraries
-	$(BUILD) --product stormo
+	@$(RELEASE_TESTS) deploy/with-pages $(RELEASE) $(BUILD) --product stormo
 
 debug: cxx-headers
-	$(BUILD_DEBUG) --product stormo
+	@$(DEBUG_TESTS) deploy/with-pages $(DEBUG) $(BUILD_DEBUG) --product stormo
 
 # BoringSSL's 283 files would spend a third of their compile time parsing these headers. Swift's own clang must precompile them,
 # with the options that it later compiles with. Without timestamps, a system update that reinstalls them does not fail a running build.
@@ -130,7 +156,7 @@ cxx-headers: packages
 # jemalloc goes in as an object: Swift hides the symbols of archives, and the C library must find the same malloc as the program.
 static-libraries: packages cxx-headers
 	@mkdir -p $(STATIC)
-	@for names in sqlite3:sqlite3 lz4:liblz4 crypto:libcrypto expat:expat minizip:minizip z:zlib; do library=$${names%:*}; \
+	@for names in sqlite3:sqlite3 lz4:liblz4 crypto:libcrypto expat:expat minizip:minizip z:zlib yaml:yaml-0.1; do library=$${names%:*}; \
 	  for directory in /usr/lib/$$(uname -m)-linux-gnu /usr/lib64 /usr/lib; do \
 	    [ -e $$directory/lib$$library.a ] || continue; \
 	    ln -sf $$directory/lib$$library.a $(STATIC)/; \
@@ -143,28 +169,37 @@ static-libraries: packages cxx-headers
 # Workbooks and XML files are read with these.
 PACKAGES += libexpat1-dev libminizip-dev zlib1g-dev
 
-# The package carries the licences of ICU and LibYAML, which Foundation and Yams include without them.
-PACKAGES += libicu-dev libyaml-0-2
+# Configuration files are read with libyaml. The package carries the licence of ICU, which Foundation includes without it.
+PACKAGES += libyaml-dev libicu-dev
 
 deb: release
 	deploy/deb/build.sh $(RELEASE) "$$($(RELEASE) --version)" .build
+
+dist: release
+	deploy/dist.sh $(RELEASE) dist
 
 sample-data: packages
 	swift run stormo-sample-data deploy/sample-data
 
 # Tests of decisions have both cores; those that open connections or measure time run one after another.
 test: $(if $(filter debug,$(CONFIGURATION)),debug-tests,tests)
-	$(TEST) --filter $(DECISIONS)
-	$(TEST) --no-parallel --skip $(DECISIONS) --skip $(PROCESSES)
+	$(call run-tests,$(addsuffix \.$(if $(SUITE),.*($(SUITE))),$(filter $(DECISIONS),$(or $(ONLY),$(IN_PROCESS)))))
+	$(call run-tests,$(addsuffix \.$(if $(SUITE),.*($(SUITE))),$(filter-out $(DECISIONS),$(or $(ONLY),$(IN_PROCESS)))),--no-parallel)
 	@[ -z "$(LONG_SUITES)" ] || echo "not run: long suites, which OPTIMISED=1 and 'make test-long' add: $(LONG_SUITES)"
 
-# The program that users run, and everything that tests it.
-tests: test-packages static-libraries
-	$(BUILD) --build-tests
+# What `make test` leaves out, with the release build.
+test-long-suites: CONFIGURATION := release
+test-long-suites: tests
+	$(call run-tests,$(addsuffix /,$(filter $(DECISIONS:%=%.%),$(ALL_LONG_SUITES))))
+	$(call run-tests,$(addsuffix /,$(filter-out $(DECISIONS:%=%.%),$(ALL_LONG_SUITES))),--no-parallel)
 
-# --build-tests would also compile the packages' examples.
-debug-tests: test-packages debug
-	$(BUILD_DEBUG) --product stormoPackageTests
+# The program that users run, and everything that tests it.
+tests: test-packages release
+	@$(RELEASE_TESTS) $(BUILD) --product stormoPackageTests
+
+# Only the process tests start the program. --build-tests would also compile the packages' examples.
+debug-tests: test-packages cxx-headers $(if $(filter ProcessTests,$(ONLY)),debug)
+	@$(DEBUG_TESTS) $(BUILD_DEBUG) --product stormoPackageTests
 
 test-all: lint test-tools
 	$(MAKE) test OPTIMISED=1
@@ -268,6 +303,7 @@ measure: tests
 lint: swift
 	@.ci/lint
 
+verify: ONLY := TidyTests
 verify: debug-tests
 	python3 proto-spec/generate.py --check
 	swift format lint --strict --parallel --recursive Package.swift Sources Tests

@@ -64,11 +64,16 @@ let httpTypes = Target.Dependency.product(name: "HTTPTypes", package: "swift-htt
 let nioSSL = Target.Dependency.product(name: "NIOSSL", package: "swift-nio-ssl")
 let arguments = Target.Dependency.product(name: "ArgumentParser", package: "swift-argument-parser")
 let histogram = Target.Dependency.product(name: "Histogram", package: "hdrhistogram-swift")
-let yams = Target.Dependency.product(name: "Yams", package: "Yams")
 
 /// What every module of commands uses.
 let ofCommands: [Target.Dependency] = [
     "CommandKit", "Settings", "JSON", "Wire", "WireTransport", "StormoClient", arguments, logging,
+]
+
+/// What the tests of a running gateway use.
+let ofGatewayTests: [Target.Dependency] = [
+    "JSON", "Gateway", "StormoClient", "NodeShell", "NodeCore", "Wire", "WireTransport", "TestKit", httpTypes, logging,
+    lifecycle,
 ]
 
 /// A target of production code.
@@ -89,7 +94,7 @@ struct Application {
 
 /// The applications of the program; `Sources/Stormo/Stormo/Applications.swift` lists the same.
 let applications = [
-    Application(name: "DroneDispatch", uses: [yams]),
+    Application(name: "DroneDispatch"),
     Application(name: "EnergyGuard", uses: ["CMosquitto", deque, nioCore, nioPosix, nioHTTP1, nioSSL]),
 ]
 /// Applications that are compiled and tested, and are not part of the program.
@@ -142,7 +147,6 @@ let package = Package(
         dependency("apple/swift-argument-parser", from: "1.5.0", pinned: "1.8.2"),
         dependency("swift-server/swift-service-lifecycle", from: "2.8.0", pinned: "2.13.0"),
         dependency("apple/swift-http-types", from: "1.8.0", pinned: "1.8.0"),
-        dependency("jpsim/Yams", from: "6.2.0", pinned: "6.2.2"),
         dependency("HdrHistogram/hdrhistogram-swift", from: "0.2.0", pinned: "0.2.0"),
     ] + indirect.map { dependency("apple/\($0.package)", from: $0.version, pinned: $0.version) },
     targets: (applications + examples).flatMap(targets(of:)) + [
@@ -218,9 +222,11 @@ let package = Package(
         library("Settings", "Shared/Settings", ["Wire"]),
 
         // CommandKit: what a command needs to find the cluster and print its result.
+        .systemLibrary(
+            name: "CYAML", path: "Sources/Stormo/CYAML", pkgConfig: "yaml-0.1", providers: [.apt(["libyaml-dev"])]),
         library(
             "CommandKit", "Stormo/CommandKit",
-            ["Settings", "JSON", "Wire", "ClusterAccess", "WireTransport", "StormoClient", arguments, logging, yams]),
+            ["Settings", "JSON", "Wire", "ClusterAccess", "WireTransport", "StormoClient", "CYAML", arguments, logging]),
 
         // Agents: the applications. Each has its rules, its agents, and what it adds to gateways and settings.
         library(
@@ -234,7 +240,7 @@ let package = Package(
 
         // The commands that name no application. They compile beside the applications.
         library(
-            "Commands", "Stormo/Commands", ofCommands + ["Diagnosis", "Gateway", "NodeCore", "Telemetry", "WireProbe"]),
+            "Commands", "Stormo/Commands", ofCommands + ["Diagnosis", "Gateway", "Telemetry", "WireProbe"]),
         library(
             "Backup", "Stormo/Backup",
             ofCommands + ["Diagnosis", "Telemetry", "Gateway", "NodeCore", "NodeStorage", "QueueCore"]),
@@ -299,13 +305,12 @@ let package = Package(
             resources: [.copy("Fixtures")]),
         tests("Node/NodeStorageTests", ["NodeStorage", "NodeCore", "Wire", "CSQLite"]),
         tests("Node/NodeShellTests", ["NodeShell", "NodeCore", "Membership", "Wire"]),
+        // Only a target of tests may look into the gateway in every build.
+        tests("Support/GatewayTestKit", ofGatewayTests),
+        tests("Gateway/GatewayTests", ofGatewayTests + ["GatewayTestKit", "Settings", nioCore, nioHTTP1, nioEmbedded]),
         tests(
-            "Gateway/GatewayTests",
-            applicationModules + [
-                "JSON", "Gateway", "ApplicationKit", "GuestBook", "Settings", "StormoClient", "NodeShell", "NodeCore",
-                "Wire",
-                "WireTransport", "TestKit", httpTypes, nioCore, nioHTTP1, nioEmbedded, logging, lifecycle,
-            ]),
+            "Agents/GatewayApplicationTests",
+            applicationModules + ofGatewayTests + ["GatewayTestKit", "ApplicationKit", "GuestBook", "Settings"]),
         tests("Support/SampleDataTests", ["SampleData"]),
         tests("Shared/JSONTests", ["JSON"]),
         tests("Wire/WireProbeTests", ["WireProbe", "Wire", "JSON"]),
@@ -332,7 +337,9 @@ let package = Package(
     ]
 )
 
-// The process tests drive the release build, so the Makefile's debug build does not compile them.
-if Context.environment["STORMO_WITHOUT_PROCESS_TESTS"] != nil {
-    package.targets.removeAll { $0.name == "ProcessTests" }
+// All targets of tests link into one program, so the Makefile names those that it wants, and the others are not compiled.
+if let wanted = Context.environment["STORMO_TESTS"]?.split(separator: " ").map(String.init) {
+    package.targets.removeAll { $0.isTest && $0.name.hasSuffix("Tests") && !wanted.contains($0.name) }
+    let isKitUsed = package.targets.contains { $0.isTest && $0.name.hasPrefix("Gateway") && wanted.contains($0.name) }
+    if !isKitUsed { package.targets.removeAll { $0.name == "GatewayTestKit" } }
 }

@@ -5,6 +5,7 @@ import Testing
 import Wire
 
 @testable import Gateway
+@testable import GatewayTestKit
 
 struct AccountsTests {
     private static let password = "correct horse battery"

@@ -2,6 +2,7 @@ import HTTPTypes
 import Testing
 
 @testable import Gateway
+@testable import GatewayTestKit
 
 /// Every request passes the same checks in the same order, and gives back what it holds.
 @Suite(.serialized, .timeLimit(.minutes(2))) struct AdmissionTests {

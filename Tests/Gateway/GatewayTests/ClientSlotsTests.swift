@@ -2,6 +2,7 @@ import TestKit
 import Testing
 
 @testable import Gateway
+@testable import GatewayTestKit
 
 struct ClientSlotsTests {
     @Test func oneClientLeavesAShareForOthers() throws {

@@ -9,6 +9,7 @@ import Wire
 import WireTransport
 
 @testable import Gateway
+@testable import GatewayTestKit
 
 /// A gateway on a port of its own, whose cluster does not answer: what HTTP alone decides.
 @Suite(.serialized) struct GatewayServerTests {

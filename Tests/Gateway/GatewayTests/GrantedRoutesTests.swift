@@ -6,6 +6,7 @@ import Testing
 import Wire
 
 @testable import Gateway
+@testable import GatewayTestKit
 
 /// What clients with grants can do at a gateway in front of a real node.
 struct GrantedRoutesTests {

@@ -1,6 +1,7 @@
 import Testing
 
 @testable import Gateway
+@testable import GatewayTestKit
 
 /// How the gateway treats connections, seen through bare sockets: what each client is promised by its version of HTTP.
 @Suite(.serialized, .timeLimit(.minutes(2))) struct HTTPConnectionTests {

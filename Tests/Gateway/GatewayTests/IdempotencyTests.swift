@@ -6,6 +6,7 @@ import Testing
 import Wire
 
 @testable import Gateway
+@testable import GatewayTestKit
 
 /// Requests with an `Idempotency-Key`, through a gateway in front of a node that really runs.
 @Suite(.serialized, .timeLimit(.minutes(2))) struct IdempotencyTests {

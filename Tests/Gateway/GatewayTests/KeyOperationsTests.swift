@@ -5,6 +5,7 @@ import Testing
 import Wire
 
 @testable import Gateway
+@testable import GatewayTestKit
 
 /// Increments, new times to live, requests for many keys, and the end of a watch's initial state.
 @Suite(.serialized, .timeLimit(.minutes(2))) struct KeyOperationsTests {

@@ -3,6 +3,8 @@ import TestKit
 import Testing
 import Wire
 
+@testable import GatewayTestKit
+
 @Suite struct ListingRoutesTests {
     @Test func `metrics have every group, and queues are paged by name`() async throws {
         try await RealGateway.with { gateway in

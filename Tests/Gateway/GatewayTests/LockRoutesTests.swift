@@ -5,6 +5,7 @@ import Testing
 import Wire
 
 @testable import Gateway
+@testable import GatewayTestKit
 
 @Suite(.serialized, .timeLimit(.minutes(2))) struct LockRoutesTests {
     private func acquire(_ gateway: RealGateway, _ name: String = "l", _ more: String = "") async throws -> String {

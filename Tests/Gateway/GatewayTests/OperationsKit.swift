@@ -4,6 +4,7 @@ import TestKit
 import Testing
 
 @testable import Gateway
+@testable import GatewayTestKit
 
 extension RealGateway {
     /// Runs a second gateway on the same node for the time of `body`, which also gets that gateway's own client. The gateway drains

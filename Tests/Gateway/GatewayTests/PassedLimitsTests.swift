@@ -6,6 +6,7 @@ import Testing
 import Wire
 
 @testable import Gateway
+@testable import GatewayTestKit
 
 /// What a client sees beyond a limit.
 @Suite struct PassedLimitsTests {

@@ -5,6 +5,8 @@ import Testing
 import Wire
 import WireTransport
 
+@testable import GatewayTestKit
+
 /// Two clients of a real node, as two gateways would be, and a queue `q` on a topic `jobs`.
 struct QueueClients: Sendable {
     let a: StormoClient

@@ -5,6 +5,7 @@ import Testing
 import Wire
 
 @testable import Gateway
+@testable import GatewayTestKit
 
 /// The routes of work queues, against a node that really runs.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct QueueRoutesTests {

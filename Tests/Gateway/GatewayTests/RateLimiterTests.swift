@@ -2,6 +2,7 @@ import HTTPTypes
 import Testing
 
 @testable import Gateway
+@testable import GatewayTestKit
 
 struct RateLimiterTests {
     @Test func theSourceOfAllRequestsIsLimited() throws {

@@ -6,6 +6,7 @@ import Testing
 import Wire
 
 @testable import Gateway
+@testable import GatewayTestKit
 
 /// Requests that repeat the headers of an earlier one skip the parser, and no client may notice.
 @Suite(.serialized, .timeLimit(.minutes(2))) struct RepeatedRequestTests {

@@ -1,6 +1,7 @@
 import Testing
 
 @testable import Gateway
+@testable import GatewayTestKit
 
 /// Which bodies are taken for JSON, and what is said of the others.
 @Suite(.serialized) struct RequestBodyTests {

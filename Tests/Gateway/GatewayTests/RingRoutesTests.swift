@@ -4,6 +4,7 @@ import TestKit
 import Testing
 
 @testable import Gateway
+@testable import GatewayTestKit
 
 /// The table *Ring* of the HTTP contract, and the state of keys while it is used, against nodes that really run.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct RingRoutesTests {

@@ -6,6 +6,7 @@ import Wire
 import WireTransport
 
 @testable import Gateway
+@testable import GatewayTestKit
 
 /// Whatever a route returns, the matching write takes, and stores the same again.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct RoundTripTests {

@@ -4,6 +4,7 @@ import Testing
 import Wire
 
 @testable import Gateway
+@testable import GatewayTestKit
 
 /// What no SDK sends, and what needs no cluster. `Tests/Process/SQS` tests the actions with real clients.
 @Suite struct SQSTests {

@@ -5,6 +5,7 @@ import Testing
 import Wire
 
 @testable import Gateway
+@testable import GatewayTestKit
 
 /// Delayed records and schedules in front of a real node.
 struct ScheduleRoutesTests {

@@ -5,6 +5,7 @@ import Testing
 import Wire
 
 @testable import Gateway
+@testable import GatewayTestKit
 
 @Suite(.serialized, .timeLimit(.minutes(2))) struct StreamTicketTests {
     private func withReader(_ body: (RealGateway, LimitedAccount) async throws -> Void) async throws {

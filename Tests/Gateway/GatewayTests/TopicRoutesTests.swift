@@ -7,6 +7,7 @@ import Wire
 import WireTransport
 
 @testable import Gateway
+@testable import GatewayTestKit
 
 /// The table *Topics* of the HTTP contract against a node that really runs.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct TopicRoutesTests {

@@ -5,6 +5,7 @@ import Testing
 import Wire
 
 @testable import Gateway
+@testable import GatewayTestKit
 
 /// `POST /txn` in front of a real node.
 struct TransactionRoutesTests {

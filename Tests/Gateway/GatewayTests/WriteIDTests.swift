@@ -4,6 +4,7 @@ import Testing
 import Wire
 
 @testable import Gateway
+@testable import GatewayTestKit
 
 /// First attempts and retries by write id, through a gateway in front of a node that really runs.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct WriteIDTests {

@@ -1,4 +1,3 @@
-import NodeCore
 import StormoClient
 import Wire
 

@@ -9,6 +9,7 @@ import Testing
 import Wire
 
 @testable import Gateway
+@testable import GatewayTestKit
 
 /// An application that the gateway knows nothing of: the one of docs/applications.md.
 @Suite struct GatewayExtensionTests {

@@ -7,6 +7,7 @@ import Settings
 import Testing
 
 @testable import Gateway
+@testable import GatewayTestKit
 
 struct SchemaValidationTests {
     private enum Colour: String, CaseIterable {

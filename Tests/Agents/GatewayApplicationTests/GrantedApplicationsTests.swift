@@ -11,6 +11,7 @@ import Wire
 import WireTransport
 
 @testable import Gateway
+@testable import GatewayTestKit
 
 /// The grants for drones and floors.
 struct GrantedApplicationsTests {

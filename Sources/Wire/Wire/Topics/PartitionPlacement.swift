@@ -1,5 +1,3 @@
-package import Wire
-
 /// Where the replicas of partitions should be, so that every node has its part of them and of the leaderships, and as little as
 /// possible moves. A pure function of what is there: who asks again gets the same, and asks for nothing more once it is so.
 package struct PartitionPlacement {
