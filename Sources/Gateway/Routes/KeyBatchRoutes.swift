@@ -110,7 +110,18 @@ struct KeyBatchRoutes {
     private typealias Write = (key: Key, change: RegisterChange)
 
     private func write(_ call: Call) throws -> Reply {
-        let (writes, trace) = (try writes(of: call), call.record.trace.context)
+        let writes = try writes(of: call)
+        guard writes.contains(where: { services.computedKeys.mayCompute($0.key) }) else {
+            return try store(writes, call)
+        }
+        return .task {
+            for write in writes { try await services.computedKeys.requireStored(write.key) }
+            return try await store(writes, call).response()
+        }
+    }
+
+    private func store(_ writes: [Write], _ call: Call) throws -> Reply {
+        let trace = call.record.trace.context
         let window: WriteWindow? = if case .first(let id)? = call.attempt { id.window } else { nil }
         guard window == nil || !writes.contains(where: \.change.isConditional) else { throw Problem.notPlainWrite }
         return .callback { [client = services.client] respond in
@@ -142,7 +153,6 @@ struct KeyBatchRoutes {
         }
         try fields.check()
         for (key, change) in writes {
-            try services.computedKeys.refuseWrite(to: key)
             if case .put(let value, _, _) = change { try services.computedKeys.check(value, for: key) }
         }
         return writes

@@ -214,7 +214,6 @@ struct KeyRoutes {
 
         init(_ call: Call, _ computedKeys: [any ComputedKeys], _ client: StormoClient) throws(Problem) {
             key = try KeyName.key(call.parameter("key"), field: "key")
-            try computedKeys.refuseWrite(to: key)
             consistency = try call.query.word("consistency", WriteConsistency.self) ?? .quorum
             condition = try WriteCondition(call)
             if condition != .none, consistency != .quorum, consistency != .serial {
@@ -250,6 +249,14 @@ struct KeyRoutes {
 
     private func write(_ call: Call) throws -> Reply {
         let write = try Write(call, services.computedKeys, services.client)
+        guard services.computedKeys.mayCompute(write.key) else { return try store(write, call) }
+        return .task {
+            try await services.computedKeys.requireStored(write.key)
+            return try await store(write, call).response()
+        }
+    }
+
+    private func store(_ write: Write, _ call: Call) throws -> Reply {
         if case .retry(let id)? = call.attempt {
             guard write.condition == .none, write.consistency == .quorum else { throw Problem.notPlainWrite }
             return .task { write.answer(try await retry(write.change, of: write.key, id, call)) }
@@ -284,7 +291,7 @@ struct KeyRoutes {
 
     private func delete(_ call: Call) async throws -> Response {
         let key = try KeyName.key(call.parameter("key"), field: "key")
-        try services.computedKeys.refuseWrite(to: key)
+        try await services.computedKeys.requireStored(key)
         let condition = try WriteCondition(call)
         if case .retry(let id)? = call.attempt {
             guard condition == .none else { throw Problem.notPlainWrite }
@@ -331,7 +338,7 @@ struct KeyRoutes {
         try fields.check()
         guard let name, let expected else { preconditionFailure("fields without errors are all there") }
         let key = try KeyName.key(name, field: "key")
-        try services.computedKeys.refuseWrite(to: key)
+        try await services.computedKeys.requireStored(key)
         try Self.checkSize(of: value)
         try services.computedKeys.check(value, for: key)
         _ = try await earlierWrite(of: call, to: key, recognisedBy: nil)

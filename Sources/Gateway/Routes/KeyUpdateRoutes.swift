@@ -15,7 +15,8 @@ struct KeyUpdateRoutes {
 
     private func increment(_ call: Call) async throws -> Response {
         let body = try call.fields()
-        let (key, amount) = (try writableKey(body), Int64(body.given("by")?.whole ?? 1))
+        let key = try await writableKey(body)
+        let amount = Int64(body.given("by")?.whole ?? 1)
         let ttlMs = body.given("ttl")?.durationMs
         // An application that reads this key expects a document, and refuses one integer like any other.
         try services.computedKeys.check(Array(String(amount).utf8), for: key)
@@ -34,7 +35,8 @@ struct KeyUpdateRoutes {
 
     private func touch(_ call: Call) async throws -> Response {
         let body = try call.fields()
-        let (key, ttlMs) = (try writableKey(body), body.given("ttl")?.durationMs)
+        let key = try await writableKey(body)
+        let ttlMs = body.given("ttl")?.durationMs
         guard let touched = try await services.client.touch(key, ttlMs: ttlMs) else {
             throw Problem.notFound("key", "there is no key \(key)")
         }
@@ -44,9 +46,9 @@ struct KeyUpdateRoutes {
         }
     }
 
-    private func writableKey(_ body: BodyValue) throws(Problem) -> Key {
+    private func writableKey(_ body: BodyValue) async throws -> Key {
         let key = try KeyName.key(body["key"].text, field: "key")
-        try services.computedKeys.refuseWrite(to: key)
+        try await services.computedKeys.requireStored(key)
         return key
     }
 }

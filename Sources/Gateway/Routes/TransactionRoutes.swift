@@ -16,6 +16,9 @@ struct TransactionRoutes {
         let transaction = try TransactionDocument.transaction(
             call.json, of: call.body, nowMs: services.client.timeOfDayMs)
         try authorize(transaction, for: call.identity)
+        try await requireStored("checks", transaction.checks.map(\.key))
+        try await requireStored("reads", transaction.reads)
+        try await requireStored("writes", transaction.writes.map(\.key))
         let key = call.head.headers.idempotencyKey
         if let key { try IdempotentAnswers.check(key) }
         // A short request can read megabytes.
@@ -38,11 +41,9 @@ struct TransactionRoutes {
     private func authorize(_ transaction: Transaction, for identity: Identity) throws(Problem) {
         try each("checks", transaction.checks) { check throws(Problem) in
             try identity.require(.read, check.resource.kind, check.resource.name)
-            try requireStored(check.key)
         }
         try each("reads", transaction.reads) { key throws(Problem) in
             try identity.require(.read, .key, key.description)
-            try requireStored(key)
         }
         try each("writes", transaction.writes) { write throws(Problem) in try authorize(write, for: identity) }
         try each("records", transaction.records) { publish throws(Problem) in
@@ -64,7 +65,6 @@ struct TransactionRoutes {
             throw identity.lacks(.operator, for: "writing a key")
         }
         try identity.require(.write, .key, write.key.description)
-        try services.computedKeys.refuseWrite(to: write.key)
         switch write {
         case .put(let key, let value, _): try services.computedKeys.check(value, for: key)
         case .increment(let key, let amount, _, _): try services.computedKeys.check(Array("\(amount)".utf8), for: key)
@@ -72,12 +72,12 @@ struct TransactionRoutes {
         }
     }
 
-    /// A node would see another value of a computed key than `GET /kv` returns.
-    private func requireStored(_ key: Key) throws(Problem) {
-        guard services.computedKeys.mayCompute(key),
-            !services.computedKeys.contains(where: { $0.allowsTransactions(on: key) })
-        else { return }
-        throw .conflict("computed_key", "\(key) is computed when it is read, so a transaction cannot use it")
+    private func requireStored(_ list: String, _ keys: [Key]) async throws {
+        for (index, key) in keys.enumerated() where services.computedKeys.mayCompute(key) {
+            do { try await services.computedKeys.requireStored(key) } catch let problem as Problem {
+                throw problem.naming("\(list)[\(index)]")
+            }
+        }
     }
 
     private func each<Entry>(

@@ -166,7 +166,7 @@ import Wire
         #expect(outcomes == [true, false])
     }
 
-    @Test func `long files are stored in batches, under live readings and newer files`() async throws {
+    @Test func `each reading of a long file is a key, under live readings and newer files`() async throws {
         let store = EnergyStore(client: cluster, logger: Logger(label: "imports"))
         let importer = Importer(cluster: cluster, target: target, settings: store.settings, logger: store.logger)
         func powers() async throws -> [Double?] {
@@ -178,15 +178,9 @@ import Wire
         let older = try await importer.run(file(hours: 0...1_100, kw: 1))
         let short = try await importer.run(file(hours: 998...1_000, kw: 3))
         let newer = try await importer.run(file(hours: 900...998, kw: 2))
-        #expect(cluster.keys(prefix: EnergyKeys.floorPrefix(1)).count == 7)
+        #expect(cluster.keys(prefix: EnergyKeys.floorPrefix(1)).count == 1_101 + 1)
         #expect(try await powers() == [1, 3, 9, 2, 2])
         #expect(try await store.index(floor: 1) == (601...1_100).map { EnergyTime.text(Self.time(hour: $0)) })
-        let keys = EnergyComputedKeys(energy: store)
-        let early = Reading(piano: 1, kwh: 5, kw: 1, timestampMs: Self.time(hour: 5))
-        #expect(
-            try await keys.replacement(of: EnergyKeys.reading(floor: 1, timestampMs: early.timestampMs))
-                == ReadingDocument(early).encoded())
-        #expect(try await keys.replacement(of: liveKey) == nil)
         try await importer.undo(id: newer.id)
         #expect(try await powers() == [1, 3, 9, 3, 1])
         for id in [older.id, short.id] { try await importer.undo(id: id) }

@@ -4,25 +4,31 @@ import StormoClient
 import Wire
 
 /// `energy:p1:index` and the like: the times of a floor's newest readings, newest last, at most 500. And `energy:p1:latest` of floors
-/// whose newest readings are stored together, and the keys of readings that were imported in batches.
+/// whose newest readings are stored together.
 struct EnergyComputedKeys: ComputedKeys {
     let energy: EnergyStore
+    let migration: BatchMigration
 
-    func contains(_ key: Key) -> Bool { Self.floor(of: key, ending: ":index") != nil }
+    func contains(_ key: Key) -> Bool {
+        guard key.bytes.starts(with: "energy:p".utf8) else { return false }
+        return Self.floor(of: key, ending: ":index") != nil || Self.floor(of: key, ending: ":latest") != nil
+            || migration.isPending && Self.moment(of: key) != nil
+    }
 
-    func mayReplace(_ key: Key) -> Bool { Self.floor(of: key, ending: ":latest") != nil || Self.moment(of: key) != nil }
-
-    func allowsTransactions(on key: Key) -> Bool { Self.moment(of: key) != nil }
-
-    func replacement(of key: Key) async throws -> [UInt8]? {
+    /// A reading is always stored: one that is still in a batch moves to its key first.
+    func isStored(_ key: Key) async throws -> Bool {
         if let (floor, ms) = Self.moment(of: key) {
-            return try await energy.batchedReading(floor: floor, timestampMs: ms)?.encoded()
+            try await migration.migrate(floor: floor, atMs: ms)
+            return true
         }
-        guard let floor = Self.floor(of: key, ending: ":latest") else { return nil }
-        return try await energy.latestFromPage(floor: floor)?.encoded()
+        guard let floor = Self.floor(of: key, ending: ":latest") else { return false }
+        return try await energy.latestFromPage(floor: floor) == nil
     }
 
     func value(of key: Key) async throws -> [UInt8] {
+        if let floor = Self.floor(of: key, ending: ":latest"), let newest = try await energy.latest(floor: floor) {
+            return newest.encoded()
+        }
         guard let floor = Self.floor(of: key, ending: ":index") else {
             throw Problem.notFound("key", "there is no key \(key)")
         }
@@ -35,8 +41,7 @@ struct EnergyComputedKeys: ComputedKeys {
 
     /// The floor and the time in the key of a reading.
     private static func moment(of key: Key) -> (floor: Int, ms: Int64)? {
-        guard key.bytes.starts(with: "energy:p".utf8),
-            let time = key.description.split(separator: ":", maxSplits: 2).last,
+        guard let time = key.description.split(separator: ":", maxSplits: 2).last,
             let ms = EnergyTime.milliseconds(time), let floor = floor(of: key, ending: ":" + EnergyTime.text(ms))
         else { return nil }
         return (floor, ms)

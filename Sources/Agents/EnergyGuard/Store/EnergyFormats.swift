@@ -12,8 +12,6 @@ extension StoredFormat {
         "tariffs with dates, taxes or dynamic prices", feature: .transactions, roles: [.gateway])
     static let fieldMappings = StoredFormat(
         "mappings of fields", feature: .transactions, roles: [.gateway], agents: ["mqtt"])
-    static let readingBatches = StoredFormat(
-        "batches of imported readings", feature: .fourthRelease, roles: [.gateway, .tool])
 
     private static func energy(_ name: String) -> StoredFormat {
         StoredFormat(name, feature: .secondRelease, roles: [.gateway], agents: ["ingestor", "detector"])

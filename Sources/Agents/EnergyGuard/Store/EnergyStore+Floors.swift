@@ -71,6 +71,8 @@ extension EnergyStore {
         let stateKey = EnergyKeys.detector(floor: floor)
         let tombstone = DetectorDocument(partition: 0, offset: 0, state: FloorState(removedMs: EnergyTime.nowMs()))
         try await documents.overwrite(stateKey, with: tombstone)
+        // Batches go first, or their migration could write keys that the scan has passed.
+        try await deleteKeys(prefix: ReadingBatch.Name.prefix(floor: floor))
         try await deleteKeys(prefix: EnergyKeys.floorPrefix(floor), except: stateKey)
         try await documents.change { change throws(ClientError) in
             try await FactorIndex.set(MeterCorrections().factors, floor: floor, in: &change)

@@ -121,17 +121,6 @@ package final class EnergyStore: Sendable {
         return true
     }
 
-    /// A floor's reading of one moment, ms since 1970, if the visible one is in a ``ReadingBatch`` and not under its own key.
-    func batchedReading(floor: Int, timestampMs: Int64) async throws(ClientError) -> ReadingDocument? {
-        let stored = try await documents.value(at: EnergyKeys.reading(floor: floor, timestampMs: timestampMs))
-        let single = HistoryEntry(stored?.value).visible
-        guard stored == nil || single?.revision != nil else { return nil }
-        let visible = try await importedHistory.merging(
-            [single].compactMap(\.self), floor: floor, in: timestampMs...timestampMs, limit: 1
-        ).first
-        return visible == single ? nil : visible.map { ReadingDocument($0.reading) }
-    }
-
     private var importedHistory: ImportedHistory { ImportedHistory(cluster: cluster, settings: settings) }
 
     /// A floor's readings, newest first, at most `limit` (and at most 1,000). Bounds are inclusive, ms since 1970. Of a floor whose history is

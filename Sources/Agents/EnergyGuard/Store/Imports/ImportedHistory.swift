@@ -30,18 +30,10 @@ struct ImportedHistory: Sendable {
     func add(_ readings: [Reading], revision: String) async throws(ClientError) {
         let retention = try await documents.read(HistoryRetention.self, at: HistoryRetention.key)
         let ttlMs = retention?.ttlMs ?? settings.historyTTLMs
-        let floors = Dictionary(grouping: readings, by: \.piano).values
-        let batchMin = try await mayWriteBatches() ? ReadingBatch.readingsMin : .max
-        _ = try await pipelined(floors.filter { $0.count >= batchMin }, inFlightMax: settings.inFlightMax) {
-            own throws(ClientError) in
-            let name = ReadingBatch.Name(
-                floor: own[0].piano, span: own[0].timestampMs...own[own.count - 1].timestampMs, revision: revision)
-            try await documents.overwrite(name.key, with: ReadingBatch(own), ttlMs: ttlMs)
-        }
-        var writes: [(Key, Reading, UInt64?)] = floors.filter { $0.count < batchMin }.joined().map {
-            (EnergyKeys.reading(floor: $0.piano, timestampMs: $0.timestampMs), $0, ttlMs)
-        }
-        for newest in floors.compactMap(\.last) { writes.append((EnergyKeys.latest(floor: newest.piano), newest, nil)) }
+        let newest = Dictionary(readings.map { ($0.piano, $0) }) { _, later in later }
+        let writes: [(Key, Reading, UInt64?)] =
+            readings.map { (EnergyKeys.reading(floor: $0.piano, timestampMs: $0.timestampMs), $0, ttlMs) }
+            + newest.map { (EnergyKeys.latest(floor: $0), $1, nil) }
         _ = try await pipelined(writes, inFlightMax: settings.inFlightMax) { key, reading, ttlMs throws(ClientError) in
             try await rewrite(key, from: nil, ttlMs: ttlMs) {
                 HistoryEntry.adding(reading, revision: revision, to: $0)
@@ -49,16 +41,13 @@ struct ImportedHistory: Sendable {
         }
     }
 
-    /// During a rolling upgrade, readings are stored singly, as the older gateways expect them.
-    private func mayWriteBatches() async throws(ClientError) -> Bool {
-        do { try await cluster.require(.readingBatches) } catch {
-            guard case .refused(.upgradeRequired, _) = error else { throw error }
-            return false
-        }
-        return true
+    /// The time to live that keeps an expiry, which is in milliseconds since 1970.
+    static func remainingMs(until expiryMs: UInt64?) -> UInt64? {
+        expiryMs.map { UInt64(max(1, Int64(clamping: $0) - EnergyTime.nowMs())) }
     }
 
-    /// Merges a floor's newest single readings within a span with those in batches. Returns up to `limit`, the newest first.
+    /// Merges a floor's newest single readings within a span with those that ``BatchMigration`` has not moved yet. Returns up to
+    /// `limit`, the newest first.
     func merging(_ singles: [HistoryEntry.Layer], floor: Int, in span: ClosedRange<Int64>, limit: Int)
         async throws(ClientError) -> [HistoryEntry.Layer]
     {
@@ -110,8 +99,7 @@ struct ImportedHistory: Sendable {
     }
 
     private func remove(_ revision: String, from key: Key, _ stored: VersionedValue?) async throws(ClientError) {
-        let remainingMs = stored?.expiryMs.map { UInt64(max(1, Int64(clamping: $0) - EnergyTime.nowMs())) }
-        try await rewrite(key, from: stored, ttlMs: remainingMs) {
+        try await rewrite(key, from: stored, ttlMs: Self.remainingMs(until: stored?.expiryMs)) {
             HistoryEntry.removing(revision: revision, from: $0)
         }
     }

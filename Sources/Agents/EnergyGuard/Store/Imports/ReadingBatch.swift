@@ -3,8 +3,7 @@ import EnergyGuardRules
 import JSON
 import Wire
 
-/// Consecutive imported readings of one floor in one value. It is written once, and merged with the single readings when the
-/// history is read.
+/// Consecutive imported readings of one floor in one value, as release 0.4.0 stored them. ``BatchMigration`` takes it apart.
 struct ReadingBatch: Sendable, Codable, StoredDocument {
     /// The parts of a batch's key, `energy:p{n}:batch:{last time}/{first time}/{revision}`.
     struct Name: Sendable {
@@ -22,8 +21,6 @@ struct ReadingBatch: Sendable, Codable, StoredDocument {
         }
     }
 
-    /// Fewer readings are stored singly, which keeps a floor's batches few.
-    static let readingsMin = 16
     /// The time, both registers, power, current, voltage and the number of phases. Three series follow for each phase.
     private static let totalsCount = 7
 
