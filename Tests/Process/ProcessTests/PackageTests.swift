@@ -4,7 +4,7 @@ import Testing
 @testable import Stormo
 
 extension ProcessTests {
-    /// What `make deb` makes, as far as it can be judged without installing it.
+    /// What `make dist` makes, as far as it can be judged without installing it.
     @Suite struct PackageTests {
         private static let sources = URL(filePath: #filePath).appending(path: "../../../..").standardized.path
         private static let isPossible =
@@ -23,8 +23,9 @@ extension ProcessTests {
             let directory = try TestDirectory()
             let built = directory.newPath("packages")
             _ = try await run(
-                ["/bin/bash", "\(Self.sources)/deploy/deb/build.sh", StormoProcess.binary, "1.2.3", built],
-                in: directory)
+                ["/bin/bash", "\(Self.sources)/deploy/dist.sh", StormoProcess.binary, built], in: directory)
+            let sums = try await run(["/bin/sh", "-c", "cd \(built) && sha256sum --check SHA256SUMS"], in: directory)
+            #expect(sums.ranges(of: ": OK").count == 3, "\(sums)")
             let file = try #require(
                 try FileManager.default.contentsOfDirectory(atPath: built).first { $0.hasSuffix(".deb") })
             let size = try #require(
@@ -32,6 +33,7 @@ extension ProcessTests {
             #expect(size < 40 << 20)
             let root = directory.newPath("root")
             _ = try await run(["/usr/bin/dpkg-deb", "-x", "\(built)/\(file)", root], in: directory)
+            _ = try await run(["/bin/sh", "-c", "cmp \(built)/stormo_*_linux_* \(root)/usr/bin/stormo"], in: directory)
             for path in [
                 "etc/stormo/stormo.yaml", "lib/systemd/system/stormo-node.service", "usr/share/man/man1/stormo.1.gz",
                 "usr/share/bash-completion/completions/stormo",
@@ -43,7 +45,7 @@ extension ProcessTests {
             let terms = try String(contentsOfFile: "\(root)/usr/share/doc/stormo/copyright", encoding: .utf8)
             for text in [
                 "Runtime Library Exception", "Unicode, Inc.", "The SwiftNIO Project", "The BoringSSL Authors",
-                "Fedor Indutny", "WIDE Project", "Kirill Simonov", "JP Simard", "Yann Collet", "Hipp",
+                "Fedor Indutny", "WIDE Project", "Kirill Simonov", "Yann Collet", "Hipp",
                 "Jason Evans", "--- OpenSSL", "--- Leaflet", "--- Chart.js", "--- swift-http-types: NOTICE",
             ] {
                 #expect(terms.contains(text), "\(text)")
@@ -90,7 +92,7 @@ extension ProcessTests {
                 },
                 log: directory.newPath("build.log"))
             #expect(try await build.waitForExit(within: 120) == .code(1))
-            #expect(build.log.contains("the licence of Yams is missing"), "\(build.log)")
+            #expect(build.log.contains("the licence of hdrhistogram-swift is missing"), "\(build.log)")
             #expect(!FileManager.default.fileExists(atPath: built))
         }
 
