@@ -51,7 +51,7 @@ import Wire
     private var batches: [String] { cluster.keys(prefix: ReadingBatch.Name.prefix(floor: 1)) }
 
     @Test func `a migration that dies at any step changes no history, and the next one finishes`() async throws {
-        // A step of 7 ends in every phase of the three transactions, whose reads are all alike.
+        // A step of 7 ends in every phase of the transactions, whose reads are all alike.
         for operation in stride(from: 0, to: .max, by: 7) {
             let world = BatchMigrationTests()
             try await world.storeBatch(1, hours: 0...130, kw: 1)

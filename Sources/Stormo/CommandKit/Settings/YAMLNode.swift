@@ -3,6 +3,7 @@ package import Settings
 
 /// A YAML value with its line. Scalars stay texts, so YAML's guesses about types do not matter.
 package struct YAMLNode: Sendable {
+    /// An alias has the content of its anchor.
     package enum Content: Sendable {
         case scalar(String)
         case sequence([YAMLNode])

@@ -10,17 +10,21 @@ import Wire
 /// One transaction moves readings from a batch to their keys. Each reading is therefore in exactly one place at any moment, whatever
 /// is killed and however many gateways migrate, and a key that was deleted afterwards cannot come back.
 final class BatchMigration: Sendable {
+    private enum Phase {
+        case searching, moving, done
+    }
+
     /// A restore, or a command of release 0.4.0, can bring new batches at any time.
     private static let passEveryMs: UInt64 = 10_000
-    /// The batch is a key of the transaction too.
-    private static let movedTogetherMax = WireLimits.transactionKeysMax - 1
+    /// A transaction holds its keys until it ends, and must end in time on a busy cluster too.
+    private static let movedTogetherMax = 32
 
     private let documents: DocumentStore
     private let cluster: any ApplicationCluster
     private let logger: Logger
     /// The versions of the complete imports that are known to have no batches.
     private let migrated = Mutex<[Key: Ballot]>([:])
-    private let isDone = Atomic(false)
+    private let phase = Mutex(Phase.searching)
 
     init(cluster: any ApplicationCluster, logger: Logger) {
         (self.cluster, self.logger) = (cluster, logger)
@@ -28,13 +32,20 @@ final class BatchMigration: Sendable {
     }
 
     /// Whether a reading may still be in a batch.
-    var isPending: Bool { !isDone.load(ordering: .relaxed) }
+    var isPending: Bool { phase.withLock { $0 != .done } }
 
     /// Migrates until it is cancelled.
     func run() async {
+        var hasWarned = false
         repeat {
-            do { try await migrateAll() } catch {
-                logger.debug("imported readings are migrated later", metadata: ["error": "\(error)"])
+            do {
+                try await migrateAll()
+                hasWarned = false
+            } catch {
+                // Until a batch has been found, a failure is only the cluster's absence, which the gateway reports.
+                guard phase.withLock({ $0 == .moving }), !hasWarned else { continue }
+                logger.warning("some imported readings are not keys yet; trying again", metadata: ["error": "\(error)"])
+                hasWarned = true
             }
         } while (try? await Task.sleep(for: .milliseconds(Self.passEveryMs))) != nil
     }
@@ -58,7 +69,7 @@ final class BatchMigration: Sendable {
         for floor in floors.sorted() {
             let names = try await names(floor: floor)
             guard !names.isEmpty else { continue }
-            isDone.store(false, ordering: .relaxed)
+            phase.withLock { $0 = .moving }
             logger.info(
                 "storing imported readings under their keys",
                 metadata: ["floor": "\(floor)", "batches": "\(names.count)"])
@@ -66,7 +77,7 @@ final class BatchMigration: Sendable {
             logger.info("imported readings are stored under their keys", metadata: ["floor": "\(floor)"])
         }
         migrated.withLock { $0 = after }
-        isDone.store(true, ordering: .relaxed)
+        phase.withLock { $0 = .done }
     }
 
     /// Migrates a floor's reading of one moment, in milliseconds since 1970, ahead of the others.
