@@ -6,7 +6,7 @@ extension ProcessTests {
     @Suite struct ReleasedTests {
         private static let project = URL(filePath: #filePath).appending(path: "../../../..").standardized.path
         private static let scripts = "\(project)/Tests/Process/Released"
-        static let releases = ["0.1.0", "0.2.0", "0.3.0"]
+        static let releases = ["0.1.0", "0.2.0", "0.3.0", "0.4.0"]
 
         private func runScript(
             _ name: String, _ arguments: [String], environment: [String: String] = [:], in directory: TestDirectory
@@ -46,6 +46,11 @@ extension ProcessTests {
                 try await runScript("interface.py", ["check", StormoProcess.binary, Self.project, path], in: directory)
             }
             #expect(failure?.description.split(separator: "\n").dropFirst().map(String.init) == gone)
+        }
+
+        @Test func `every kind of key that an application writes is either stored or computed`() async throws {
+            let output = try await runScript("key_operations.py", [StormoProcess.binary], in: TestDirectory())
+            #expect(output.contains("kinds of keys are either"), "\(output)")
         }
 
         /// The processes' clock is set to a minute after the fixture was written, so that nothing in it ever expires.

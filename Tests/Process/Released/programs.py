@@ -114,6 +114,8 @@ class Programs:
 class Gateway:
     def __init__(self, port, token):
         self.port, self.token = port, token
+        # Those of the last response.
+        self.headers = None
         self.opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
     def attempt(self, method, path, body=None, token=None, headers=None):
@@ -126,6 +128,7 @@ class Gateway:
         except urllib.error.HTTPError as error:
             response = error
         with response:
+            self.headers = response.headers
             return response.status, json.loads(response.read() or "null")
 
     def call(self, method, path, body=None):

@@ -15,6 +15,7 @@ import time
 from datetime import UTC, datetime
 from pathlib import Path
 
+import fourth_release_data
 import later_data
 import third_release_data
 from programs import Programs, eventually, free_port
@@ -23,6 +24,8 @@ from programs import Programs, eventually, free_port
 NODES = {"n1": "127.0.0.1:31501", "n2": "127.0.0.1:31502", "n3": "127.0.0.1:31503"}
 SEEDS = ",".join(NODES.values())
 ADMIN_TOKEN = "the-token-of-the-fixture"
+# These are stored in the cluster's time. While that is ahead of the time of day, it stands still when all nodes are off, so they move.
+CLUSTER_TIMES = ("/expires_at", "/deliver_at", "/dead_at")
 APPLICATION_PATHS = (
     "/deliveries",
     "/drones",
@@ -38,7 +41,7 @@ APPLICATION_PATHS = (
 )
 
 
-def start_nodes(programs, *extra):
+def start_nodes(programs, *extra, **variables):
     for name, address in NODES.items():
         programs.start(
             name,
@@ -54,6 +57,7 @@ def start_nodes(programs, *extra):
             "--data",
             name,
             *extra,
+            **variables,
         )
 
 
@@ -69,9 +73,11 @@ def reading(floor, seconds, register_kwh, power_kw):
 
 
 def read_keys(gateway):
-    page = gateway.get("/kv?limit=1000")
-    assert not page["next_cursor"], "the keys do not fit on one page"
-    return {item["key"]: item for item in page["items"]}
+    keys, cursor = {}, ""
+    while cursor is not None:
+        page = gateway.get(f"/kv?limit=1000{cursor and '&cursor=' + cursor}")
+        keys, cursor = keys | {item["key"]: item for item in page["items"]}, page["next_cursor"]
+    return keys
 
 
 def read_topic(gateway, name):
@@ -125,23 +131,27 @@ def snapshot(programs, gateway, seeds, accounts, paths):
     }
 
 
-def differences(expected, found, path=""):
-    """Yields where `found` differs. It may have fields that the release did not have."""
+def differences(expected, found, path="", drift_seconds=0):
+    """Yields where `found` differs. It may have fields that the release did not have, and ends of durations that have drifted."""
     if isinstance(expected, dict) and isinstance(found, dict):
         for name, value in expected.items():
-            yield from differences(value, found.get(name, "(absent)"), f"{path}/{name}")
+            yield from differences(value, found.get(name, "(absent)"), f"{path}/{name}", drift_seconds)
     elif isinstance(expected, list) and isinstance(found, list) and len(expected) == len(found):
         for index, pair in enumerate(zip(expected, found, strict=True)):
-            yield from differences(*pair, f"{path}/{index}")
-    elif expected != found:
+            yield from differences(*pair, f"{path}/{index}", drift_seconds)
+    elif expected != found and not (path.endswith(CLUSTER_TIMES) and is_near(expected, found, drift_seconds)):
         yield f"{path}: expected {str(expected)[:200]}, found {str(found)[:200]}"
+
+
+def is_near(expected, found, seconds):
+    return found != "(absent)" and abs(datetime.fromisoformat(found) - datetime.fromisoformat(expected)).total_seconds() <= seconds
 
 
 def accept_rewritten_keys(expected, found):
     """A restore writes each key again: it gets a new version, and its expiry moves by the duration of the write."""
     for name in expected["keys"].keys() & found["keys"].keys():
         before, after = expected["keys"][name], found["keys"][name]
-        del before["version"]
+        before.pop("version", None)
         if "expires_at" in before and "expires_at" in after:
             moved = datetime.fromisoformat(after["expires_at"]) - datetime.fromisoformat(before["expires_at"])
             if abs(moved.total_seconds()) < 60:
@@ -195,13 +205,15 @@ def main(way, binary, fixture):
             seeds = restore(programs, "salvaged")
         else:
             seeds = restore(programs, "backups")
-        gateway = programs.start_gateway(seeds, ADMIN_TOKEN)
+        gateway = programs.start_gateway(seeds, ADMIN_TOKEN, STORMO_GATEWAY_SQS="true")
         gateway.get("/ready")
         expected = stored["snapshot"]
+        if "fourth" in stored:
+            fourth_release_data.expect_readings_as_keys(gateway, read_keys, expected, stored["fourth"])
         found = snapshot(programs, gateway, seeds, stored["accounts"], expected["applications"])
         if way != "open":
             accept_rewritten_keys(expected, found)
-        problems = list(differences(expected, found))
+        problems = list(differences(expected, found, drift_seconds=120 if "fourth" in stored else 0))
         problems += [f"/keys/{key}: unexpected" for key in found["keys"].keys() - expected["keys"].keys()]
         problems += ["/topics/deleted: unexpected"] if "deleted" in found["topics"] else []
         assert not problems, "\n".join([f"{len(problems)} differences:", *problems[:40]])
@@ -211,6 +223,8 @@ def main(way, binary, fixture):
         require_work_goes_on(programs, gateway, seeds, expected)
         if "third" in stored:
             third_release_data.require_work_goes_on(programs, gateway, seeds, stored["third"], is_restored=way != "open")
+        if "fourth" in stored:
+            fourth_release_data.require_work_goes_on(gateway, stored["fourth"], is_restored=way != "open")
         if "later" in stored:
             later_data.require_work_goes_on(gateway, stored["later"])
         records = sum(len(p["records"]) for topic in expected["topics"].values() for p in topic["partitions"])

@@ -14,6 +14,7 @@ import time
 from datetime import UTC, datetime
 from pathlib import Path
 
+import fourth_release_data
 import later_data
 import third_release_data
 from programs import Programs, eventually
@@ -22,6 +23,7 @@ from stored_data import (
     APPLICATION_PATHS,
     NODES,
     SEEDS,
+    differences,
     read_keys,
     reading,
     snapshot,
@@ -142,8 +144,11 @@ def without_owner(member):
 def main(binary, destination):
     with tempfile.TemporaryDirectory() as name, Programs(binary, Path(name)) as programs:
         folder = Path(name)
-        start_nodes(programs, "--memtable-bytes", "128KiB", "--journal-segment-bytes", "128KiB")
-        gateway = programs.start_gateway(SEEDS, ADMIN_TOKEN)
+        clock = fourth_release_data.HostClock(folder)
+        clock.set(fourth_release_data.LEAD_SECONDS)
+        start_nodes(programs, "--memtable-bytes", "128KiB", "--journal-segment-bytes", "128KiB", **clock.variables)
+        fourth_release_data.give_lead(programs, clock, SEEDS)
+        gateway = programs.start_gateway(SEEDS, ADMIN_TOKEN, STORMO_GATEWAY_SQS="true")
         gateway.get("/ready")
         accounts = write_accounts(programs)
         write_keys(gateway)
@@ -151,16 +156,21 @@ def main(binary, destination):
         agents = ("dispatcher", "ingestor", "detector")
         for agent in agents:
             programs.start(agent, "agent", agent, "--name", agent, "--seeds", SEEDS)
-        write_fleet(gateway)
         write_energy(gateway)
         later = later_data.write(programs, gateway, SEEDS)
         third = third_release_data.write(gateway)
-        paths = [*APPLICATION_PATHS, *later["paths"], *third["paths"]]
+        fourth = fourth_release_data.write(programs, gateway, SEEDS)
+        # The fleet comes last, because a vehicle loses its mission after 30 s of silence.
+        write_fleet(gateway)
+        paths = [*APPLICATION_PATHS, *later["paths"], *third["paths"], *fourth["paths"], *fourth_release_data.write_fleet(gateway)]
         programs.stop(*agents)
+        fourth["batched"] = fourth_release_data.read_batched(gateway, read_keys(gateway))
+        fourth |= fourth_release_data.write_last(programs, gateway, SEEDS)
         fill_memtables(gateway)
         write_last_changes(programs, gateway)
         expected = snapshot(programs, gateway, SEEDS, accounts, paths)
-        assert snapshot(programs, gateway, SEEDS, accounts, paths) == expected, "the data is still changing"
+        changes = list(differences(expected, snapshot(programs, gateway, SEEDS, accounts, paths), drift_seconds=1))
+        assert not changes, f"the data is still changing: {changes}"
         third |= third_release_data.leave_work_unfinished(programs, gateway)
         expected["keys"] = read_keys(gateway)
         programs.output("backup", "save", "backups", "--seeds", SEEDS)
@@ -168,7 +178,7 @@ def main(binary, destination):
         programs.kill(*programs.running)
         require_content_in_every_layer(folder)
 
-        stored = {"accounts": accounts, "later": later, "third": third, "snapshot": expected}
+        stored = {"accounts": accounts, "later": later, "third": third, "fourth": fourth, "snapshot": expected}
         (folder / "expected.json").write_text(json.dumps(stored, indent=1))
         destination.mkdir(parents=True, exist_ok=True)
         (destination / "written-at").write_text(f"{int(time.time()) + 1}\n")
