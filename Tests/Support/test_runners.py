@@ -1,5 +1,6 @@
-"""Tests/select-suites on a small repository, and the reports of Tests/run and Tests/run-lanes on a scripted test binary."""
+"""Tests/select-suites and Tests/select-targets on a small repository, and the reports of Tests/run and Tests/run-lanes on a scripted test binary."""
 
+import json
 import os
 import re
 import shutil
@@ -34,7 +35,7 @@ class Folder(unittest.TestCase):
 
     def call(self, *command, status=0):
         # Without the caller's variables, git uses neither the user's configuration nor the repository of a hook.
-        result = subprocess.run(command, cwd=self.root, env={"PATH": os.environ["PATH"]}, check=False, capture_output=True, text=True)
+        result = subprocess.run(command, cwd=self.root, env={"PATH": f"{self.root}/bin:{os.environ['PATH']}"}, check=False, capture_output=True, text=True)
         self.assertEqual(result.returncode, status, result.stdout + result.stderr)
         return result
 
@@ -42,7 +43,8 @@ class Folder(unittest.TestCase):
 class Selection(Folder):
     def setUp(self):
         super().setUp()
-        self.write("Tests/select-suites", (TESTS / "select-suites").read_text())
+        for script in ("select-suites", "select-targets", "changes.py"):
+            self.write(f"Tests/{script}", (TESTS / script).read_text())
         self.write("Tests/suites", TABLE)
         for name in SUITES:
             self.write(f"Tests/Process/ProcessTests/{name}.swift", f"@Suite(\n    .serialized)\nstruct {name} {{}}")
@@ -50,7 +52,7 @@ class Selection(Folder):
             self.write(path, path)
         self.call("git", "init")
         self.commit()
-        self.write(".ci/last-release", self.call("git", "rev-parse", "HEAD").stdout)
+        self.write(".ci/last-passed", self.call("git", "rev-parse", "HEAD").stdout)
 
     def commit(self):
         self.call("git", "add", ".")
@@ -84,6 +86,15 @@ class Selection(Folder):
     def test_without_history_only_slow_suites_are_spared(self):
         shutil.rmtree(self.root / ".git")
         self.assertEqual(self.chosen(), SUITES[:2])
+
+    def test_a_target_is_affected_through_the_targets_that_it_uses(self):
+        uses = {"Wire": [{"product": ["NIO"]}], "Node": [{"byName": ["Wire"]}], "Sim": [{"target": ["Node"]}], "NodeTools": []}
+        targets = [{"name": name, "path": f"Sources/{name}", "dependencies": others} for name, others in uses.items()]
+        self.write("bin/swift", f"#!/bin/sh\necho '{json.dumps({'targets': targets})}'")
+        for path, affected in [("docs/a.md", []), ("Sources/NodeTools/a", ["NodeTools"]), ("Sources/Wire/a", ["Node", "Sim"]), ("Makefile", ["Node", "Sim", "NodeTools"])]:
+            self.commit()
+            self.write(path)
+            self.assertEqual(self.call("Tests/select-targets", "--base", "HEAD", "Node", "Sim", "NodeTools").stdout.split(), affected)
 
     def test_a_mistyped_base_is_refused(self):
         self.assertIn("mian is not a commit", self.call("Tests/select-suites", "--base", "mian", status=1).stderr)

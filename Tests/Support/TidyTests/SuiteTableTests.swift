@@ -12,7 +12,7 @@ import Testing
 
     private func exitCode(of script: String, _ flags: String...) throws -> Int32 {
         let process = try Process.run(
-            URL(filePath: "/usr/bin/env"), arguments: ["python3", "\(SourceTree.root)/\(script)"] + flags)
+            URL(filePath: "/usr/bin/env"), arguments: ["python3", "-B", "\(SourceTree.root)/\(script)"] + flags)
         process.waitUntilExit()
         return process.terminationStatus
     }
