@@ -10,6 +10,8 @@ package enum ConfigurationError: Error, Hashable, Sendable, CustomStringConverti
     case file(path: String, problem: String)
     /// Settings that are fine by themselves and not together.
     case refused(String)
+    /// A certificate that is refused only because of the date. Services wait for it.
+    case notValidNow(String)
 
     /// One line that says what to do.
     package var description: String {
@@ -20,7 +22,7 @@ package enum ConfigurationError: Error, Hashable, Sendable, CustomStringConverti
             "\(setting) is \"\(value)\" (\(origin)): expected \(expected)"
         case .missing(let setting, let ways): "\(setting) is needed: give \(ways)"
         case .file(let path, let problem): "configuration file \(path): \(problem)"
-        case .refused(let reason): reason
+        case .refused(let reason), .notValidNow(let reason): reason
         }
     }
 

@@ -14,7 +14,7 @@ package struct Certificate: Sendable, Equatable {
     /// The encoding that TLS sends.
     package let der: [UInt8]
     /// The start of its validity, in milliseconds since 1970.
-    private let startMs: Int64
+    package let startMs: Int64
     /// The end of its validity, in milliseconds since 1970.
     package let expiryMs: Int64
 

@@ -66,6 +66,33 @@ extension ProcessTests {
             }
         }
 
+        @Test(.enabled(if: FakeClock.obstacle == nil), arguments: [-50, 20] as [Int32])
+        func `nodes that boot outside their certificate's dates wait for their clocks`(years: Int32) async throws {
+            let directory = try TestDirectory()
+            _ = try await cert("init", in: directory)
+            _ = try await cert("node n 127.0.0.1 localhost --directory /tls", in: directory)
+            _ = try await cert("client test --directory /client", in: directory)
+            let clock = try await FakeClock(in: directory)
+            var places = try NodePlace.loopback(3)
+            for index in places.indices {
+                places[index].arguments = ["--tls", "\(directory.path)/tls"]
+                places[index].environment = clock.environment
+            }
+            let own = try credentials("\(directory.path)/client")
+            try await TestCluster.with(places, credentials: own, in: directory) { cluster, client in
+                try await cluster.waitUntilReady(client)
+                try await client.put("session", "1", ttlMs: 3_600_000)
+                for process in cluster.running { try await process.killNow() }
+                try clock.set(aheadBySeconds: years * 365 * 86_400)
+                for index in places.indices { try cluster.start(index) }
+                try await eventually("the nodes say why they wait", cluster.running) {
+                    cluster.running.count { $0.log.contains("waiting until this host's clock is set right") } == 3
+                }
+                try clock.set(aheadBySeconds: 0)
+                try await eventually("the nodes serve", cluster.running) { try await client.get("session") != nil }
+            }
+        }
+
         @Test func `a gateway speaks HTTPS, and says so to who does not`() async throws {
             let directory = try TestDirectory()
             _ = try await cert("init", in: directory)

@@ -26,7 +26,7 @@ struct GatewayCommand: AsyncParsableCommand {
         let logger = context.logger("gateway")
         let (credentials, renewal) = try await ServiceRunner.credentials(context, logger)
         let files = CredentialFiles(settings)
-        let browsers = try files.browsers().map(Credentials.init)
+        let browsers = try await CertificateWait.untilValid(logger, files.browsers).map(Credentials.init)
         let configuration = try GatewayConfiguration(settings, credentials: credentials, browsers: browsers)
         let client = try ServiceRunner.client(
             context, credentials, role: .gateway, name: configuration.name, logger: logger)

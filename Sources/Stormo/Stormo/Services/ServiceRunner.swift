@@ -88,7 +88,10 @@ enum ServiceRunner {
         _ context: CommandContext, _ logger: Logger, reachedAt host: String? = nil
     ) async throws -> (Credentials, any Service) {
         let files = CredentialFiles(context.settings)
-        let credentials = Credentials(try await files.cluster(reachedAt: host))
+        let contents = try await CertificateWait.untilValid(logger) { () async throws(ConfigurationError) in
+            try await files.cluster(reachedAt: host)
+        }
+        let credentials = Credentials(contents)
         try files.warnOfExposedSecrets(otherKey: context.settings.optional(GatewaySettings.key), to: logger)
         let renewal = CredentialRenewal(credentials, logger: logger) { () async throws(ConfigurationError) in
             try await files.cluster(reachedAt: host)

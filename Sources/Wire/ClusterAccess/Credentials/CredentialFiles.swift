@@ -32,13 +32,16 @@ package struct CredentialFiles: Sendable {
     /// seen in their logs.
     package func cluster(reachedAt host: String?) async throws(ConfigurationError) -> Credentials.Contents {
         let contents = try cluster()
-        guard let host, let refusal = await contents.tls?.refusal(at: host, nowMs: Int64(SystemClock.wallMs)) else {
-            return contents
-        }
+        guard let host, let tls = contents.tls,
+            let refusal = await tls.refusal(at: host, nowMs: Int64(SystemClock.wallMs))
+        else { return contents }
         let directory = try settings.optional(CommonSettings.tls) ?? ""
-        throw .refused(
+        let reason =
             "the others would not accept this node at \(host): its certificate in \(directory) \(refusal); make one with "
-                + "'stormo cert node NAME \(host)'")
+            + "'stormo cert node NAME \(host)'"
+        // The authority can have other dates than the certificate.
+        let wasAccepted = await tls.refusal(at: host, nowMs: tls.certificate.startMs) == nil
+        throw wasAccepted ? .notValidNow(reason) : .refused(reason)
     }
 
     /// The files that only their owner should read and others can. What a container is given under `/run/secrets` is for it alone.
@@ -75,10 +78,10 @@ package struct CredentialFiles: Sendable {
                 authorities: try authorities.map { path throws(CertificateProblem) in
                     .init(path: path, text: try CertificateFile.text(path))
                 })
-            if let invalidity = identity.certificate.invalidity(atMs: Int64(SystemClock.wallMs)) {
-                throw .notValidNow(file: certificate, validity: invalidity)
-            }
         } catch { throw .refused("\(error)") }
+        if let invalidity = identity.certificate.invalidity(atMs: Int64(SystemClock.wallMs)) {
+            throw .notValidNow("\(CertificateProblem.notValidNow(file: certificate, validity: invalidity))")
+        }
         return identity
     }
 }
