@@ -73,7 +73,7 @@ extension ApplicationCluster {
 extension StormoClient: ApplicationCluster {
     /// See `ApplicationCluster`.
     package func ensureTopic(_ name: String, _ configuration: TopicConfiguration) async throws(ClientError) {
-        _ = try await topic(name, creating: configuration)
+        _ = try await topic(name, creating: configuration.replicated(asIn: cluster))
     }
 
     /// See `ApplicationCluster`: reads from the end on, without a group.

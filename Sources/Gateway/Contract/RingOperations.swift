@@ -96,7 +96,7 @@ extension Operation {
         ])
 
     static let addNode = change("addNode", "Adds a node to the ring.", [.required("node", .node)])
-    static let removeNode = change("removeNode", "Removes a node from the ring.", [.required("node", .node)])
+    static let removeNode = change("removeNode", "Removes a node from the ring, or several whose names are separated by commas.", [.required("node", .node)])
     static let replaceNode = change(
         "replaceNode", "Replaces a node with another.", [.required("node", .node), .required("with", .node)])
     static let reconfigureRing = change(

@@ -128,7 +128,8 @@ extension Operation {
                             ]))),
                     .required("notes", .list(.text)),
                     .optional(
-                        "failures_tolerated", .count.orNull, "How many nodes can fail while every key stays available."),
+                        "failures_tolerated", .count.orNull,
+                        "How many nodes can fail while every key and topic stays available."),
                     .required("ring", .map(.any).orNull),
                     .required("nodes", .list(.map(.any))),
                     .required(

@@ -63,7 +63,7 @@ struct TopicRoutes {
         let body = try review.accept()
         let present = try await services.client.topic(name)
         // What the request does not say stays as it is, or is the default of a new topic.
-        var wanted = present?.configuration ?? TopicConfiguration()
+        var wanted = present?.configuration ?? TopicConfiguration().replicated(asIn: services.client.cluster)
         if let partitions = body.given("partitions") { wanted.partitions = UInt32(partitions.whole) }
         if let factor = body.given("replication_factor") { wanted.replicationFactor = UInt16(factor.whole) }
         if let minInSync = body.given("min_in_sync") { wanted.minInSync = UInt16(minInSync.whole) }

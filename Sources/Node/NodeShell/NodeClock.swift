@@ -12,6 +12,7 @@ struct NodeClock {
     private var cluster: ClusterClock
     private var agreed: AgreedTime
     private var notes = ClockNotes()
+    private var roundTrips = RoundTrips()
     /// When each unanswered request was sent. A connection carries one at a time, so a response cannot be taken for a later one's.
     private var sentMs: [ObjectIdentifier: UInt64] = [:]
     private var nextPollMs: UInt64 = 0
@@ -32,12 +33,16 @@ struct NodeClock {
 
     var standing: NodeTime.Standing { cluster.standing }
     var reading: ClockReading { cluster.reading(at: Self.host) }
-    var statistics: [NodeStatistics.Item] { cluster.statistics }
+    var statistics: [NodeStatistics.Item] {
+        let roundTrip = roundTrips.typicalMs(atMs: SystemClock.monotonicMs).map { Statistic.peerRoundTrip.item($0) }
+        return cluster.statistics + [roundTrip].compactMap(\.self)
+    }
 
     mutating func now() -> NodeTime { cluster.time(atMs: SystemClock.monotonicMs) }
 
     mutating func follow(_ ring: Ring) {
-        cluster.set(members: ring.members.map(\.id), nowMs: SystemClock.monotonicMs)
+        cluster.set(
+            members: ring.members.map(\.id), replicaSets: ring.segments.map(\.replicas), nowMs: SystemClock.monotonicMs)
         cluster.review(at: Self.host)
     }
 
@@ -87,7 +92,9 @@ struct NodeClock {
         default: return false
         }
         guard let sentMs = sentMs.removeValue(forKey: ObjectIdentifier(connection)) else { return true }
-        cluster.record(reading, of: connection.peer.id, sentMs: sentMs, receivedMs: SystemClock.monotonicMs)
+        let receivedMs = SystemClock.monotonicMs
+        cluster.record(reading, of: connection.peer.id, sentMs: sentMs, receivedMs: receivedMs)
+        roundTrips.record(of: connection.peer.id, sentMs: sentMs, receivedMs: receivedMs)
         if !standing.isKnown { nextReviewMs = 0 }
         return true
     }

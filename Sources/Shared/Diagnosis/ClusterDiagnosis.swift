@@ -241,7 +241,7 @@ package struct ClusterDiagnosis {
     /// What is going on and needs no action.
     package var notes: [String] {
         var notes = Redundancy(answers).notes + Delays(answers).notes + QueueHealth(answers).notes
-        notes += UnfinishedUpgrade(answers).notes + ClusterTimeHealth(answers).notes
+        notes += UnfinishedUpgrade(answers).notes + ClusterTimeHealth(answers).notes + SlowLinks(answers).notes
         notes += StoredDamage(answers, labels).notes
         notes += KeyStorageHealth(answers).notes
         for member in members {

@@ -6,9 +6,9 @@ package struct Redundancy {
     /// Topics that one note names.
     private static let topicsNamedMax = 3
 
-    /// Nodes that may be down while every key can still be read and written; nil without a ring.
+    /// Nodes that may be down while every key and every topic can still be read and written; nil without a ring.
     package let failuresTolerated: Int?
-    /// The keys and topics that one failure makes unavailable, with the remedy.
+    /// The keys that one failure makes unavailable, and the topics that lower the tolerance, with the remedy.
     package let notes: [String]
 
     /// Judges the ring and the topics, whichever nodes are alive.
@@ -17,9 +17,18 @@ package struct Redundancy {
             (failuresTolerated, notes) = (nil, [])
             return
         }
-        failuresTolerated = ring.replicas - ring.quorum
+        let health = PartitionHealth(answers.cluster)
+        let topics = ((try? answers.topics.get()) ?? []).compactMap { topic in
+            topic.partitions.filter { !$0.replicas.isEmpty }.map { $0.replicas.count - health.needed($0, topic) }.min()
+                .map { (name: topic.name, tolerated: $0) }
+        }
+        let least = topics.map(\.tolerated).reduce(ring.replicas - ring.quorum, min)
+        failuresTolerated = least
+        let isOfTopics = least == 0 || least < ring.replicas - ring.quorum
+        let weakest = isOfTopics ? topics.filter { $0.tolerated == least }.map(\.name).sorted() : []
         // Below three nodes, the topics have the same cause and remedy as the keys.
-        notes = [Self.keys(ring), ring.members.count < 3 ? nil : Self.topics(answers)].compactMap(\.self)
+        notes = [Self.keys(ring), ring.members.count < 3 ? nil : Self.topics(weakest, tolerating: least)].compactMap(
+            \.self)
     }
 
     private static func keys(_ ring: Ring) -> String? {
@@ -33,15 +42,15 @@ package struct Redundancy {
         return "the cluster tolerates no node failure, \(cause): \(remedies.joined(separator: " and "))"
     }
 
-    private static func topics(_ answers: ClusterAnswers) -> String? {
-        let health = PartitionHealth(answers.cluster)
-        let names = ((try? answers.topics.get()) ?? []).filter { topic in
-            topic.partitions.contains { !$0.replicas.isEmpty && health.needed($0, topic) >= $0.replicas.count }
-        }.map(\.name).sorted()
+    private static func topics(_ names: [String], tolerating failures: Int) -> String? {
         guard !names.isEmpty else { return nil }
         let others = names.count > topicsNamedMax ? " and \(names.count - topicsNamedMax) more" : ""
         let list = names.prefix(topicsNamedMax).joined(separator: ", ") + others
         let subject = names.count == 1 ? "topic \(list) tolerates" : "topics \(list) tolerate"
-        return "\(subject) no node failure, publishing needs every replica: see 'stormo topic alter --help'"
+        let limit =
+            failures == 0
+            ? "no node failure, publishing needs every replica"
+            : "only \(failures) node failure\(failures == 1 ? "" : "s"), fewer than the keys"
+        return "\(subject) \(limit): see 'stormo topic alter --help'"
     }
 }

@@ -90,6 +90,17 @@ import Wire
         #expect(partitions().count(where: isPlaced) == 7)
     }
 
+    @Test func `two lost nodes of five are removed in one change`() {
+        let scene = Scene("a b c d e", initialMembers: 5)
+        #expect(scene.change(.replicationFactor(5)) == "done")
+        scene.lose(3, 4)
+        #expect(scene.change(.remove("d")).contains("remove all lost nodes in one change"))
+        #expect(scene.change(.remove("d,x")).contains("the ring has no member 'x'"))
+        #expect(scene.change(.remove("d,e,d")) == "done")
+        #expect(scene.memberNames == ["a", "b", "c"])
+        scene.expectAllKeys()
+    }
+
     @Test func `hosts of one node grow and shrink again`() {
         let scene = Scene("a b c a@2 a@3 b@2", initialMembers: 3)
         #expect(scene.change(.add("a")) == "done")

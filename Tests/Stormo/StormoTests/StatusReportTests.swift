@@ -253,6 +253,27 @@ import Wire
         #expect(scene.report.notes.first?.hasPrefix("topic strict tolerates no node failure") == true)
     }
 
+    @Test func `the tolerance is the least of keys and topics`() {
+        var scene = Scene(ringSize: 5, replicationFactor: 5)
+        scene.states = [1: .alive, 2: .alive, 3: .alive, 4: .alive, 5: .alive]
+        #expect(scene.report.failuresTolerated == 2)
+        scene.topics = [topic("narrow", [partition(0)])]
+        #expect(scene.report.failuresTolerated == 1)
+        #expect(scene.report.notes.contains { $0.hasPrefix("topic narrow tolerates only 1 node failure, fewer than") })
+    }
+
+    @Test(
+        arguments: [([0, 0, 150], true), ([30, 30, 150], true), ([0, 0, 15], false), ([80, 90, 150], false)]
+            as [([UInt64], Bool)])
+    func `a node behind a slow link is named`(roundTripsMs: [UInt64], isNamed: Bool) {
+        var scene = Scene()
+        for (index, ms) in roundTripsMs.enumerated() {
+            scene.statistics[UInt64(index + 1)] = ["peer_round_trip_ms": ms]
+        }
+        #expect(scene.report.problems.isEmpty)
+        #expect(scene.report.notes.map { $0.hasPrefix("n3 is behind a slow link") } == (isNamed ? [true] : []))
+    }
+
     @Test func `names cannot control the terminal or add lines`() {
         var scene = Scene()
         scene.names = [3: "n\u{1B}[2J\r\nok\u{9B}", 4: "spare\u{1B}]0;title\u{7}"]

@@ -17,10 +17,14 @@ struct NodeNames {
         }
     }
 
-    /// The members that a name stands for: one node, or all nodes of a host.
+    /// The members that a name stands for: one node, all nodes of a host, or those of several such names between commas.
     func leavingNodes(_ name: String) throws(RingRefusal) -> [RingMember] {
         if let nodes = NodeName.nodes(onHost: name, among: ringMembers, name: \.name) { return nodes }
-        return [try leaving(name)]
+        let names = name.split(separator: ",")
+        guard names.count > 1, !ringMembers.contains(where: { $0.isCalled(name) }) else { return [try leaving(name)] }
+        var named: [RingMember] = []
+        for each in names { named += try leavingNodes(String(each)) }
+        return ringMembers.filter { member in named.contains { $0.id == member.id } }
     }
 
     /// The members that a replacement takes out. Of a host with lost nodes, only those go: it may have lost single disks.

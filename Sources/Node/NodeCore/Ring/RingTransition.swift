@@ -34,7 +34,7 @@ extension RingManager {
                 let hint = ring.layout.usesHosts ? "; a host's name stands for all its lost nodes at once" : ""
                 throw RingRefusal(
                     .ringRefused,
-                    "\(copier.name) would have to copy keys and does not answer: bring it back, or remove or replace it first\(hint)"
+                    "\(copier.name) would have to copy keys and does not answer: bring it back, or remove all lost nodes in one change, as in 'stormo ring remove n4,n5'\(hint)"
                 )
             }
             let isAbort = if case .abort = request.change { true } else { false }

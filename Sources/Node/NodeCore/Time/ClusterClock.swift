@@ -42,6 +42,7 @@ package struct ClusterClock: Sendable {
     private let isFloorAgreed: Bool
 
     private var members: [NodeID] = []
+    private var replicaSets: [[NodeID]] = []
     private var samples: [ClockSample] = []
     private var leaps: LeapWatch
     /// The host's clocks at the last review.
@@ -86,9 +87,9 @@ package struct ClusterClock: Sendable {
     /// How often the other nodes are asked for their readings.
     package var pollIntervalMs: UInt64 { standing.isKnown ? 1_000 : 100 }
 
-    /// Sets the nodes whose clocks count: those of the ring in force.
-    package mutating func set(members: [NodeID], nowMs: UInt64) {
-        self.members = members
+    /// Sets the nodes whose clocks count: those of the ring in force, with the replicas of each range of its keys.
+    package mutating func set(members: [NodeID], replicaSets: [[NodeID]] = [], nowMs: UInt64) {
+        (self.members, self.replicaSets) = (members, replicaSets)
         searchEndMs = min(searchEndMs, nowMs + Self.searchMs)
     }
 
@@ -134,8 +135,16 @@ package struct ClusterClock: Sendable {
 
     private var poll: ClockPoll {
         let mine = ClockSample(reading(at: host), of: own, sentMs: host.monotonicMs, receivedMs: host.monotonicMs)
-        return ClockPoll(
-            samples: (samples + [mine]).filter { members.contains($0.node) }, majority: members.count / 2 + 1)
+        let answering = (samples + [mine]).filter { members.contains($0.node) }
+        let majority = members.count / 2 + 1
+        // Nodes that serve every key together need not be a majority, as when a zone with half of them is down. They vouch for a
+        // time only all together.
+        let isEnough = answering.count < majority && servesEveryKey(answering.map(\.node))
+        return ClockPoll(samples: answering, majority: isEnough ? answering.count : majority)
+    }
+
+    private func servesEveryKey(_ nodes: [NodeID]) -> Bool {
+        !replicaSets.isEmpty && replicaSets.allSatisfy { 2 * $0.count(where: nodes.contains) > $0.count }
     }
 
     // MARK: Starting

@@ -152,11 +152,11 @@ struct DoctorReport: Encodable, Sendable {
     /// Nil without a ring.
     private static func redundancy(_ answers: ClusterAnswers) -> Finding? {
         let redundancy = Redundancy(answers)
-        let notes = redundancy.notes + HostHealth(answers).notes
+        let notes = redundancy.notes + HostHealth(answers).notes + SlowLinks(answers).notes
         guard notes.isEmpty else { return .noted(notes) }
         let unit = answers.cluster.ring?.layout.usesHosts == true ? "host" : "node"
         return redundancy.failuresTolerated.map {
-            .well("keys are replicated to tolerate \($0) failed \(unit)\($0 == 1 ? "" : "s")")
+            .well("keys and topics are replicated to tolerate \($0) failed \(unit)\($0 == 1 ? "" : "s")")
         }
     }
 

@@ -50,7 +50,7 @@ struct RingCommand: AsyncParsableCommand {
             abstract: "Hand a node's keys over to the others and take it out of the ring.",
             discussion: "The node may be dead, as long as a majority of every key's replicas lives.")
 
-        @Argument(help: "The node, or a host with all its nodes.") var node: String
+        @Argument(help: "The node, or a host with all its nodes. Separate several by commas.") var node: String
         @OptionGroup var options: ChangeOptions
 
         func run() async throws { try await options.run(.remove(try RingCommand.name(node))) }

@@ -81,7 +81,8 @@ struct TopicCommand: AsyncParsableCommand {
     /// How a topic is kept, as far as it is given.
     struct Keeping: ParsableArguments {
         @Option(help: "Partitions, 1 to 1024; they can become more later, not fewer.") var partitions: Int?
-        @Option(help: "Replicas of each partition.") var replicationFactor: Int?
+        @Option(help: "Replicas of each partition. A new topic has as many as the keys, and at least 3.")
+        var replicationFactor: Int?
         @Option(help: "How few replicas in sync still take publishes; 0 for a majority.") var minInSync: Int?
         @Option(help: "Age at which records may go, as in 7d; 0 keeps them.") var retention: String?
         @Option(help: "Size of a partition above which its oldest records may go, as in 10GiB; 0 for no bound.")
@@ -148,11 +149,12 @@ struct TopicCommand: AsyncParsableCommand {
 
         func run() async throws {
             let name = try TopicCommand.name(topic)
-            let wanted = try keeping.applied(to: TopicConfiguration())
+            _ = try keeping.applied(to: TopicConfiguration(replicationFactor: UInt16(WireLimits.ringMembersMax)))
             let session = try ClientSession(flags, name: "topic")
             let report = try await session.run { client in
-                guard try await client.topic(name) == nil,
-                    let made = try await client.topic(name, creating: wanted), made.configuration == wanted
+                let isFree = try await client.topic(name) == nil
+                let wanted = try keeping.applied(to: TopicConfiguration().replicated(asIn: client.cluster))
+                guard isFree, let made = try await client.topic(name, creating: wanted), made.configuration == wanted
                 else {
                     throw Refused(description: "there is a topic '\(name)' already: 'stormo topic alter' changes it")
                 }

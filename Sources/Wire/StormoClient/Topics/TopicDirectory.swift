@@ -67,7 +67,8 @@ final class TopicDirectory: Sendable {
                 if error.isUnreachable { throw error }
             }
         }
-        return try await info(name, creating: configuration)
+        let cluster = configuration == nil ? nil : engine.cluster.withLock { $0 }
+        return try await info(name, creating: configuration?.replicated(asIn: cluster))
     }
 
     /// The topic of a name as a node describes it now. Callers at the same time share one question.

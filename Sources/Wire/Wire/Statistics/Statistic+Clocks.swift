@@ -17,6 +17,11 @@ extension Statistic {
     /// Zero within the allowed drift.
     package static let clockAheadAlone = Statistic(
         "clock_ahead_alone_ms", "By how much the node or its data directory is ahead of the other nodes' time.")
+    /// Measured by the requests for clocks, and absent in a node's first seconds.
+    package static let peerRoundTrip = Statistic(
+        "peer_round_trip_ms", "The round trip within which half of the other nodes have answered lately.")
 
-    static let ofClocks = [clockCorrection, clockLeap, clockLeapWait, clockLead, clockUnknown, clockAheadAlone]
+    static let ofClocks = [
+        clockCorrection, clockLeap, clockLeapWait, clockLead, clockUnknown, clockAheadAlone, peerRoundTrip,
+    ]
 }

@@ -1,0 +1,29 @@
+package import Wire
+
+/// The latest round trips of a node's requests for the other nodes' clocks.
+package struct RoundTrips: Sendable {
+    /// A slow link has lasted once so many round trips in a row were slow. There is one each second.
+    private static let keptPerPeer = 8
+    /// A peer that has not answered for this long is forgotten.
+    private static let silenceMsMax: UInt64 = 10_000
+
+    private var peers: [(node: NodeID, latestMs: [UInt64], heardMs: UInt64)] = []
+
+    package init() {}
+
+    /// Both times are by the monotonic clock.
+    package mutating func record(of node: NodeID, sentMs: UInt64, receivedMs: UInt64) {
+        peers.removeAll { $0.heardMs + Self.silenceMsMax < receivedMs }
+        let earlierMs = peers.first { $0.node == node }?.latestMs ?? []
+        peers.removeAll { $0.node == node }
+        peers.append((node, earlierMs.suffix(Self.keptPerPeer - 1) + [receivedMs - sentMs], receivedMs))
+    }
+
+    /// The round trip within which half of the peers have answered at least once lately; nil until one has answered often enough.
+    /// A busy moment does not raise it, nor does one distant peer among two or more.
+    package func typicalMs(atMs nowMs: UInt64) -> UInt64? {
+        let bestMs = peers.filter { $0.latestMs.count == Self.keptPerPeer && $0.heardMs + Self.silenceMsMax >= nowMs }
+            .compactMap { $0.latestMs.min() }.sorted()
+        return bestMs.isEmpty ? nil : bestMs[(bestMs.count - 1) / 2]
+    }
+}

@@ -1,0 +1,23 @@
+import Wire
+
+/// Names the nodes that are much farther from their peers than most are. A distant site may be deliberate, so these are notes.
+package struct SlowLinks {
+    /// A shorter round trip adds less to a publish than its syncs do.
+    private static let slowMsMin: UInt64 = 20
+    private static let factorMin: UInt64 = 5
+
+    /// One for each such node.
+    package let notes: [String]
+
+    /// Nodes of earlier releases report no round trips.
+    package init(_ answers: ClusterAnswers) {
+        let nodes = answers.reportingNodes.compactMap { node in
+            node.statistics[.peerRoundTrip].map { (name: node.name, ms: $0) }
+        }
+        let usualMs = nodes.isEmpty ? 0 : nodes.map(\.ms).sorted()[(nodes.count - 1) / 2]
+        notes = nodes.filter { $0.ms >= max(Self.slowMsMin, Self.factorMin * usualMs) }.map {
+            "\($0.name) is behind a slow link: its round trips take \($0.ms) ms, and those of most nodes \(max(usualMs, 1)) ms "
+                + "or less; publishes wait for it while it is in sync"
+        }
+    }
+}
