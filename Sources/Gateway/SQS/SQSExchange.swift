@@ -73,7 +73,8 @@ final class SQSExchange: Sendable {
             let nowMs = directory.nowMs()
             if let token = accounts.token(ofAccessKey: signature.keyID, nowMs: nowMs), let key = token.accessKey {
                 try signature.checkCoverage(
-                    date: headers.fields[.amzDate] ?? "", hasTarget: headers.fields.contains(.amzTarget), nowMs: nowMs)
+                    date: headers.fields[.amzDate] ?? "", hasTarget: headers.fields.contains(.amzTarget), nowMs: nowMs,
+                    hostMs: SystemClock.wallMs)
                 return Signer(identity: token.identity, signature: signature, secret: key.secret)
             }
         } else {

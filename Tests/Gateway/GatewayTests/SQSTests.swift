@@ -26,7 +26,7 @@ import Wire
         func refusal(_ header: String, _ date: String = "20260101T120000Z") -> SQSError.Kind? {
             do {
                 try SignatureV4(authorization: header).checkCoverage(
-                    date: date, hasTarget: true, nowMs: 1_767_268_800_000)
+                    date: date, hasTarget: true, nowMs: 1_767_268_800_000, hostMs: 1_767_268_800_000 + 3_600_000)
             } catch {
                 return error.kind
             }
@@ -36,6 +36,8 @@ import Wire
             refusal(Self.authorization(), "20260101T\($0)Z")
         }
         #expect(times == [.signatureDoesNotMatch, nil, nil, .signatureDoesNotMatch, .incompleteSignature])
+        let nearHost = ["131500", "131501"].map { refusal(Self.authorization(), "20260101T\($0)Z") }
+        #expect(nearHost == [nil, .signatureDoesNotMatch])
         #expect(refusal(Self.authorization(service: "sns")) == .signatureDoesNotMatch)
         for signed in ["host", "x-amz-target", "host;host;x-amz-target"] {
             #expect(refusal(Self.authorization(signed: signed)) == .incompleteSignature)

@@ -44,7 +44,8 @@ struct SignatureV4: Sendable {
     }
 
     /// Throws unless the signature is recent, is meant for SQS, and covers the headers that give the request its meaning.
-    func checkCoverage(date: String, hasTarget: Bool, nowMs: UInt64) throws(SQSError) {
+    /// - Parameter hostMs: this host's clock. After the hosts' clocks were set right, it is right before the cluster's is.
+    func checkCoverage(date: String, hasTarget: Bool, nowMs: UInt64, hostMs: UInt64? = nil) throws(SQSError) {
         guard let signedMs = Self.milliseconds(date) else {
             throw .invalid(
                 "X-Amz-Date", expected: "a time such as 20260131T235959Z", found: date, as: .incompleteSignature)
@@ -58,7 +59,8 @@ struct SignatureV4: Sendable {
             throw SQSError(
                 .signatureDoesNotMatch, "the credential's scope must be \(date.prefix(8))/REGION/sqs/aws4_request")
         }
-        guard max(signedMs, nowMs) - min(signedMs, nowMs) <= SQSLimits.clockSkewMs else {
+        func isNear(_ ms: UInt64) -> Bool { max(signedMs, ms) - min(signedMs, ms) <= SQSLimits.clockSkewMs }
+        guard isNear(nowMs) || hostMs.map(isNear) == true else {
             throw SQSError(
                 .signatureDoesNotMatch,
                 "the request was signed at \(date), more than 15 minutes from the cluster's \(Timestamp.rfc3339(milliseconds: nowMs)): check the clocks"
