@@ -333,7 +333,7 @@ units() { # NAME: those of a host, or in a new cluster only its nodes: the other
     [ -z "$isNew" ] || [ "$word" = node ] || continue
     case $word in
       node) for node in $(nodesOf "$1"); do unitOf "$node"; done ;;
-      gateway) echo stormo-gateway ;;
+      gateway|backup) echo "stormo-$word" ;;
       *) echo "stormo-agent@$word" ;;
     esac
   done

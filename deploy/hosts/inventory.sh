@@ -82,10 +82,10 @@ while read -r -a words || [ ${#words[@]} -gt 0 ]; do
             [ "$word" = node ] || [ "${counted:=$word}" = "$word" ] || fail "$here: $name has both $counted and $word"
             [ -n "${nodeCount[$name]:-}" ] || runs[$name]+='node '
             nodeCount[$name]=${BASH_REMATCH[2]:-1} ;;
-          gateway) runs[$name]+="$word " ;;
+          gateway|backup) runs[$name]+="$word " ;;
           '#'*) break ;;
           *)
-            [[ $agents == *" $word "* ]] || fail "$here: '$word' does not run anywhere: expected node, nodes=…, gateway,${agents}zone=… or ssh=…"
+            [[ $agents == *" $word "* ]] || fail "$here: '$word' does not run anywhere: expected node, nodes=…, gateway, backup,${agents}zone=… or ssh=…"
             runs[$name]+="$word " ;;
         esac
       done

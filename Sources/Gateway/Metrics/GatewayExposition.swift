@@ -9,7 +9,7 @@ enum GatewayExposition {
     static func text(
         metrics: GatewayMetrics, streams: [StreamFeed] = [], client: [NodeStatistics.Item], nodes: [NodeReport],
         problems: [Diagnosis.Problem]? = nil, groups: [GroupState]? = [], queues: [QueueInfo]? = [],
-        applications: [@Sendable (inout PrometheusText) -> Void] = []
+        backups: BackupStatus? = nil, applications: [@Sendable (inout PrometheusText) -> Void] = []
     ) -> String {
         var out = PrometheusText()
         let snapshot = metrics.snapshot
@@ -33,6 +33,7 @@ enum GatewayExposition {
         write(groups ?? [], &out)
         write(queues ?? [], &out)
         writeCompleteness(groups, queues, &out)
+        write(backups ?? BackupStatus(), &out)
         nodeStatistics(distinct(nodes), &out)
         return out.text
     }
@@ -57,6 +58,18 @@ enum GatewayExposition {
         let hasQueues = queues?.allSatisfy { $0.partitions.allSatisfy { $0.ready == 0 || $0.oldestReadyAgeMs != nil } }
         out.sample(name, [("list", "groups")], hasGroups == true ? 1 : 0)
         out.sample(name, [("list", "queues")], hasQueues == true ? 1 : 0)
+    }
+
+    private static func write(_ backups: BackupStatus, _ out: inout PrometheusText) {
+        let times: [(name: String, help: String, ms: UInt64?)] = [
+            ("stormo_backup_age_seconds", "Time since the last backup was saved.", backups.ageMs),
+            ("stormo_backup_copy_age_seconds", "Time since the last off-site copy succeeded.", backups.copyAgeMs),
+            ("stormo_backup_interval_seconds", "The longest time between two scheduled backups.", backups.intervalMs),
+        ]
+        for time in times {
+            out.begin(time.name, .gauge, time.help)
+            if let ms = time.ms { out.sample(time.name, [], Double(ms) / 1_000) }
+        }
     }
 
     private static func write(_ groups: [GroupState], _ out: inout PrometheusText) {
@@ -97,6 +110,11 @@ enum GatewayExposition {
         for queue in queues {
             guard let ms = queue.ready == 0 ? 0 : queue.oldestReadyAgeMs else { continue }
             out.sample(age, [("queue", queue.name)], Double(ms) / 1_000)
+        }
+        let used = "stormo_queue_retention_used_ratio"
+        out.begin(used, .gauge, "Share of its topic's retention that a queue's oldest waiting message has used.")
+        for queue in queues {
+            if let share = queue.retentionUsed { out.sample(used, [("queue", queue.name)], share) }
         }
     }
 

@@ -110,7 +110,7 @@ struct ServiceRoutes {
             client: client.statistics + Credentials.statistics(of: credentials) + ProcessStatistics.items,
             nodes: answers?.statistics ?? [],
             problems: answers.map { ClusterDiagnosis($0).problems }, groups: answers?.groups,
-            queues: answers?.queues,
+            queues: answers?.queues, backups: answers?.backups,
             applications: services.extensions.compactMap(\.metrics))
         return .text(text, type: "text/plain; version=0.0.4; charset=utf-8")
     }

@@ -24,7 +24,8 @@ struct TopicStream: Sendable {
     }
 
     /// Behind the event whose id the client gives, or else at a place in every partition. What has no position in the
-    /// topic's current incarnation is sent from its first record on.
+    /// topic's current incarnation is sent from its first record on. A position in the saved topic of a restore goes on
+    /// at the nearest place that the backup had.
     func beginning(at place: OffsetQuery, lastEventID: String?) async throws -> Beginning {
         guard let info = try await services.client.topic(topic) else { throw TopicRoutes.unknown(topic) }
         let incarnation = StreamPosition.incarnation(of: [info.id])
@@ -32,12 +33,23 @@ struct TopicStream: Sendable {
         var isReset = false
         if let lastEventID, !lastEventID.isEmpty {
             let last = StreamPosition(lastEventID, topics: 1)
-            let known = last?.offsets[0].prefix(info.partitions.count) ?? []
-            if last?.incarnation == incarnation, try await haveReached(known) {
+            let given = Array(last?.offsets[0].prefix(info.partitions.count) ?? [])
+            var known: [Offset]?
+            if last?.incarnation == incarnation {
+                if try await haveReached(given[...]) { known = given }
+            } else if let last, !given.isEmpty {
+                known = try await services.client.origin(of: info)?.ancestors
+                    .first { StreamPosition.incarnation(of: [$0.id]) == last.incarnation }?.nearest(to: given)
+            }
+            if let known {
                 let added = try await offsets(of: known.count..<info.partitions.count, .earliest)
+                // A partition that was added after the backup has lost its records too.
+                let hasLostPartitions =
+                    last?.incarnation != incarnation
+                    && last?.offsets[0].dropFirst(given.count).contains { $0 > 0 } == true
                 return Beginning(
-                    id: info.id, position: StreamPosition(incarnation: incarnation, offsets: [Array(known) + added]),
-                    isReset: false)
+                    id: info.id, position: StreamPosition(incarnation: incarnation, offsets: [known + added]),
+                    isReset: known != given || hasLostPartitions)
             }
             isReset = true
             if last != nil { place = .earliest }

@@ -27,6 +27,8 @@ package struct ClusterAnswers: Sendable {
     package var unfinishedRestore: String?
     /// The topics whose own restore has not ended, as far as that is known.
     package var topicsBeingRestored: [String] = []
+    /// Nil when it could not be read.
+    package var backups: BackupStatus?
 
     /// Answers put together by hand.
     package init(cluster: ClusterState) { self.cluster = cluster }
@@ -42,6 +44,7 @@ package struct ClusterAnswers: Sendable {
         async let listed = ClusterContents(from: client, includesGroups: includesGroups)
         async let restore = try? UnfinishedRestore.backup(in: client)
         async let restoredTopics = try? client.topicsBeingRestored()
+        async let backups = try? BackupStatus(from: client)
         async let about = client.fromNodes { client, node throws(ClientError) in try await client.about(node) }
         async let features = client.features()
         self.statistics = await statistics
@@ -55,6 +58,7 @@ package struct ClusterAnswers: Sendable {
         (topics, queues, groups, lateNodes) = (contents.topics, contents.queues, contents.groups, contents.lateNodes)
         unfinishedRestore = await restore
         topicsBeingRestored = await restoredTopics ?? []
+        self.backups = await backups
         self.about = await about
         self.features = await features
         let answering = await client.answeringNodes()

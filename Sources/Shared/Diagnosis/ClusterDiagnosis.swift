@@ -244,6 +244,7 @@ package struct ClusterDiagnosis {
         notes += UnfinishedUpgrade(answers).notes + ClusterTimeHealth(answers).notes + SlowLinks(answers).notes
         notes += StoredDamage(answers, labels).notes
         notes += KeyStorageHealth(answers).notes
+        notes += answers.backups?.notes ?? []
         for member in members {
             func statistic(_ name: String) -> UInt64 { self.statistic(name, of: member.id) }
             let label = labels[member.id]

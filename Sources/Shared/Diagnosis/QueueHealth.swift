@@ -3,9 +3,13 @@ import StormoClient
 
 /// Finds work queues that have lost their topic or records, or have dead letters.
 package struct QueueHealth {
-    /// A queue's count of lost records never falls. It is a problem while the partition's backlog is older than this, in
-    /// milliseconds, because more may be lost. Afterwards it is a note.
+    /// A queue's count of lost records never falls. It is a problem for a day, and while the partition's backlog is older than
+    /// this, in milliseconds, because more may be lost. Afterwards it is a note.
     private static let behindMs: UInt64 = 60_000
+    /// The share of the retention from which a waiting message is a problem.
+    private static let retentionUsedMax = 0.75
+    /// The age from which a backlog gets a note, in milliseconds. It keeps all later records of an owned partition on disk.
+    private static let oldBacklogMs: UInt64 = 86_400_000
 
     private let queues: [QueueInfo]
     private let isUnknown: Bool
@@ -23,19 +27,32 @@ package struct QueueHealth {
                     .queueWithoutTopic, "topic '\(queue.configuration.topic)' of queue '\(queue.name)' was deleted",
                     fix: "run 'stormo queue delete \(queue.name)', and create the queue again if it is still needed")
             }
-            guard Self.isLosing(queue) else { return nil }
+            let remedy = "add workers, or keep records longer with 'stormo topic alter \(queue.configuration.topic)'"
+            if Self.isLosing(queue) {
+                return Problem(
+                    .queueLosesRecords, "\(Self.loss(of: queue)), and the queue is still behind", fix: remedy)
+            }
+            if queue.hasRecentLoss {
+                return Problem(
+                    .queueLosesRecords,
+                    "queue '\(queue.name)' has lost \(Self.count(queue.lost, "unsettled record")), the last of them recently",
+                    fix: "publish those jobs again; unless a restore or an unclean election was the cause, \(remedy)")
+            }
+            guard let used = queue.retentionUsed, used >= Self.retentionUsedMax else { return nil }
             return Problem(
-                .queueLosesRecords, "\(Self.loss(of: queue)), and the queue is still behind",
-                fix: "add workers, or keep records longer with 'stormo topic alter \(queue.configuration.topic)'")
+                .queueNearRetention,
+                "retention will delete waiting messages of queue '\(queue.name)': the oldest has used \(Int(min(used, 1) * 100)) % of it",
+                fix: remedy)
         }
     }
 
     /// Pauses, stalls, open dead letters, and losses of queues that have caught up.
     package var notes: [String] {
         if isUnknown { return ["the queues could not be read: 'stormo queue list' names the cause"] }
-        let losses = queues.filter { $0.lost > 0 && !Self.isLosing($0) }.map(Self.loss)
+        let losses = queues.filter { $0.lost > 0 && !Self.isLosing($0) && !$0.hasRecentLoss }.map(Self.loss)
         let pauses = queues.filter(\.isPaused).map { "queue '\($0.name)' is paused" }
-        return pauses + queues.compactMap(Self.stall) + losses
+        let backlogs = queues.compactMap(Self.stall) + queues.compactMap(Self.oldBacklog)
+        return pauses + backlogs + losses
             + queues.filter { $0.deadOpen > 0 }.map { queue in
                 let topic = queue.configuration.deadLetterTopic ?? "?"
                 return "queue '\(queue.name)' has sent \(Self.count(queue.deadOpen, "dead letter")) to topic '\(topic)'"
@@ -47,6 +64,11 @@ package struct QueueHealth {
         guard stalled > 0 else { return nil }
         return
             "queue '\(queue.name)' has too many unsettled messages in \(count(stalled, "partition")), where new records wait"
+    }
+
+    private static func oldBacklog(of queue: QueueInfo) -> String? {
+        guard let ageMs = queue.oldestReadyAgeMs, ageMs >= oldBacklogMs else { return nil }
+        return "the oldest ready message of queue '\(queue.name)' has waited for \(Text.duration(ms: ageMs))"
     }
 
     private static func isLosing(_ queue: QueueInfo) -> Bool {

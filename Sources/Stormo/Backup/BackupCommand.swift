@@ -3,7 +3,6 @@ import CommandKit
 import Settings
 import StormoClient
 import Wire
-import WireTransport
 
 /// `stormo backup`: copies of a whole cluster, made while it runs.
 package struct BackupCommand: AsyncParsableCommand {
@@ -23,7 +22,7 @@ package struct BackupCommand: AsyncParsableCommand {
 
             A cluster that has lost a majority of its nodes cannot be saved: see 'stormo backup salvage'.
             """,
-        subcommands: [Save.self, List.self, Verify.self, Restore.self, Abandon.self, Salvage.self])
+        subcommands: [Save.self, Run.self, List.self, Verify.self, Restore.self, Abandon.self, Salvage.self])
 
     struct Save: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
@@ -42,35 +41,13 @@ package struct BackupCommand: AsyncParsableCommand {
             let session = try ClientSession(flags, name: "backup")
             let folder = BackupFolder(path: directory)
             try folder.claim()
-            let previous = full ? nil : try? folder.entry(named: nil)
-            let (name, path) = try folder.begin(atMs: SystemClock.wallMs)
-            let writer = PartWriter(path: path, previous: previous)
-            let progress = BackupProgress()
-            let warning: String?
-            do {
-                let cluster = session.configuration.clusterName
-                let outcome = try await session.run { client in
-                    try await progress.show("saving") {
-                        try await BackupAttempts(
-                            client: client, cluster: cluster, writer: writer, previous: previous?.manifest,
-                            progress: progress
-                        ).run()
-                    }
-                }
-                try folder.finish(name, outcome.manifest)
-                warning = outcome.warning
-            } catch {
-                folder.abandon(name)
-                throw error
-            }
-            let entry = try folder.entry(named: name)
-            var saved = SavedBackup(entry, written: writer.written, elapsedMs: progress.elapsedMs)
-            saved.warnings = warning.map { [$0] }
+            let save = BackupSave(folder: folder, cluster: session.configuration.clusterName, isFull: full)
+            let (entry, saved) = try await session.run { try await save.run(in: $0) }
             format.print(
                 saved,
                 lines: [
                     "\(entry.path): \(saved.summary)",
-                    "\(Text.size(bytes: saved.writtenBytes ?? 0)) of it are new, in \(Text.fixed(Double(progress.elapsedMs) / 1_000, digits: 1)) s",
+                    "\(Text.size(bytes: saved.writtenBytes ?? 0)) of it are new, in \(Text.fixed(Double(saved.elapsedMs ?? 0) / 1_000, digits: 1)) s",
                 ])
         }
     }
@@ -112,20 +89,9 @@ package struct BackupCommand: AsyncParsableCommand {
 
         func run() async throws {
             let entry = try BackupFolder(path: directory).entry(named: name)
-            try await BackupCommand.verify(entry)
+            try await entry.verify()
             let saved = SavedBackup(entry)
             format.print(saved, lines: ["\(entry.path) is whole: \(saved.summary)"])
-        }
-    }
-
-    private static func verify(_ entry: BackupFolder.Entry) async throws {
-        let progress = BackupProgress()
-        try await progress.show("verifying") {
-            for part in entry.manifest.parts {
-                try Task.checkCancellation()
-                _ = try entry.read(part)
-                progress.add(bytes: part.bytes)
-            }
         }
     }
 
@@ -153,8 +119,9 @@ package struct BackupCommand: AsyncParsableCommand {
         func run() async throws {
             let session = try ClientSession(flags, name: "backup")
             let entry = try BackupFolder(path: directory).entry(named: name)
+            try entry.requireKnownRelease()
             guard selection.isEmpty else { return try await restoreSelection(of: entry, session) }
-            try await BackupCommand.verify(entry)
+            try await entry.verify()
             let progress = BackupProgress()
             try await session.run { client in
                 try await progress.show("restoring") {

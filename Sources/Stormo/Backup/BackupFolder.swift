@@ -61,16 +61,18 @@ struct BackupFolder: Sendable {
     }
 
     /// Makes sure that no other process makes a backup here, for as long as this one lives, and removes what was left behind by
-    /// those that were killed.
-    func claim() throws(FileError) {
+    /// those that were killed. Closing the returned descriptor ends the claim sooner.
+    @discardableResult
+    func claim() throws(FileError) -> Int32 {
         try Files.makeDurableDirectory(path)
-        guard try Files.lock("\(path)/\(Self.lockFile)") else {
+        guard let lock = try Files.openLocked("\(path)/\(Self.lockFile)") else {
             throw FileError(
                 path: path, reason: "another backup is being made here: wait for its end, or take another directory")
         }
         for name in try Files.names(in: path) where name.hasSuffix(Self.unfinished) {
             Files.removeTree("\(path)/\(name)")
         }
+        return lock
     }
 
     /// Where a backup is written until it is whole. Its name is the first second from `nowMs` on that no other backup has.
@@ -97,6 +99,13 @@ struct BackupFolder: Sendable {
         try Files.synchronize(path)
     }
 
+    /// Deletes a backup. It first loses its name, so that a crash leaves no damaged one.
+    func remove(_ entry: Entry) throws(FileError) {
+        try Files.move(entry.path, to: entry.path + Self.unfinished)
+        try Files.synchronize(path)
+        abandon(entry.name)
+    }
+
     /// Removes what a backup has written that was not finished.
     func abandon(_ name: String) { Files.removeTree("\(path)/\(name)\(Self.unfinished)") }
 }
@@ -117,6 +126,25 @@ extension BackupFolder.Entry {
             throw .damaged(file: file, found: "its checksum is \(checksum), and was \(part.checksum)")
         }
         return bytes
+    }
+
+    /// Throws for the backup of a later release, whose registers this one could restore only in part.
+    func requireKnownRelease() throws(BackupError) {
+        guard manifest.isOfLaterRelease else { return }
+        throw .laterRelease(path: path, version: manifest.version)
+    }
+
+    /// Reads every file, and compares it with its checksum.
+    func verify() async throws {
+        try requireKnownRelease()
+        let progress = BackupProgress()
+        try await progress.show("verifying") {
+            for part in manifest.parts {
+                try Task.checkCancellation()
+                _ = try read(part)
+                progress.add(bytes: part.bytes)
+            }
+        }
     }
 
     /// Reads a file of keys.

@@ -1,4 +1,5 @@
 import CommandKit
+import Telemetry
 import Wire
 
 /// What a backup holds. The file begins with a line that names its format and its own checksum; JSON follows.
@@ -45,6 +46,13 @@ struct BackupManifest: Codable, Sendable, Hashable {
         var retentionBytes: UInt64
         var isCompacted: Bool
         var partitions: [Partition]
+        /// Of a topic that was itself restored; see `TopicOrigin`.
+        var ancestors: [Ancestor]?
+    }
+
+    struct Ancestor: Codable, Sendable, Hashable {
+        var id: String
+        var offsets: [Range<UInt64>]
     }
 
     /// Where a consumer group goes on.
@@ -74,6 +82,12 @@ struct BackupManifest: Codable, Sendable, Hashable {
 
     /// Every file of it.
     var parts: [Part] { keys + topics.flatMap { $0.partitions.flatMap { $0.parts.map(\.part) } } }
+
+    /// Whether the first two numbers of `version` exceed those of this program. A patch release adds no format.
+    var isOfLaterRelease: Bool {
+        func release(_ text: String) -> [Int] { text.split(separator: ".").prefix(2).compactMap { Int($0) } }
+        return release(ProgramVersion.text).lexicographicallyPrecedes(release(version))
+    }
 
     /// The bytes of the file.
     var encoded: [UInt8] {
@@ -106,12 +120,23 @@ struct BackupManifest: Codable, Sendable, Hashable {
 }
 
 extension BackupManifest.Topic {
-    init(name: String, id: TopicID, _ configuration: TopicConfiguration, partitions: [BackupManifest.Partition]) {
+    init(_ topic: TopicRegister, partitions: [BackupManifest.Partition]) {
+        let configuration = topic.configuration
         self.init(
-            name: name, id: "\(id)", replicationFactor: configuration.replicationFactor,
+            name: topic.name, id: "\(topic.id)", replicationFactor: configuration.replicationFactor,
             minInSync: configuration.minInSync, retentionMs: configuration.retentionMs,
             retentionBytes: configuration.retentionBytes, isCompacted: configuration.cleanup == .compact,
-            partitions: partitions)
+            partitions: partitions,
+            ancestors: topic.origin?.ancestors.map { .init(id: "\($0.id)", offsets: $0.offsets) })
+    }
+
+    /// The origin of a topic that is restored from this one.
+    var origin: TopicOrigin {
+        func ancestor(_ id: String, _ offsets: [Range<Offset>]) -> TopicOrigin.Ancestor {
+            .init(id: TopicID(Hex.number(id[...]) ?? 0), offsets: offsets)
+        }
+        return TopicOrigin(
+            ancestor(id, partitions.map(\.offsets)), earlier: (ancestors ?? []).map { ancestor($0.id, $0.offsets) })
     }
 
     var configuration: TopicConfiguration {
@@ -136,6 +161,7 @@ enum BackupError: Error, Hashable, Sendable, CustomStringConvertible {
     case damaged(file: String, found: String)
     /// It was made by a later version of this program.
     case newer(file: String, format: Int)
+    case laterRelease(path: String, version: String)
     /// The cluster holds something already.
     case notEmpty(String)
     /// The cluster has only a part of this backup.
@@ -157,6 +183,8 @@ enum BackupError: Error, Hashable, Sendable, CustomStringConvertible {
         case .newer(let file, let format):
             "\(file) is of format \(format), made by a newer version of stormo; this one reads up to \(BackupManifest.format): "
                 + "restore with that version"
+        case .laterRelease(let path, let version):
+            "\(path) was saved by stormo \(version), and this is \(ProgramVersion.text): restore it with that release or a later one"
         case .unfinished(let name):
             "the restore of backup \(name) was not finished, so the cluster has only a part of it: run 'stormo backup restore DIRECTORY --name \(name)' again"
         case .notEmpty(let what):

@@ -87,7 +87,7 @@ struct BackupRun: Sendable {
             for try await (done, partition) in group { found[done] = partition }
             return found.sorted { $0.key < $1.key }.map(\.value)
         }
-        return BackupManifest.Topic(name: topic.name, id: topic.id, topic.configuration, partitions: partitions)
+        return BackupManifest.Topic(topic, partitions: partitions)
     }
 
     /// Replicas differ in their last records and in their compaction, so a partition begins again when its log is lost.

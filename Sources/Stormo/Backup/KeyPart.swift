@@ -12,10 +12,10 @@ struct KeyPart {
         var expiryMs: UInt64?
     }
 
-    /// A part ends behind one of so many keys…
-    private static let keysPerEnd: UInt64 = 2_048
+    /// A key ends a part with a chance of its size divided by these bytes, so that parts are of similar size whatever the values are…
+    private static let bytesPerEnd: UInt64 = 256 << 10
     /// …when it has as many bytes, and at the latest with these.
-    private static let bytesRange = (1 << 20)...(8 << 20)
+    private static let bytesRange = (64 << 10)...(8 << 20)
     /// Most that a part unpacks to: the last value may come on top.
     private static let unpackedMax = bytesRange.upperBound + (2 << 20)
 
@@ -24,13 +24,14 @@ struct KeyPart {
 
     /// Adds a key. Returns whether the part ends here.
     mutating func add(_ item: Item) -> Bool {
+        let start = writer.count
         writer.integer(UInt16(item.key.count))
         writer.raw(item.key)
         writer.optional(item.expiryMs) { $0.integer($1) }
         writer.blob(item.value)
         count += 1
-        let isEnd = XXH64.hash(item.key) % Self.keysPerEnd == 0 && writer.count >= Self.bytesRange.lowerBound
-        return isEnd || writer.count >= Self.bytesRange.upperBound
+        let isEnd = XXH64.hash(item.key) % Self.bytesPerEnd < writer.count - start
+        return isEnd && writer.count >= Self.bytesRange.lowerBound || writer.count >= Self.bytesRange.upperBound
     }
 
     /// The bytes of the file: the length of the content, and the content as an LZ4 block, or as it is when that is shorter.

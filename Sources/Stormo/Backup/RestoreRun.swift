@@ -46,6 +46,9 @@ struct RestoreRun: Sendable {
                 group: position.group, topic: position.topic, partition: position.partition,
                 to: .offset(position.offset))
         }
+        for topic in entry.manifest.topics {
+            try await BackupRetry.run { try await client.startRetention(ofRestoredTopic: topic.name) }
+        }
     }
 
     /// Makes sure that nothing can be overwritten; says whether this goes on with a run that was interrupted.
@@ -84,13 +87,15 @@ struct RestoreRun: Sendable {
 
     private func restore(_ item: KeyPart.Item) async throws {
         var ttlMs: UInt64?
-        if let expiryMs = item.expiryMs {
+        let key = Key(item.key)
+        // Releases before 0.5.0 gave the copies of messages an expiry, which an unsettled one must outlast.
+        let attachment = QueueAttachment.Address(key)?.attachment
+        if let expiryMs = item.expiryMs, attachment == nil || attachment?.expiryMs != nil {
             let nowMs = SystemClock.wallMs
             // The shortest time to live is a second.
             guard expiryMs >= nowMs + 1_000 else { return }
             ttlMs = expiryMs - nowMs
         }
-        let key = Key(item.key)
         let isKept = isResumed && key != Accounts.key
         var pause = Backoff(pauseMs: 50...2_000)
         while true {

@@ -1,3 +1,4 @@
+import CommandKit
 import StormoClient
 import Wire
 
@@ -15,23 +16,44 @@ struct TopicRestore: Sendable {
 
     /// Creates the topic with the saved settings, or returns the one that has its name.
     func create() async throws -> TopicInfo {
+        if (try? await client.require(.topicOrigins)) != nil {
+            try await BackupRetry.run { try await client.reserveTopic(name, saved.configuration, origin: saved.origin) }
+        }
         let topic = try await BackupRetry.run { try await client.topic(name, creating: saved.configuration) }
         guard let topic else { throw BackupError.log("topic '\(name)' could not be made") }
         return topic
     }
 
     /// Appends the saved records that the topic lacks. Each partition must be empty or hold the beginning of the saved one.
+    /// The topic then has no retention until `StormoClient.startRetention`.
     func appendRecords(to topic: TopicInfo) async throws {
+        let keepsTimes = try await storeOrigin(in: topic)
         _ = try await pipelined(Array(saved.partitions.indices), inFlightMax: Self.partitionsMax) { index in
-            try await append(saved.partitions[index], to: PartitionID(topic: topic.id, index: UInt32(index)))
+            let id = PartitionID(topic: topic.id, index: UInt32(index))
+            try await append(saved.partitions[index], to: id, keepsTimes: keepsTimes)
         }
     }
 
-    private func append(_ partition: BackupManifest.Partition, to id: PartitionID) async throws {
+    /// Returns false if the cluster cannot keep an origin yet.
+    private func storeOrigin(in topic: TopicInfo) async throws -> Bool {
+        do { try await client.require(.topicOrigins) } catch {
+            Console.warning("the records of topic '\(name)' get the present time: \(error)")
+            return false
+        }
+        try await BackupRetry.run { try await client.beginRestore(of: topic, origin: saved.origin) }
+        return true
+    }
+
+    private func append(_ partition: BackupManifest.Partition, to id: PartitionID, keepsTimes: Bool) async throws {
         let end = try await BackupRetry.run { try await client.find(name, partition: id.index, .latest).highWatermark }
         var writer = client.batchWriter(of: id, topic: name, from: end)
+        writer.keepsTimes = keepsTimes
+        if end < partition.firstOffset {
+            let first = try partition.parts.first.flatMap { try entry.batches($0.part).first }
+            let gapMs = first?.appendedMs ?? entry.manifest.startedMs
+            try await BackupRetry.run { try await writer.skip(to: partition.firstOffset, appendedMs: gapMs) }
+        }
         // The writer numbers its batches, so a repeated one is stored once.
-        try await BackupRetry.run { try await writer.skip(to: partition.firstOffset) }
         for part in partition.parts where part.end > end {
             for batch in try entry.batches(part.part) where batch.endOffset > writer.end {
                 try Task.checkCancellation()

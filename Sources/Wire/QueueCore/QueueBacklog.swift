@@ -10,6 +10,8 @@ package struct QueueBacklog: Hashable, Sendable {
     package private(set) var lost: UInt64
     /// The offset of the oldest ready message.
     package private(set) var firstReady: Offset?
+    /// The same among the messages that have no copy, and so depend on the topic's retention.
+    package private(set) var firstExposed: Offset?
     /// Whether new records wait because the window is full.
     package let isStalled: Bool
     /// The unsettled messages before `QueueState.next`.
@@ -32,7 +34,7 @@ package struct QueueBacklog: Hashable, Sendable {
                 inFlight += 1
                 continue
             }
-            if entry.copyExpiryMs <= nowMs { lost += entry.dropRecords(before: log.lowerBound) }
+            if !entry.hasCopy(atMs: nowMs) { lost += entry.dropRecords(before: log.lowerBound) }
             if entry.isSpent(policy) {
                 inFlight += entry.count
             } else if entry.dueMs > nowMs {
@@ -40,6 +42,7 @@ package struct QueueBacklog: Hashable, Sendable {
             } else if entry.count > 0 {
                 ready += entry.count
                 firstReady = firstReady ?? entry.offset
+                if !entry.hasCopy(atMs: nowMs) { firstExposed = firstExposed ?? entry.offset }
             }
         }
     }

@@ -43,6 +43,14 @@ package enum QueueCommand: Hashable, Sendable {
 
     var closure: LetterClosure? { if case .shelve(let shelving) = self { shelving.closure } else { nil } }
 
+    /// Whether it rests on records or ends that were read from the log, and so is void after a cut.
+    var dependsOnLog: Bool {
+        switch self {
+        case .settleCopied, .markCopied, .purge: true
+        case .settle, .shelve: false
+        }
+    }
+
     var verdict: QueueVerdict? {
         switch self {
         case .settle(let verdict, _), .settleCopied(let verdict, _, _): verdict

@@ -62,7 +62,7 @@ package struct QueueDeal: Sendable {
             return keep(entry)
         }
         // During a delay the record may still be copied from a client's cache.
-        if entry.offset < records.firstOffset, max(entry.copyExpiryMs, entry.dueMs) <= nowMs {
+        if entry.offset < records.firstOffset, !entry.hasCopy(atMs: nowMs), entry.dueMs <= nowMs {
             if entry.phase == .dying { state.setReason(nil, at: entry.offset) }
             state.lost += entry.dropRecords(before: records.firstOffset)
             guard entry.count > 0 else { return }
@@ -87,7 +87,7 @@ package struct QueueDeal: Sendable {
         of entry: inout QueueState.Entry, _ state: inout QueueState, _ records: QueueRecords
     ) -> QueueRecords.Item? {
         while entry.count > 0 {
-            if entry.copyExpiryMs > nowMs {
+            if entry.hasCopy(atMs: nowMs) {
                 let copy = QueueAttachment.copy(offset: entry.offset, expiryMs: entry.copyExpiryMs)
                 guard let found = records.copies[copy] else {
                     if missingCopies.count < Self.missingCopiesMax { missingCopies.append(copy) }
@@ -104,7 +104,8 @@ package struct QueueDeal: Sendable {
                 return nil
             }
             // Offsets without a record were compacted: a later record of their key has replaced them.
-            _ = entry.dropRecords(before: cached.items.first?.offset ?? cached.end)
+            let gap = entry.dropRecords(before: cached.items.first?.offset ?? cached.end)
+            if policy.countsGapsAsLost { state.lost += gap }
             if entry.count > 0, let item = cached.items.first { return item }
         }
         return nil

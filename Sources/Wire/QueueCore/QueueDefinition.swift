@@ -16,6 +16,8 @@ package struct QueueDefinition: Hashable, Sendable {
     package var starts: [Offset]
     /// Stored only if `policy.ownsTopic`.
     package var ownership = QueueOwnership()
+    /// Not stored: the partitions of the topic that unclean elections have cut.
+    package var cuts: [UInt32: LogCuts] = [:]
 
     package init(
         id: UInt64, topic: String, topicID: TopicID?, deadLetterTopic: String, ackWaitMs: UInt64, policy: QueuePolicy,

@@ -8,6 +8,8 @@ package enum QueueKey: Hashable, Sendable {
     case state(queue: String, id: UInt64, partition: UInt32)
     /// `queue/NAME/ID/letters` holds `ClosedLetters`.
     case letters(queue: String, id: UInt64)
+    /// `queue/NAME/ID/loss` is empty, and exists for a while after messages were counted as lost.
+    case loss(queue: String, id: UInt64)
 
     /// The prefix of the registers of all queues.
     package static let prefix = Key.system("queue/")
@@ -19,7 +21,7 @@ package enum QueueKey: Hashable, Sendable {
     package var id: UInt64? {
         switch self {
         case .definition: nil
-        case .state(_, let id, _), .letters(_, let id): id
+        case .state(_, let id, _), .letters(_, let id), .loss(_, let id): id
         }
     }
 
@@ -28,6 +30,7 @@ package enum QueueKey: Hashable, Sendable {
         case .definition(let queue): .system("queue/\(queue)/definition")
         case .state(let queue, let id, let partition): .system("queue/\(queue)/\(Hex.fixed(id))/\(partition)")
         case .letters(let queue, let id): .system("queue/\(queue)/\(Hex.fixed(id))/letters")
+        case .loss(let queue, let id): .system("queue/\(queue)/\(Hex.fixed(id))/loss")
         }
     }
 
@@ -42,6 +45,8 @@ package enum QueueKey: Hashable, Sendable {
             self = .state(queue: parts[0], id: id, partition: partition)
         } else if parts.count == 3, let id = Hex.number(parts[1][...]), parts[2] == "letters" {
             self = .letters(queue: parts[0], id: id)
+        } else if parts.count == 3, let id = Hex.number(parts[1][...]), parts[2] == "loss" {
+            self = .loss(queue: parts[0], id: id)
         } else {
             return nil
         }

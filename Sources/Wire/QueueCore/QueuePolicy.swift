@@ -35,8 +35,12 @@ package struct QueuePolicy: Hashable, Sendable {
     package var shelveAfterMs: UInt64?
     /// A record is copied when its delays add up to more than this. Nil if none is copied.
     package var copyAfterMs: UInt64?
-    /// How long a copy outlasts its message's delay, at least.
+    /// How long a copy outlasts its message's delay, at least, even if the message is settled.
     package var copyKeptMs = 7 * dayMs
+    /// Whether the topic is not compacted. A gap in its log is then that of a restore, whose backup lacked those records.
+    package var countsGapsAsLost = false
+    /// When a restore of the topic ended, or 0. Receipts from before may name offsets that other messages have now.
+    package var restoredMs: UInt64 = 0
 
     package init(attemptsMax: UInt16, backoffMs: [UInt64], isOrdered: Bool) {
         self.attemptsMax = attemptsMax
@@ -49,6 +53,7 @@ package struct QueuePolicy: Hashable, Sendable {
         shelveAfterMs = 1_000
         copyKeptMs = min(max(copyKeptMs, topic.retentionMs), 1_000 * Self.dayMs)
         guard topic.cleanup == .delete else { return }
+        countsGapsAsLost = true
         copyAfterMs = topic.retentionBytes > 0 ? 0 : topic.retentionMs > 0 ? topic.retentionMs / 1_000 : nil
     }
 

@@ -63,6 +63,13 @@ package struct QueueRecords: Sendable {
         }
     }
 
+    /// Drops all that was read of a log which has been cut since.
+    mutating func forgetLog() {
+        let kept = shelves
+        self = QueueRecords()
+        shelves = kept
+    }
+
     /// Takes in the ends of the log.
     package mutating func observe(firstOffset: Offset, highWatermark: Offset) {
         self.firstOffset = max(self.firstOffset, firstOffset)

@@ -18,6 +18,8 @@ package struct QueueRound: Sendable {
     package let results: [QueueCommandResult]
     package let deal: QueueDeal
     package let state: QueueState
+    /// Whether the round counts further messages as lost.
+    package let addsLoss: Bool
     fileprivate let base: Ballot?
     fileprivate let tokens: [UInt64]
 }
@@ -62,9 +64,11 @@ package struct QueueRegister: Sendable {
 
     /// Applies the commands and then serves the claims, on a copy of the state.
     package func plan(
-        _ commands: [QueueCommand], _ claims: [QueueClaim], records: QueueRecords, policy: QueuePolicy, nowMs: UInt64
+        _ commands: [QueueCommand], _ claims: [QueueClaim], records: QueueRecords, policy: QueuePolicy,
+        cuts: LogCuts = LogCuts(), nowMs: UInt64
     ) -> QueueRound {
         var next = state
+        next.follow(cuts, nowMs: nowMs)
         next.release(tokens: doubtedTokens)
         var closure: LetterClosure?
         let results = commands.map { command in
@@ -86,7 +90,8 @@ package struct QueueRegister: Sendable {
             request = .read
         }
         return QueueRound(
-            request: request, results: results, deal: deal, state: next, base: version,
+            request: request, results: results, deal: deal, state: next, addsLoss: next.lost > state.lost,
+            base: version,
             tokens: deal.handouts.compactMap(\.first?.delivery.token))
     }
 

@@ -64,7 +64,10 @@ extension QueueState {
             let isCurrent =
                 !QueueToken.isRevoked(entry.token)
                 && (entry.token == delivery.token || QueueMutation.queueTokenUnchecked.isOn)
-            guard isCurrent || verdict == .ack && policy.acceptsEarlierReceipts && QueueToken.hasMarker(delivery.token),
+            guard
+                isCurrent
+                    || verdict == .ack && policy.acceptsEarlierReceipts
+                        && isOfPresentLog(delivery.token, policy, nowMs: nowMs),
                 Self.permits(verdict, in: entry.phase)
             else {
                 result.stale.append(place)
@@ -139,7 +142,8 @@ extension QueueState {
         // The record was copied after that letter was planned, so the next takeover finds it.
         case .recordGone(let copyExpiryMs) where copyExpiryMs != entry.copyExpiryMs: break
         case .letterPublished, .recordGone:
-            if verdict == .letterPublished { dead += 1 } else if entry.offset < firstOffset { lost += 1 }
+            let isLost = entry.offset < firstOffset || policy.countsGapsAsLost
+            if verdict == .letterPublished { dead += 1 } else if isLost { lost += 1 }
             setReason(nil, at: entry.offset)
             entry.count = 0
         }

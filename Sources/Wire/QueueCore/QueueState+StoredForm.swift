@@ -5,6 +5,7 @@ package import Wire
 ///
 /// Version 2 adds shelves and copies. A state that needs neither keeps version 1, which version 0.2.0 of Stormo can read.
 /// Version 3 adds the first offset of each shelf, in a queue that owns its topic.
+/// Version 4 adds the cuts that the state has followed, after an unclean election.
 extension QueueState {
     private static let entriesMax = 3 * QueuePolicy.windowMax
     private static let phaseMask: UInt8 = 0b011
@@ -13,14 +14,16 @@ extension QueueState {
 
     package var encoded: [UInt8] {
         var writer = ByteWriter()
-        let isExtended = lastShelfID != 0 || window.contains { $0.copyExpiryMs != 0 }
-        let hasOffsets = shelves.contains { $0.firstOffset != 0 }
-        writer.integer(UInt8(hasOffsets ? 3 : isExtended ? 2 : 1))
+        let isCut = cutEpoch != 0 || shelves.contains { $0.cutEnd != nil }
+        let isExtended = isCut || lastShelfID != 0 || window.contains { $0.copyExpiryMs != 0 }
+        let hasOffsets = isCut || shelves.contains { $0.firstOffset != 0 }
+        writer.integer(UInt8(isCut ? 4 : hasOffsets ? 3 : isExtended ? 2 : 1))
         writer.varint(next)
         writer.varint(dead)
         writer.varint(lost)
         if isExtended { writeShelves(&writer) }
         if hasOffsets { for shelf in shelves { writer.varint(shelf.firstOffset) } }
+        if isCut { writeCuts(&writer) }
         var (start, previousEnd) = (0, Offset(0))
         while start < window.count {
             var end = start + 1
@@ -52,17 +55,32 @@ extension QueueState {
 
     /// Reads the stored form; throws for another version and for damaged bytes.
     package init(_ bytes: [UInt8]) throws(WireError) {
-        let version = min(max(bytes.first ?? 1, 1), 3)
+        let version = min(max(bytes.first ?? 1, 1), 4)
         self = try ByteReader.read(bytes, version: version, of: "a queue's state") { reader throws(WireError) in
             var state = QueueState(next: try reader.varint("next offset"))
             state.dead = try reader.varint("dead letters")
             state.lost = try reader.varint("lost records")
             if version >= 2 { try state.readShelves(&reader) }
-            for index in state.shelves.indices where version == 3 {
+            for index in state.shelves.indices where version >= 3 {
                 state.shelves[index].firstOffset = try reader.varint("first offset of a shelf")
             }
+            if version == 4 { try state.readCuts(&reader) }
             while reader.remaining > 0 { try state.readRun(&reader) }
             return state
+        }
+    }
+
+    private func writeCuts(_ writer: inout ByteWriter) {
+        writer.integer(cutEpoch)
+        writer.varint(rewoundMs)
+        for shelf in shelves { writer.optional(shelf.cutEnd) { $0.varint($1) } }
+    }
+
+    private mutating func readCuts(_ reader: inout ByteReader) throws(WireError) {
+        cutEpoch = try reader.integer("epoch of a cut")
+        rewoundMs = try reader.varint("time of a cut")
+        for index in shelves.indices {
+            if try reader.bool("cut of a shelf") { shelves[index].cutEnd = try reader.varint("cut of a shelf") }
         }
     }
 

@@ -24,7 +24,7 @@ package struct QueueState: Hashable, Sendable {
         /// The `QueueToken` of the last delivery.
         var token: UInt64 = 0
         var dueMs: UInt64 = 0
-        /// Until then the records have copies, and do not depend on the topic's retention.
+        /// Names the copies of the records, which then do not depend on the topic's retention; 0 if there are none.
         var copyExpiryMs: UInt64 = 0
         /// 0 when the record need not wait for others. Keys with equal hashes only wait for each other needlessly.
         var keyHash: UInt32 = 0
@@ -88,6 +88,9 @@ package struct QueueState: Hashable, Sendable {
     var shelves: [QueueShelf.Reference] = []
     /// 0 if the partition never had a shelf.
     var lastShelfID: UInt64 = 0
+    /// The last cut of the log that the state has followed, as `LogCuts.epoch`, and when it did so.
+    package internal(set) var cutEpoch: LogEpoch = 0
+    var rewoundMs: UInt64 = 0
     private(set) var reasons: [Offset: String] = [:]
     private var reasonBytes = 0
 
@@ -116,13 +119,17 @@ package struct QueueState: Hashable, Sendable {
     }
 
     /// Forgets everything from an offset on, because a restored log ends there and new records will take those offsets.
+    /// The unsettled messages among them count as lost.
     package mutating func truncate(to end: Offset) {
         next = min(next, end)
         while let last = window.last, last.offset >= end {
             setReason(nil, at: last.offset)
-            window.removeLast()
+            lost += window.removeLast().count
         }
-        if let last = window.last, last.end > end { window[window.count - 1].count = end - last.offset }
+        if let last = window.last, last.end > end {
+            window[window.count - 1].count = end - last.offset
+            lost += last.end - end
+        }
     }
 
     /// Counts the unsettled records before an offset as lost. A restored log reports a gap there, as if they were compacted.

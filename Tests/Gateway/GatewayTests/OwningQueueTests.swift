@@ -137,4 +137,17 @@ import Wire
             #expect(try await create(clients.b, "failed", topic: "letters").isNew)
         }
     }
+
+    @Test(arguments: [true, false])
+    func `only the jobs and dead letters of an owning queue have no age limit`(ownsTopic: Bool) async throws {
+        try await QueueClients.with(nil) { clients in
+            try await clients.a.createQueue("q", topic: "jobs") { $0.ownsTopic = ownsTopic }
+            try await clients.publish(["bad"])
+            try await clients.a.reject(
+                try await clients.receive(1, through: clients.a).map(\.receipt), in: "q", reason: "no")
+            for topic in ["jobs", "q.dead"] {
+                #expect(try await clients.b.topic(topic)?.configuration.retentionMs == (ownsTopic ? 0 : 7 * 86_400_000))
+            }
+        }
+    }
 }

@@ -57,7 +57,7 @@ import Wire
         let atMs: UInt64 = 1_000_000
         let (name, path) = try folder.begin(atMs: atMs)
         let writer = PartWriter(path: path, previous: previous)
-        var manifest = BackupManifest(cluster: "c", version: "1", startedMs: atMs)
+        var manifest = BackupManifest(cluster: "c", version: "0.1.0", startedMs: atMs)
         manifest.keys = [try writer.write(content, kind: "keys", items: 1)]
         #expect(try folder.entries().whole.allSatisfy { $0.name != name })
         try folder.finish(name, manifest)

@@ -38,6 +38,17 @@ import Wire
         #expect(try findings(queue(ready: 9, ageMs: 3_600_000)) == ([], []))
     }
 
+    @Test func `a recent loss and a backlog near its retention are problems, and an old backlog is a note`() throws {
+        var (lossy, old) = (queue(lost: 4), queue(ready: 9, ageMs: 2 * 86_400_000))
+        lossy.hasRecentLoss = true
+        #expect(try findings(lossy) == ([.queueLosesRecords], []))
+        old.partitions[0].retentionUsed = 0.7
+        #expect(try findings(old).problems == [] && findings(old).notes.count == 1)
+        var near = queue(ready: 9, ageMs: 60_000)
+        near.partitions[0].retentionUsed = 0.8
+        #expect(try findings(near).problems == [.queueNearRetention])
+    }
+
     @Test func deadLettersAndPastLossAreNotes() throws {
         let notes = [
             "queue 'q' has lost 4 unsettled records to retention", "queue 'q' has sent 1 dead letter to topic 'q.dead'",

@@ -161,4 +161,28 @@ import Wire
         #expect(state.encoded.count <= WireLimits.valueBytesMax)
         #expect(try QueueState(state.encoded) == state)
     }
+
+    @Test func `version 4 of a state, a topic's origin and a partition's cuts are read and written`() throws {
+        let stored = try bytes(
+            "04 ac02 00 00 0900000000000000 01000000 0700000000000000 01 05 e807 d00f 2a 03000000 e807 01 64")
+        let state = try QueueState(stored)
+        #expect(state.cutEpoch == 3 && state.rewoundMs == 1_000 && state.shelves.map(\.cutEnd) == [100])
+        #expect(state.encoded == stored)
+
+        let origin = try bytes(
+            "02 01 0500000000000000 01000000 0900000000000000 01000000 0200000000000000 0700000000000000")
+        for owner in [nil, TopicRegister.Owner(queue: "q", id: 8)] {
+            let restored =
+                TopicRegister(name: "t", id: TopicID(1), configuration: .init(), owner: owner).encoded + origin
+            let topic = try #require(TopicRegister(restored))
+            #expect(topic.owner == owner && topic.origin?.restoredMs == 5 && topic.encoded == restored)
+            #expect(topic.origin?.ancestors == [.init(id: TopicID(9), offsets: [2..<7])])
+        }
+
+        var partition = PartitionConfiguration(
+            topic: "t", epoch: 3, primary: NodeID(1), replicas: [], inSync: [], minInSync: 1)
+        partition.uncleanEpoch = 3
+        let cut = try partition.encoded + bytes("01000000 03000000 0a00000000000000")
+        #expect(PartitionConfiguration(cut)?.cuts.end(since: 2) == 10 && PartitionConfiguration(cut)?.encoded == cut)
+    }
 }

@@ -54,7 +54,11 @@ extension PartitionReplicas {
             }
         do throws(StoreError) {
             var mark: BatchMark?
-            if search != .holding(end) {
+            var forgottenMs: UInt64?
+            if ask.query == LostPublish.forgottenQuery {
+                forgottenMs = partition.log?.forgottenMs(
+                    idleSinceMs: context.wallMs - min(context.wallMs, limits.producerAgeMaxMs))
+            } else if search != .holding(end) {
                 guard context.isLoaded(.find(search, partition.id, limit: end), orPark: .offset(ask, channel, request))
                 else { return }
                 mark = try context.store.find(search, in: partition.id, limit: end)
@@ -65,7 +69,7 @@ extension PartitionReplicas {
                 .offsetAnswer(
                     OffsetAnswer(
                         epoch: primary.epoch, offset: max(first, offset), highWatermark: end, firstOffset: first,
-                        appendedMs: mark?.appendedMs ?? 0)))
+                        appendedMs: forgottenMs ?? mark?.appendedMs ?? 0)))
         } catch {
             reportFailure(to: "look into", partition.id, error, &context)
             context.refuse(channel, request, .internalError, "\(context.identity.name): \(error)")

@@ -107,7 +107,8 @@ extension PartitionReplicas {
             return dirty
         }
         // A pass reads the whole log: not one for every marker.
-        guard let marker = clean.marker, isDue(marker, context), isEverywhere(marker.offset, partition, context),
+        guard let marker = clean.marker, isDue(marker, in: partition, context),
+            isEverywhere(marker.offset, partition, context),
             context.wallMs >= clean.madeMs + limits.deletionMarkerAgeMs / 4
         else { return nil }
         return dirty
@@ -181,7 +182,7 @@ extension PartitionReplicas {
                 gone.insert(outline.offset)
             } else if outline.isMarker {
                 let marker = CleanPart.Marker(offset: outline.offset, appendedMs: batch.appendedMs)
-                if isDue(marker, context), isEverywhere(marker.offset, partition, context) {
+                if isDue(marker, in: partition, context), isEverywhere(marker.offset, partition, context) {
                     gone.insert(outline.offset)
                     markers += 1
                 } else if pass.marker == nil {
@@ -240,8 +241,8 @@ extension PartitionReplicas {
     // MARK: Deletion markers
 
     /// Whether readers have had the time to see a marker.
-    private func isDue(_ marker: CleanPart.Marker, _ context: NodeContext) -> Bool {
-        context.wallMs >= marker.appendedMs + limits.deletionMarkerAgeMs
+    private func isDue(_ marker: CleanPart.Marker, in partition: Partition, _ context: NodeContext) -> Bool {
+        !partition.keepsMarkers && context.wallMs >= marker.appendedMs + limits.deletionMarkerAgeMs
     }
 
     /// Whether this node is the primary and every replica has reported in this epoch that it holds an offset.

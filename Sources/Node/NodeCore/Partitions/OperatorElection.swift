@@ -117,7 +117,10 @@ extension PartitionReplicas {
             answer.unclean = true
             wanted.primary = context.identity.id
             wanted.inSync = [own]
-            wanted.uncleanEpoch = present.epoch + 1
+            // Queues may have followed a cut whose primary never began, so the next one needs a later epoch.
+            wanted.epoch = max(present.epoch, present.cuts.epoch)
+            wanted.uncleanEpoch = wanted.epoch + 1
+            if present.epoch > 0 { wanted.cuts.add(epoch: wanted.uncleanEpoch, end: answer.endOffset) }
         }
         guard wanted != present else { return finish(id, election, present, answer, &context) }
         elections.running[id]?.proposal = (wanted, answer)

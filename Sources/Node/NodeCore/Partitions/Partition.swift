@@ -60,6 +60,8 @@ final class Partition {
     var topic: String?
     /// Whether the topic is compacted by key, as far as known.
     var isCompacted = false
+    /// Whether a restore has ended so recently that deletion markers stay, however old they are.
+    var keepsMarkers = false
     /// What of the log is compact already.
     var clean = CleanPart()
     /// When it may be compacted again after an attempt that failed.

@@ -88,6 +88,14 @@ package struct ProducerTable: Hashable, Sendable {
         positions = positions.filter { $0.value.last.map { $0.appendedMs >= ms } ?? false }
     }
 
+    /// The latest append time among the producers that the table's bound has displaced or may soon displace; 0 if there are none.
+    /// Half of the table is left to the batches that come between this question and the append that relies on it.
+    var displacedMs: UInt64 {
+        let safeCount = WireLimits.producersMax / 2
+        guard positions.count > safeCount else { return 0 }
+        return positions.values.compactMap { $0.last?.appendedMs }.sorted(by: >)[safeCount]
+    }
+
     // A tenth at once, so that each producer beyond the bound does not cost a look at all of them.
     private mutating func forgetOldest() {
         let order = positions.sorted { ($0.value.last?.baseOffset ?? 0) < ($1.value.last?.baseOffset ?? 0) }

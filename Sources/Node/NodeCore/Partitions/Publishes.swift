@@ -88,7 +88,7 @@ extension PartitionReplicas {
         var batch = request.batch
         batch.baseOffset = end
         batch.epoch = primary.epoch
-        batch.appendedMs = max(partition.log?.appendedMs ?? 0, context.wallMs)
+        batch.appendedMs = max(partition.log?.appendedMs ?? 0, request.batch.appendTime(nowMs: context.wallMs))
         counters.batchesAppended += 1
         counters.recordsAppended += UInt64(batch.count)
         partition.log?.append(batch)

@@ -26,7 +26,8 @@ extension PartitionReplicas {
         of partition: Partition, queue: UInt64, _ result: OperationResult, _ context: inout NodeContext
     ) {
         guard let primary = partition.primary, let log = partition.extent(since: 0), case .read(let found?) = result,
-            case .value(let bytes) = found.cell.content, let end = try? QueueState(bytes).settledEnd,
+            case .value(let bytes) = found.cell.content,
+            let end = try? QueueState(bytes).settledEnd(after: primary.configuration.cuts),
             let previous = exchange(&primary.settled, with: (queue, end)), previous.queue == queue,
             min(previous.end, end) > log.firstOffset
         else { return }

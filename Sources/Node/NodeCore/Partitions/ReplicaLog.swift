@@ -52,6 +52,12 @@ package struct ReplicaLog: Hashable, Sendable {
         offset == 0 ? 0 : epoch(at: offset - 1)
     }
 
+    /// No batch that was appended after this time can be missing from `producers`.
+    func forgottenMs(idleSinceMs: UInt64) -> UInt64 {
+        // An empty log that was recovered or copied does not know the time of its last batch.
+        max(producers.displacedMs, appendedMs > 0 ? min(appendedMs, idleSinceMs) : idleSinceMs)
+    }
+
     /// What to do with shipped batches.
     package enum Match: Hashable, Sendable {
         /// The logs agree up to the batches. Cut at `truncateTo` when it is given, then append those from `from` on.

@@ -80,10 +80,12 @@ extension PartitionReplicas {
         }
         for partition in partitions.all(of: topic) {
             partition.isCompacted = register?.configuration.cleanup == .compact
+            partition.keepsMarkers =
+                register?.origin?.isOlder(thanMs: limits.deletionMarkerAgeMs, nowMs: context.wallMs) == false
             guard let primary = partition.primary else { continue }
             primary.retention = nil
             if let register {
-                retain(partition, register.configuration, &context)
+                retain(partition, register, &context)
                 readOwningQueue(of: partition, in: register, &context)
             } else {
                 discard(partition, primary, &context)
@@ -104,7 +106,12 @@ extension PartitionReplicas {
     /// Deletes what is past its time or beyond its bytes, unless the topic is compacted: then the newest record of a key
     /// stays, however old it is. Only what is acknowledged goes, and only here is decided: the
     /// other replicas follow.
-    private mutating func retain(_ partition: Partition, _ topic: TopicConfiguration, _ context: inout NodeContext) {
+    private mutating func retain(_ partition: Partition, _ register: TopicRegister, _ context: inout NodeContext) {
+        let topic = register.configuration
+        // Trimming would also forget the producer of a running restore, whose batches are old.
+        guard register.origin?.isOlder(thanMs: 0, nowMs: context.wallMs) != false else { return }
+        let isAgeLimited =
+            topic.retentionMs > 0 && register.origin?.isOlder(thanMs: topic.retentionMs, nowMs: context.wallMs) != false
         guard topic.cleanup == .delete, let primary = partition.primary, let facts = partition.log?.facts,
             let bytes = partition.log?.bytes, facts.firstOffset < primary.highWatermark
         else { return }
@@ -112,7 +119,7 @@ extension PartitionReplicas {
             limit: Mutation.retentionAboveWatermark.isOn ? partition.log?.end ?? 0 : primary.highWatermark)
         let oldestKeptMs = context.wallMs - min(context.wallMs, topic.retentionMs)
         let isAllYoung = primary.oldestBatch.map { $0.base == facts.firstOffset && $0.appendedMs >= oldestKeptMs }
-        if topic.retentionMs > 0, isAllYoung != true { retention.searches.append(.appended(oldestKeptMs)) }
+        if isAgeLimited, isAllYoung != true { retention.searches.append(.appended(oldestKeptMs)) }
         if topic.retentionBytes > 0, bytes > topic.retentionBytes {
             retention.searches.append(.bytesBefore(bytes - topic.retentionBytes))
         }

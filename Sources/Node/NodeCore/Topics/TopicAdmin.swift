@@ -201,10 +201,9 @@ struct TopicAdmin {
                 )
             }
             guard configuration != found.configuration else { return listPartitions(id, &context) }
-            write(
-                TopicRegister(name: found.name, id: found.id, configuration: configuration, owner: found.owner),
-                if: .version(version), id,
-                &context)
+            var altered = found
+            altered.configuration = configuration
+            write(altered, if: .version(version), id, &context)
         case (.delete(let incarnation?), _, _) where found?.id != incarnation:
             // An interrupted deletion may have left partitions, which would still take records.
             procedures[id]?.topics = [TopicRegister(name: procedure.name, id: incarnation, configuration: .init())]

@@ -192,7 +192,7 @@ struct SalvageRun {
                 ? "all partitions" : "partition\(indices.count == 1 ? "" : "s") \(indices.joined(separator: ", "))"
             report.warn("topic '\(topic.name)', \(which): \(doubt.rawValue)")
         }
-        return BackupManifest.Topic(name: topic.name, id: topic.id, topic.configuration, partitions: partitions)
+        return BackupManifest.Topic(topic, partitions: partitions)
     }
 
     /// A position beyond a salvaged log moves to its end, because the group would otherwise skip records published later.

@@ -4,6 +4,9 @@ import Wire
 
 /// Reads a cluster with ordinary requests, so each key and each partition is as of its own moment.
 struct LiveSource: BackupSource {
+    /// Topics whose origins are read at the same time.
+    private static let lookupsMax = 64
+
     let client: StormoClient
     let plans = CommittedPlans()
 
@@ -27,9 +30,14 @@ struct LiveSource: BackupSource {
     }
 
     func topics() async throws -> [SourceTopic] {
-        try await BackupRetry.run { try await client.topics() }.map { topic in
+        let topics = try await BackupRetry.run { try await client.topics() }
+        let origins = try await pipelined(topics, inFlightMax: Self.lookupsMax) { topic in
+            try await BackupRetry.run { try await client.origin(of: topic) }
+        }
+        return zip(topics, origins).map { topic, origin in
             var register = TopicRegister(name: topic.name, id: topic.id, configuration: topic.configuration)
             register.configuration.partitions = UInt32(topic.partitions.count)
+            register.origin = origin
             return SourceTopic(register: register) { index in
                 let extent = try await BackupRetry.run { try await client.find(topic.name, partition: index, .latest) }
                 let log = SourceLog(offsets: extent.firstOffset..<extent.highWatermark) { from in

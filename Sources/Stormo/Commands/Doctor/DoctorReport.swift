@@ -113,7 +113,7 @@ struct DoctorReport: Encodable, Sendable {
                 )
             ),
             check(
-                "queues", [.queueWithoutTopic, .queueLosesRecords],
+                "queues", [.queueWithoutTopic, .queueLosesRecords, .queueNearRetention],
                 cluster.ring == nil ? withoutRing : Self.queues(answers)),
             check("latency", [.nodePaused, .inSyncFlapping, .slowRequests, .writesSlowed], Self.latency(answers)),
             check("redundancy", [.sharedHost], Self.redundancy(answers) ?? withoutRing),

@@ -178,15 +178,19 @@ package enum Files {
     /// Takes a lock on a file, made when it is missing, for as long as this process lives, and when it is `inherited`,
     /// any that it starts from now on. False when another process holds it.
     package static func lock(_ path: String, inherited: Bool = false) throws(FileError) -> Bool {
+        try openLocked(path, inherited: inherited) != nil
+    }
+
+    /// The same, but returns the descriptor, whose closing ends the lock. Nil when another process holds it.
+    package static func openLocked(_ path: String, inherited: Bool = false) throws(FileError) -> Int32? {
         let descriptor = open(path, O_RDWR | O_CREAT | (inherited ? 0 : O_CLOEXEC), 0o644)
         guard descriptor >= 0 else { throw .system(path) }
-        // On success the descriptor stays open on purpose: the lock goes with it.
-        if flock(descriptor, LOCK_EX | LOCK_NB) == 0 { return true }
+        if flock(descriptor, LOCK_EX | LOCK_NB) == 0 { return descriptor }
         let problem = FileError.system(path)
         let isHeld = errno == EWOULDBLOCK
         close(descriptor)
         guard isHeld else { throw problem }
-        return false
+        return nil
     }
 
     /// Whether everybody may read the file. One of root's that a service reads by its group is safe.

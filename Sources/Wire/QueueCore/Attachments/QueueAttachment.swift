@@ -4,16 +4,16 @@ package import Wire
 package enum QueueAttachment: Hashable, Sendable {
     /// A `QueueShelf`. The client that removes the last reference deletes it.
     case shelf(id: UInt64)
-    /// A record that may outlast its topic's retention. It expires by itself.
+    /// A record that may outlast its topic's retention. It is deleted once its message is settled and `expiryMs` has passed.
     case copy(offset: Offset, expiryMs: UInt64)
     /// The text of the nack that delayed a message until `dueMs`. It expires by itself, and may be missing.
     case reason(offset: Offset, dueMs: UInt64)
 
-    /// Until when it is needed; nil if it must be deleted.
+    /// When it expires by itself; nil if it must be deleted.
     package var expiryMs: UInt64? {
         switch self {
-        case .shelf: nil
-        case .copy(_, let ms), .reason(_, let ms): ms
+        case .shelf, .copy: nil
+        case .reason(_, let ms): ms
         }
     }
 

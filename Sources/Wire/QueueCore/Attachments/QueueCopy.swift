@@ -62,3 +62,16 @@ extension QueueState {
         }
     }
 }
+
+extension QueueState.Entry {
+    /// Whether its records have copies. They last until the message is settled, whatever expiry names them.
+    func hasCopy(atMs nowMs: UInt64) -> Bool { copyExpiryMs > (RecoveryMutation.copyExpiresUnsettled.isOn ? nowMs : 0) }
+}
+
+extension QueueState {
+    /// Whether an unsettled message may need a copy of this record. `loaded` must have all shelves.
+    package func needsCopy(of offset: Offset, in loaded: QueueShelves) -> Bool {
+        let index = firstEntry(endingAfter: offset)
+        return index < window.count && window[index].offset <= offset || loaded.holds(offset, in: self)
+    }
+}

@@ -12,6 +12,8 @@ package struct QueueShelf: Hashable, Sendable {
         let lastDueMs: UInt64
         /// None of those entries has a lower offset. It is 0 unless the queue owns its topic.
         var firstOffset: Offset = 0
+        /// The log was cut here since the shelf was written. Entries from there on count as lost when they are due.
+        var cutEnd: Offset?
     }
 
     private(set) var entries: [QueueState.Entry] = []

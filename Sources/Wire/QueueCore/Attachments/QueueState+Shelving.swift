@@ -31,7 +31,11 @@ extension QueueState {
             .map { (shelves[$0].dueMs, loaded[shelves[$0]].first?.offset ?? 0, $0) }
         for (_, _, index) in due.sorted(by: <) {
             var entries = loaded[shelves[index]]
-            while let entry = entries.first, entry.dueMs <= nowMs, window.count < policy.windowMax, readmit(entry) {
+            while let entry = entries.first, entry.dueMs <= nowMs, window.count < policy.windowMax {
+                var kept = entry
+                if let end = shelves[index].cutEnd { kept.count = min(entry.count, end - min(end, entry.offset)) }
+                guard readmit(kept) else { break }
+                lost += entry.count - kept.count
                 entries.removeFirst()
                 shelves[index].taken += 1
                 shelves[index].messages -= min(shelves[index].messages, entry.count)

@@ -33,7 +33,9 @@ struct QueueUpkeep {
         // Without this, a few long delays among short ones would each keep a shelf.
         var absorbed: [QueueShelf.Reference] = []
         for reference in state.shelves where reference.dueMs > laterMs && waiting.count < 2 * policy.windowMax {
-            guard (1...max(2, policy.windowMax / 8)).contains(shelves[reference].count) else { continue }
+            guard (1...max(2, policy.windowMax / 8)).contains(shelves[reference].count), reference.cutEnd == nil else {
+                continue
+            }
             absorbed.append(reference)
             waiting += shelves[reference]
         }

@@ -10,6 +10,8 @@ struct QueueCache {
         case attachments
         /// Of the state alone, after a signal.
         case state
+        /// Any of them that began before a cut of the log. Its response is dropped.
+        case outdated
     }
 
     /// What the last deal says about the next one.
@@ -42,10 +44,33 @@ struct QueueCache {
     /// The highest version that was signalled since the last read of the state began.
     private var signalled = Ballot.zero
     private var refreshedTicket: UInt64 = 0
+    /// Whether a cut has made the ends of the log unknown.
+    private var needsRefresh = false
     private var resumeMs: UInt64 = 0
     private var backoff = Backoff(pauseMs: QueueTuning.retryPauseMs)
 
-    init(initial state: QueueState) { register = QueueRegister(initial: state) }
+    /// The cuts that the client knows of. The state may name a later one.
+    private var cuts: LogCuts
+    /// The last cut before the cached records were read.
+    private(set) var cutEpoch: LogEpoch
+
+    init(initial state: QueueState, cuts: LogCuts) {
+        (register, self.cuts, cutEpoch) = (QueueRegister(initial: state), cuts, cuts.epoch)
+    }
+
+    mutating func observe(_ cuts: LogCuts) { self.cuts = cuts }
+
+    /// Drops the cached records if the log was cut since they were read, and returns whether it was.
+    mutating func forgetCutLog() -> Bool {
+        let epoch = max(cuts.epoch, register.state.cutEpoch)
+        guard epoch > cutEpoch, !RecoveryMutation.cutKeepsCachedRecords.isOn else { return false }
+        cutEpoch = epoch
+        records.forgetLog()
+        (supply, missing, missingCopies, readAheadFrom) = (.unknown, nil, [], nil)
+        (drainedTicket, needsRefresh) = (0, true)
+        if read != nil { read = .outdated }
+        return true
+    }
 
     /// Whether there is nothing to hand out, as far as the last fetch and the cached state tell.
     var isDrained: Bool { isExhausted && missing ?? .max >= records.highWatermark && missingCopies.isEmpty }
@@ -91,7 +116,8 @@ struct QueueCache {
         records.shelves.dropUnreferenced(by: register.state)
         for case .shelve(let shelving) in commands { records.shelves.insert(shelving.shelf, id: shelving.id) }
         let round = register.plan(
-            commands, claims, records: records, policy: context.definition.policy, nowMs: context.time.clusterMs)
+            commands, claims, records: records, policy: context.definition.policy, cuts: cuts,
+            nowMs: context.time.clusterMs)
         (missing, missingCopies) = (round.deal.missing, round.deal.missingCopies)
         let nextDueMs = QueueMutation.queueSleepsThroughDelay.isOn ? nil : round.deal.nextDueMs
         supply = round.deal.hasRoom ? .exhausted(untilMs: nextDueMs) : .unknown
@@ -131,7 +157,8 @@ struct QueueCache {
     /// While the client `isWriting`, a signalled version is probably its own.
     mutating func nextRead(for demand: QueueContext.Demand, isWriting: Bool, _ context: QueueContext) -> QueueRequest? {
         guard read == nil, context.nowMs >= resumeMs else { return nil }
-        if demand.isHungry, !isLoaded || fault != nil || isDrained && demand.ticket > refreshedTicket {
+        if demand.isHungry, !isLoaded || needsRefresh || fault != nil || isDrained && demand.ticket > refreshedTicket {
+            needsRefresh = false
             read = .refresh(ticket: context.lastWaiterID)
             return .readState
         }
@@ -191,6 +218,7 @@ struct QueueCache {
     }
 
     mutating func insert(_ fetched: Result<QueueResponse.Fetched, QueueFault>, _ context: inout QueueContext) {
+        if case .outdated = read { return endRead(nil, &context) }
         do throws(QueueFault) {
             records.insert(try fetched.get(), bytesMax: bytesMax)
             endRead(nil, &context)
@@ -199,6 +227,7 @@ struct QueueCache {
 
     mutating func insert(attachments: Result<[(QueueAttachment, [UInt8]?)], QueueFault>, _ context: inout QueueContext)
     {
+        if case .outdated = read { return endRead(nil, &context) }
         missingCopies = []
         do throws(QueueFault) {
             let found = try attachments.get()
@@ -217,7 +246,7 @@ struct QueueCache {
         case .records(let offset):
             // A primary that serves less than an earlier one has reported is not asked in a tight loop.
             if failure == nil, records.firstMissing(from: offset) == offset { pause(&context) }
-        case .attachments, .state, nil: break
+        case .attachments, .state, .outdated, nil: break
         }
     }
 }

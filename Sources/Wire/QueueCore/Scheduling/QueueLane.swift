@@ -58,16 +58,21 @@ struct QueueLane {
 
     private var chores: [UInt64: Errand] = [:]
     private var lastChore: UInt64 = 0
+    /// Chores up to this one began before a cut of the log, so their results are void.
+    private var lastOutdatedChore: UInt64 = 0
     private var upkeep = Upkeep.done
+    /// Confirmed rounds that counted messages as lost.
+    private(set) var losingRounds = 0
 
     init(index: UInt32, _ definition: QueueDefinition) {
         self.index = index
-        cache = QueueCache(initial: definition.initialState(of: index))
+        cache = QueueCache(initial: definition.initialState(of: index), cuts: definition.cuts[index] ?? LogCuts())
     }
 
     // MARK: Inputs
 
-    mutating func configure(cacheBytesMax: Int) {
+    mutating func configure(cacheBytesMax: Int, cuts: LogCuts) {
+        cache.observe(cuts)
         cache.bytesMax = cacheBytesMax
         upkeep.request()
         cache.invalidate()
@@ -130,6 +135,7 @@ struct QueueLane {
     mutating func startWrites(mayDeal: Bool, _ context: inout QueueContext) -> Bool {
         if !commands.isEmpty { failCommands(dueByMs: context.nowMs, with: cache.fault ?? .late, &context) }
         guard flight == nil else { return false }
+        if cache.forgetCutLog() { dropOutdatedWork(&context) }
         if turns.isDue { startTransactions(&context) }
         if cache.hasAllShelves {
             startUpkeep(&context)
@@ -143,6 +149,14 @@ struct QueueLane {
             cache.endSweep()
         }
         return flight?.takers.isEmpty == false
+    }
+
+    private mutating func dropOutdatedWork(_ context: inout QueueContext) {
+        lastOutdatedChore = lastChore
+        for pending in commands where pending.command.dependsOnLog {
+            context.endPart(of: pending.settlement, fault: pending.doubt ?? .late)
+        }
+        commands.removeAll { $0.command.dependsOnLog }
     }
 
     /// Starts the next read, and returns when the partition needs a tick.
@@ -211,6 +225,7 @@ struct QueueLane {
 
     private mutating func confirm(_ flight: Flight, _ context: inout QueueContext) {
         let round = flight.round
+        if round.addsLoss { losingRounds += 1 }
         for (pending, result) in zip(flight.commands, round.results) { finish(pending, result, &context) }
         for (waiter, handouts) in flight.takers {
             let batch = QueueBatch(partition: index, handouts: handouts)
@@ -296,7 +311,7 @@ struct QueueLane {
         cache.invalidate()
         let (id, doubt) = (errand.settlement, errand.nack?.doubt)
         var failure: QueueFault?
-        switch (errand.chore, result) {
+        switch (errand.chore, number > lastOutdatedChore ? result : .failure(.late)) {
         case (.explain, _): break
         case (_, .success(let (commands, firstOffset))):
             // The round of these commands asks for the next search.

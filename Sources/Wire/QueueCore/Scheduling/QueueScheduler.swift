@@ -1,4 +1,4 @@
-import Wire
+package import Wire
 
 /// Decides all receives and settlements of one queue in one client.
 ///
@@ -46,6 +46,13 @@ package struct QueueScheduler: Sendable {
 
     package var definition: QueueDefinition { context.definition }
     package var partitions: Int { lanes.count }
+
+    /// The rounds in which this client has counted messages of a partition as lost.
+    package func losingRounds(in partition: UInt32) -> Int { lanes[Int(partition)].losingRounds }
+
+    /// A fetch of the partition must come from a primary of at least this epoch.
+    package func cutEpoch(of partition: UInt32) -> LogEpoch { lanes[Int(partition)].cache.cutEpoch }
+
     private var trustsSignals: Bool { following != .off && hearsEveryQuorum }
 
     /// Takes in one event, and returns what the shell must do. A receive can bring a settlement along, to share its round.
@@ -117,7 +124,9 @@ package struct QueueScheduler: Sendable {
         context.definition = definition
         while lanes.count < partitions { lanes.append(QueueLane(index: UInt32(lanes.count), definition)) }
         let share = context.tuning.cacheBytesMax / max(1, lanes.count)
-        for index in lanes.indices { lanes[index].configure(cacheBytesMax: share) }
+        for index in lanes.indices {
+            lanes[index].configure(cacheBytesMax: share, cuts: definition.cuts[UInt32(index)] ?? LogCuts())
+        }
     }
 
     private mutating func advance(wasIdle: Bool, preferring preferred: Int?) {

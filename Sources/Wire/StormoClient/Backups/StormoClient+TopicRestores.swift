@@ -15,11 +15,12 @@ extension StormoClient {
         return names
     }
 
-    /// Lets a topic's timers fire again. Returns false if they were not paused.
+    /// Starts a topic's retention, and lets its timers fire again. Returns false if they were not paused.
     @discardableResult
     package func endRestore(ofTopic name: String) async throws(ClientError) -> Bool {
         let key = TimerKey.pause(of: try Self.checked(name: name, of: "topic"))
         guard let found = try await get(key) else { return false }
+        try await startRetention(ofRestoredTopic: name)
         return try await delete(key, if: .version(found.version)).applied
     }
 }

@@ -55,12 +55,8 @@ struct OwnedTopic: Sendable {
 
     /// Changes the register, unless that incarnation is gone.
     func update(_ id: TopicID?, _ change: @Sendable (inout TopicRegister) -> Void) async throws(QueueError) {
-        _ = try await inCluster { () throws(ClientError) in
-            try await client.update(TopicRegister.key(name)) { stored in
-                guard var topic = stored.flatMap({ TopicRegister($0.value) }), topic.id == id else { return .keep }
-                change(&topic)
-                return topic.encoded == stored?.value ? .keep : .set(topic.encoded)
-            }
+        try await inCluster { () throws(ClientError) in
+            try await client.changeRegister(ofTopic: name) { if $0.id == id { change(&$0) } }
         }
     }
 

@@ -64,7 +64,10 @@ struct QueueChores {
         let (partition, topic) = (partition, partition.definition.deadLetterTopic)
         if !found.isEmpty {
             // A topic without its owner's mark would keep that queue from being created again.
-            let settings = partition.definition.ownership.handsOverLetters ? nil : TopicConfiguration()
+            let definition = partition.definition
+            let settings =
+                definition.ownership.handsOverLetters
+                ? nil : TopicConfiguration.ofQueue(ownsTopic: definition.policy.ownsTopic)
             _ = try await partition.client.router.topicDirectory.askedNow(topic, creating: settings)
         }
         _ = try await pipelined(found, inFlightMax: found.count) { letter throws(ClientError) in

@@ -88,3 +88,10 @@ extension QueueConfiguration {
         return complete
     }
 }
+
+extension TopicConfiguration {
+    /// The settings of a topic that a queue creates for its messages or its dead letters. An owning queue's work has no age limit.
+    static func ofQueue(ownsTopic: Bool) -> TopicConfiguration {
+        ownsTopic ? TopicConfiguration(retentionMs: 0) : TopicConfiguration()
+    }
+}

@@ -43,11 +43,12 @@ struct QueueDirectory: Sendable {
 
     /// See `StormoClient.createQueue`. An existing queue conflicts if `impose` changes its settings.
     func create(
-        _ name: String, _ configuration: QueueConfiguration, topic settings: TopicConfiguration = TopicConfiguration(),
+        _ name: String, _ configuration: QueueConfiguration, topic chosen: TopicConfiguration? = nil,
         from start: OffsetQuery, impose: (inout QueueConfiguration) -> Void
     ) async throws(QueueError) -> (definition: QueueDefinition, isNew: Bool) {
         try QueueLimits.check(name: name)
         let wanted = try configuration.validated(for: name)
+        let settings = chosen ?? .ofQueue(ownsTopic: wanted.ownsTopic)
         var written: QueueDefinition?
         var failure = ClientError.overloaded("other clients keep creating and deleting queue '\(name)'")
         for _ in 0..<ClientLimits.seekAttemptsMax {
@@ -105,7 +106,12 @@ struct QueueDirectory: Sendable {
         guard let topic = created else { throw .topicDeleted(queue: name, topic: wanted.topic) }
         try await owned.requireAvailable(to: nil)
         definition.topicID = topic.id
+        let past = try await inCluster { () throws(ClientError) in
+            try await TopicPast(of: topic, wanted.policy, client: client)
+        }
         definition.starts = try await find(start, in: topic.partitions.map(\.index), of: topic).map(\.offset)
+        // Without a state the queue would follow the cuts from before its start.
+        for (partition, cuts) in past.cuts { try await updateState(of: name, definition, partition) { $0.adopt(cuts) } }
         return definition
     }
 
@@ -254,9 +260,27 @@ struct QueueDirectory: Sendable {
         }
         let positions = try await find(place, in: partition.map { [$0] } ?? topic.partitions.map(\.index), of: topic)
         _ = try await positions.mapConcurrently { position throws(QueueError) in
-            try await updateState(of: name, definition, position.partition) { $0.seek(to: position.offset) }
+            try await updateState(of: name, definition, position.partition) {
+                $0.follow(queue.past.cuts[position.partition] ?? LogCuts(), nowMs: client.router.nowMs)
+                $0.seek(to: position.offset)
+            }
         }
         return positions
+    }
+
+    /// Sets a topic's queues back after an unclean election, which wakes their waiting workers. Otherwise the next receive does.
+    func followCuts(of topic: String, partition: UInt32) async throws(QueueError) {
+        for queue in try await QueueListing(client: client).scan(nil) where queue.definition.topic == topic {
+            guard let id = queue.definition.topicID else { continue }
+            let cuts = try await inCluster { () throws(ClientError) in
+                try await client.require(.rewoundQueues)
+                return try await TopicPast.cuts(of: id, client: client)[partition]
+            }
+            guard let cuts else { continue }
+            try await updateState(of: queue.name, queue.definition, partition) {
+                $0.follow(cuts, nowMs: client.router.nowMs)
+            }
+        }
     }
 
     /// See `QueueBackup.attachRestoredQueues`.
@@ -265,6 +289,8 @@ struct QueueDirectory: Sendable {
             var definition = queue.definition
             let topic = try await inCluster { () throws(ClientError) in try await client.topic(queue.definition.topic) }
             definition.topicID = topic?.id
+            // The cluster may still have deduplication keys of the queue's earlier life.
+            definition.ownership.purges = .random(in: 1 << 32..<1 << 48)
             if let topic {
                 for end in try await find(.latest, in: topic.partitions.map(\.index), of: topic) {
                     let index = Int(end.partition)
@@ -272,8 +298,10 @@ struct QueueDirectory: Sendable {
                         definition.starts[index] = min(definition.starts[index], end.offset)
                     }
                     let first = firstOffsets[topic.name]?.dropFirst(index).first ?? 0
-                    guard first > 0 || queue.states[end.partition]?.next ?? 0 > end.offset else { continue }
+                    let saved = queue.states[end.partition]
+                    guard first > 0 || saved?.next ?? 0 > end.offset || saved?.cutEpoch ?? 0 > 0 else { continue }
                     try await updateState(of: queue.name, definition, end.partition) {
+                        $0.adopt(LogCuts())
                         $0.truncate(to: end.offset)
                         $0.loseRecords(before: first)
                     }
@@ -313,12 +341,17 @@ struct QueueDirectory: Sendable {
         for _ in 0..<4 * QueueTuning.writesInARowMax {
             var state = definition.initialState(of: partition)
             if let found { state = try Self.decode(name) { () throws(WireError) in try QueueState(found.value) } }
+            let lost = state.lost
             change(&state)
             let condition: Condition = found.map { .version($0.version) } ?? .absent
             let answer = try await inCluster { () throws(ClientError) in
                 try await client.compareAndSet(key, state.encoded, if: condition)
             }
-            if answer.applied { return }
+            if answer.applied {
+                guard state.lost > lost else { return }
+                return await QueuePartition(client: client, name: name, definition: definition, index: partition)
+                    .reportLoss()
+            }
             found = VersionedValue(answer.current)
             guard found != nil else { throw .unknownQueue(name) }
         }

@@ -35,7 +35,8 @@ actor QueueEngine {
         (self.queue, name, id, client) = (queue, queue.name, queue.definition.id, queue.client)
         tuning = QueueTuning(patienceMs: 2 * client.configuration.operationTimeoutMs)
         scheduler = QueueScheduler(
-            queue.definition, partitions: queue.topic.partitions.count, tuning: tuning, seed: .random(in: 0 ... .max),
+            queue.runningDefinition, partitions: queue.topic.partitions.count, tuning: tuning,
+            seed: .random(in: 0 ... .max),
             at: client.queueTime)
     }
 
@@ -206,8 +207,11 @@ actor QueueEngine {
             case .settled(let number, let result): settlements.removeValue(forKey: number)?(result)
             case .request(let partition, let request):
                 Task {
-                    if let response = await perform(request, in: partition) {
-                        handle(.response(partition: partition, response))
+                    guard let response = await perform(request, in: partition) else { return }
+                    let losingRounds = scheduler.losingRounds(in: partition)
+                    handle(.response(partition: partition, response))
+                    if scheduler.losingRounds(in: partition) > losingRounds {
+                        await queue.partition(partition).reportLoss()
                     }
                 }
             case .verify:
@@ -235,6 +239,9 @@ actor QueueEngine {
 
     private func perform(_ request: QueueRequest, in index: UInt32) async -> QueueResponse? {
         let partition = queue.partition(index)
+        if case let epoch = scheduler.cutEpoch(of: index), epoch > 0 {
+            client.router.distrustPrimaries(before: epoch, of: PartitionID(topic: queue.topic.id, index: index))
+        }
         switch request {
         case .round(let round): return .round(await attempt { try await send(round, to: partition) })
         case .readState: return .state(await attempt { try await client.cell(of: partition.key) })
@@ -332,12 +339,13 @@ actor QueueEngine {
     func verify() async -> QueueError? {
         if let closure = scheduler.closure { return explain(closure) }
         do throws(QueueError) {
-            let found = try await OpenQueue(name, client: client)
+            let found = try await OpenQueue(name, client: client, known: queue.past)
             // A restore keeps the queue's id and changes the topic's.
             guard found.definition.id == id, found.topic.id == queue.topic.id else { throw .unknownQueue(name) }
             if found.version >= queue.version { queue = found }
             checkFormat()
             configure()
+            if client.router.queues.beginSweep(of: id) { Task { await CopySweep(found).run() } }
             return nil
         } catch {
             switch error {
@@ -349,7 +357,7 @@ actor QueueEngine {
     }
 
     private func configure() {
-        var definition = queue.definition
+        var definition = queue.runningDefinition
         if protectsDelays { definition.policy.protectDelays(from: queue.topic.configuration) }
         handle(.configure(definition, partitions: queue.topic.partitions.count))
     }
@@ -383,7 +391,7 @@ actor QueueEngine {
             switch QueueKey(entry.key) {
             case .state(_, id, let partition): await observe(.version(entry.version), in: partition)
             case .definition: hasChanged = hasChanged || entry.version > queue.version
-            case .state, .letters: break
+            case .state, .letters, .loss: break
             // The topic's register.
             case nil: hasChanged = true
             }

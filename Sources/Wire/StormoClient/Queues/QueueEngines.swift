@@ -1,10 +1,25 @@
 import Synchronization
 import Wire
+import WireTransport
 
 /// The engines of the queues that a client works on. An engine removes itself when it closes.
 final class QueueEngines: Sendable {
     /// Each engine with the `StormoClient.queueUser` that opened it.
     private let engines = Mutex<[String: (engine: QueueEngine, user: String)]>([:])
+
+    /// When the copies of each queue may be swept again, by its id. It outlasts the engines, which close after a short idle time.
+    private let nextSweepsMs = Mutex<[UInt64: UInt64]>([:])
+
+    /// Returns whether a sweep of the queue's copies is due. The next one is then due after `CopySweep.intervalMs`.
+    func beginSweep(of queue: UInt64) -> Bool {
+        let nowMs = SystemClock.monotonicMs
+        return nextSweepsMs.withLock { nextMs in
+            guard nowMs >= nextMs[queue] ?? 0 else { return false }
+            if nextMs.count >= QueueLimits.enginesMax { nextMs = [:] }
+            nextMs[queue] = nowMs + CopySweep.intervalMs
+            return true
+        }
+    }
 
     /// Returns a queue's engine if it is open.
     func engine(of name: String) -> QueueEngine? { engines.withLock { $0[name]?.engine } }

@@ -20,6 +20,9 @@ public struct QueueInfo: Hashable, Sendable {
         public var isStalled: Bool
         /// Records that the queue has left behind since its start: acknowledged, dead, lost or skipped.
         public var settled: UInt64 = 0
+        /// How much of the topic's retention, by age or by size, the oldest waiting message has used: at 1 it is deleted. It is 0
+        /// if retention threatens no waiting message, and nil if that is unknown.
+        package var retentionUsed: Double? = 0
 
         public init(
             index: UInt32, ready: UInt64?, inFlight: UInt64, delayed: UInt64, dead: UInt64, lost: UInt64,
@@ -45,6 +48,8 @@ public struct QueueInfo: Hashable, Sendable {
     public var isPaused = false
     /// Dead letters that were redriven or discarded.
     public var deadClosed: UInt64 = 0
+    /// Whether messages were counted as lost within the last day, or will be by the next receive.
+    package var hasRecentLoss = false
     /// The most open letters that the dead-letter topic can have; nil if that is unknown.
     var deadOpenMax: UInt64?
 
@@ -69,6 +74,11 @@ public struct QueueInfo: Hashable, Sendable {
     public var settled: UInt64 { sum(\.settled) }
     /// Records lost to retention in all partitions.
     public var lost: UInt64 { sum(\.lost) }
+    /// The highest `Partition.retentionUsed` among the partitions that answered; nil if it is 0 there and another did not.
+    package var retentionUsed: Double? {
+        let highest = partitions.compactMap(\.retentionUsed).max() ?? 0
+        return highest == 0 && partitions.contains { $0.retentionUsed == nil } ? nil : highest
+    }
     /// The age of the oldest ready message in the partitions that answered, in milliseconds.
     public var oldestReadyAgeMs: UInt64? { partitions.compactMap(\.oldestReadyAgeMs).max() }
 

@@ -28,6 +28,8 @@ public enum QueueLimits {
     /// Queues that one user works on at a time, and that all users of a gateway do; more are refused as `overloaded`.
     static let enginesOfUserMax = 1_024
     static let enginesMax = 16_384
+    /// How long a loss of messages counts as recent, in milliseconds.
+    static let lossReportMs: UInt64 = 86_400_000
     /// Tries of a change that other clients' changes refuse.
     static let conflictsMax = 16
     /// Partitions that are queried or written at once to describe, seek or delete a queue, and dead letters published at once.

@@ -11,6 +11,7 @@ struct QueueListing: Sendable {
         let definition: QueueDefinition
         let states: [UInt32: QueueState]
         let letters: ClosedLetters?
+        let hasRecentLoss: Bool
 
         /// The topics that its description needs.
         var topics: [String] {
@@ -57,6 +58,7 @@ struct QueueListing: Sendable {
     func describe(_ queues: [Found], in survey: LogSurvey) async -> [QueueInfo] {
         var described: [QueueInfo] = []
         var oldest: [(queue: Int, partition: Int, place: LogSurvey.Place)] = []
+        var exposed: [(queue: Int, partition: Int, place: LogSurvey.Place, topic: TopicInfo)] = []
         let nowMs = client.router.nowMs
         for queue in queues {
             var info = QueueInfo(
@@ -65,29 +67,52 @@ struct QueueListing: Sendable {
             if let topic = survey[queue.definition.topic], topic.id == queue.definition.topicID {
                 info.isTopicDeleted = false
                 for (index, partition) in topic.partitions.enumerated() {
-                    let (backlog, firstReady) = Self.backlog(in: partition, of: queue, nowMs: nowMs)
+                    let (backlog, firstReady, firstExposed) = Self.backlog(in: partition, of: queue, nowMs: nowMs)
                     info.partitions.append(backlog)
+                    if backlog.lost > queue.states[partition.index]?.lost ?? 0 { info.hasRecentLoss = true }
+                    let isLimited = RetentionUse(topic.configuration).isLimited
+                    if isLimited, backlog.ready == nil { info.partitions[index].retentionUsed = nil }
                     guard let firstReady else { continue }
                     let id = PartitionID(topic: topic.id, index: partition.index)
                     oldest.append((described.count, index, LogSurvey.Place(partition: id, offset: firstReady)))
+                    guard isLimited, let firstExposed else { continue }
+                    exposed.append(
+                        (described.count, index, LogSurvey.Place(partition: id, offset: firstExposed), topic))
                 }
             }
             (info.isPaused, info.deadClosed) = (queue.definition.policy.isPaused, queue.letters?.count ?? 0)
+            if queue.hasRecentLoss { info.hasRecentLoss = true }
             if queue.definition.ownership.handsOverLetters { info.deadOpenMax = 0 }
             if info.deadOpen > 0 { info.deadOpenMax = queue.lettersMax(in: survey[queue.definition.deadLetterTopic]) }
             described.append(info)
         }
-        let found = await survey.find(oldest.map(\.place))
+        let found = await survey.find(oldest.map(\.place) + exposed.map(\.place))
         for (queue, partition, place) in oldest {
             guard let appendedMs = found[place]?.appendedMs, appendedMs > 0 else { continue }
             described[queue].partitions[partition].oldestReadyAgeMs = nowMs - min(nowMs, appendedMs)
+        }
+        var origins: [TopicID: TopicOrigin?] = [:]
+        for (queue, partition, place, topic) in exposed {
+            let use = RetentionUse(topic.configuration)
+            guard let log = topic.partitions[partition].extent, var sinceMs = found[place]?.appendedMs, sinceMs > 0
+            else {
+                described[queue].partitions[partition].retentionUsed = nil
+                continue
+            }
+            // Retention starts again at a restore. Only a backlog that seems old is worth the read.
+            if use.byAge(ms: nowMs - min(nowMs, sinceMs)) > 0.5 {
+                if origins[topic.id] == nil { origins[topic.id] = .some(try? await client.origin(of: topic)) }
+                if let origin = origins[topic.id] ?? nil { sinceMs = max(sinceMs, origin.restoredMs ?? nowMs) }
+            }
+            described[queue].partitions[partition].retentionUsed = max(
+                use.byAge(ms: nowMs - min(nowMs, sinceMs)), use.bySize(from: place.offset, in: log))
         }
         return described
     }
 
     private static func backlog(
         in partition: PartitionInfo, of queue: Found, nowMs: UInt64
-    ) -> (backlog: QueueInfo.Partition, firstReady: Offset?) {
+    ) -> (backlog: QueueInfo.Partition, firstReady: Offset?, firstExposed: Offset?) {
         let definition = queue.definition
         let state = queue.states[partition.index] ?? definition.initialState(of: partition.index)
         let log = partition.extent.map { $0.firstOffset..<max($0.firstOffset, $0.highWatermark) }
@@ -98,7 +123,7 @@ struct QueueListing: Sendable {
             isStalled: backlog.isStalled)
         let open = definition.initialState(of: partition.index).next + backlog.unsettled
         info.settled = state.next - min(state.next, open)
-        return (info, log == nil ? nil : backlog.firstReady)
+        return (info, log == nil ? nil : backlog.firstReady, backlog.firstExposed)
     }
 
     // MARK: Reading registers
@@ -145,19 +170,22 @@ struct QueueListing: Sendable {
         var definitions: [(name: String, value: QueueDefinition)] = []
         var states: [UInt64: [UInt32: QueueState]] = [:]
         var letters: [UInt64: ClosedLetters] = [:]
+        var losses: Set<UInt64> = []
         for item in items {
             guard let bytes = VersionedValue(item.cell)?.value, let key = QueueKey(item.key) else { continue }
             do throws(WireError) {
                 switch key {
                 case .definition(let queue): definitions.append((queue, try QueueDefinition(bytes)))
                 case .letters(_, let id): letters[id] = try ClosedLetters(bytes)
+                case .loss(_, let id): losses.insert(id)
                 case .state(_, let id, let partition): states[id, default: [:]][partition] = try QueueState(bytes)
                 }
             } catch { throw QueueDirectory.unreadable(queue(of: item.key), error) }
         }
         return definitions.sorted { $0.name < $1.name }.map {
             Found(
-                name: $0.name, definition: $0.value, states: states[$0.value.id] ?? [:], letters: letters[$0.value.id])
+                name: $0.name, definition: $0.value, states: states[$0.value.id] ?? [:], letters: letters[$0.value.id],
+                hasRecentLoss: losses.contains($0.value.id))
         }
     }
 }

@@ -5,7 +5,7 @@ import Wire
 struct QueuePartition: Sendable {
     /// Attachments that are read or written at once. Each may have 1 MiB.
     private static let attachmentsAtOnceMax = 32
-    /// How long a copy is stored beyond its expiry, in milliseconds, for clients whose clocks are behind.
+    /// How long a reason is stored beyond its expiry, in milliseconds, for clients whose clocks are behind.
     private static let expiryMarginMs: UInt64 = 60_000
 
     let client: StormoClient
@@ -18,6 +18,12 @@ struct QueuePartition: Sendable {
     func state() async throws(ClientError) -> QueueState {
         guard let found = try await client.get(key) else { return definition.initialState(of: index) }
         do { return try QueueState(found.value) } catch { throw QueueDirectory.unreadable(name, error) }
+    }
+
+    /// Makes listings show for a day that the queue has lost messages. If the write fails, only their count shows it.
+    func reportLoss() async {
+        _ = try? await client.put(
+            QueueKey.loss(queue: name, id: definition.id).key, [], ttlMs: QueueLimits.lossReportMs)
     }
 
     /// Sends the transaction of a round that redrives.

@@ -13,7 +13,10 @@ package struct SavedQueue: Sendable {
 
     /// The queue's name in the cluster.
     package let target: String
-    /// The saved definition with the id that a restore gives it. The same backup always yields the same id.
+    /// These bits of a restored queue's id are the mark of its backup, by which a repeated restore knows it. The others are random.
+    private static let markMask: UInt64 = 0xFFFF_FFFF << 32
+
+    /// The saved definition with the id that this restore gives it.
     private var definition: QueueDefinition
     private var states: [UInt32: QueueState] = [:]
     private var attachments: [UInt32: [(QueueAttachment, [UInt8])]] = [:]
@@ -30,7 +33,7 @@ package struct SavedQueue: Sendable {
     /// Returns the name of the queue to which a register or an attachment belongs; nil for any other key.
     package static func name(of key: Key) -> String? {
         switch QueueKey(key) {
-        case .definition(let queue), .state(let queue, _, _), .letters(let queue, _): queue
+        case .definition(let queue), .state(let queue, _, _), .letters(let queue, _), .loss(let queue, _): queue
         case nil: QueueAttachment.Address(key)?.queue
         }
     }
@@ -51,7 +54,8 @@ package struct SavedQueue: Sendable {
                 states[partition] = try QueueState(bytes)
             }
         } catch { throw .cluster(QueueDirectory.unreadable(name, error)) }
-        definition.id = XXH64.hash(Array("\(backupMs) \(target)".utf8), seed: definition.id)
+        let mark = XXH64.hash(Array("\(backupMs) \(target)".utf8), seed: definition.id)
+        definition.id = mark & Self.markMask | .random(in: 0...(~Self.markMask))
         if definition.deadLetterTopic == QueueConfiguration.defaultDeadLetterTopic(of: name) {
             definition.deadLetterTopic = QueueConfiguration.defaultDeadLetterTopic(of: target)
         }
@@ -61,7 +65,8 @@ package struct SavedQueue: Sendable {
     /// Looks the new name up. `topic` is the id of the topic that the queue is to read; nil when that topic is yet to be created.
     package func presence(in client: StormoClient, on topic: TopicID?) async throws(QueueError) -> Presence {
         guard let found = try await QueueDirectory(client: client).definition(of: target)?.value else { return .absent }
-        return found.id == definition.id && topic != nil && found.topicID == topic ? .restored : .other
+        return (found.id ^ definition.id) & Self.markMask == 0 && topic != nil && found.topicID == topic
+            ? .restored : .other
     }
 
     /// Returns the queue with a random id. A queue that replaces another must not accept its receipts or share its registers.
@@ -90,6 +95,8 @@ package struct SavedQueue: Sendable {
         _ = try await Array(saved.indices).mapConcurrently { index throws(QueueError) in
             let partition = UInt32(index)
             var state = states[partition] ?? definition.initialState(of: partition)
+            // The epochs of the saved topic mean nothing in another.
+            if topic != definition.topicID { state.adopt(LogCuts()) }
             state.truncate(to: saved[index].upperBound)
             state.loseRecords(before: saved[index].lowerBound)
             let stored = QueuePartition(client: client, name: target, definition: definition, index: partition)

@@ -67,7 +67,13 @@ struct PublishRetry {
     private mutating func search(_ partitions: [UInt32]) async throws(ClientError) {
         for partition in partitions where !publish.isComplete {
             let log = try await router.find(topic.name, partition: partition, .time(sinceMs), incarnation: topic.id)
-            if log.firstOffset > 0, log.offset == log.firstOffset, !retainsAllAttempts { mayHaveExpired = true }
+            if LostPublish.mayBeTrimmed(log), !mayHaveExpired {
+                let memory = try await router.find(
+                    topic.name, partition: partition, LostPublish.forgottenQuery, incarnation: topic.id)
+                mayHaveExpired =
+                    !retainsAllAttempts
+                    || LostPublish.mayBeForgotten(sinceMs: sinceMs, in: log, forgottenMs: memory.appendedMs)
+            }
             var next = searchedTo[partition] ?? log.offset
             while next < log.highWatermark, !publish.isComplete {
                 let batches = try await router.batches(topic, partition: partition, from: next)

@@ -59,6 +59,7 @@ extension StormoClient {
             case .elected(let answer) = try await router.send(
                 .electPrimary(request), to: .node(node), safety: .repeatable)
         else { throw Router.unexpectedAnswer }
+        if unclean { try? await QueueDirectory(client: self).followCuts(of: topic, partition: partition) }
         return answer
     }
 

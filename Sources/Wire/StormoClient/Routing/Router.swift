@@ -107,6 +107,11 @@ final class Router: Sendable {
     func append(_ batch: RecordBatch, topic: String, partition: PartitionID) async throws(ClientError) -> Offset {
         try await publisher.append(batch, topic, partition)
     }
+
+    /// See `Fetcher.distrustPrimaries`.
+    func distrustPrimaries(before epoch: LogEpoch, of partition: PartitionID) {
+        fetcher.distrustPrimaries(before: epoch, of: partition)
+    }
 }
 
 extension RouterEngine {

@@ -104,6 +104,9 @@ final class Fetcher: Sendable {
         }
     }
 
+    /// Makes later reads of a partition drop the responses of earlier epochs.
+    func distrustPrimaries(before epoch: LogEpoch, of partition: PartitionID) { _ = isCurrent(epoch, of: partition) }
+
     private func isCurrent(_ answer: Message, of partition: PartitionID) -> Bool {
         switch answer {
         case .fetched(let answer): isCurrent(answer.epoch, of: partition)

@@ -23,6 +23,8 @@ public struct BatchWriter: Sendable {
     let partition: PartitionID
     /// Where the partition ends.
     public private(set) var end: Offset
+    /// Whether batches keep their append times. Only a topic with a `TopicOrigin` protects old records from retention.
+    package var keepsTimes = false
     private let producerID = UInt64.random(in: 1...UInt64.max)
     private var sequence: UInt64 = 0
 
@@ -35,9 +37,16 @@ public struct BatchWriter: Sendable {
 
     /// Leaves out everything below an offset: what retention had taken. Nothing when the partition is beyond it.
     public mutating func skip(to offset: Offset) async throws(ClientError) {
+        try await skip(to: offset, appendedMs: .max)
+    }
+
+    /// The same with the append time of the gap, which must not exceed that of the next batch.
+    package mutating func skip(to offset: Offset, appendedMs: UInt64) async throws(ClientError) {
         while end < offset {
             let count = UInt32(clamping: min(offset - end, Offset(UInt32.max)))
-            try await append(RecordBatch(emptyOf: count, at: end))
+            var gap = RecordBatch(emptyOf: count, at: end)
+            gap.appendedMs = appendedMs
+            try await append(gap)
         }
     }
 
@@ -46,8 +55,10 @@ public struct BatchWriter: Sendable {
         guard batch.baseOffset == end else {
             throw .refused(.offsetOutOfRange, "a batch of offset \(batch.baseOffset) does not fit behind \(end)")
         }
-        let base = try await router.append(
-            batch.renumbered(producerID: producerID, sequence: sequence), topic: topic, partition: partition)
+        var sent = batch.renumbered(producerID: producerID, sequence: sequence)
+        // The batch of a transaction that the backup has finished was never appended, and gets the present time.
+        if keepsTimes, batch.appendedMs > 0 { sent.keepAppendTime(batch.appendedMs) }
+        let base = try await router.append(sent, topic: topic, partition: partition)
         guard base == end else {
             throw .refused(
                 .offsetOutOfRange,

@@ -21,6 +21,7 @@ package enum SystemKeys: String, CaseIterable, Sendable {
     case partition = "partition/"
     case gateway = "gateway/"
     case deduplication = "queue-dedup/"
+    case backup = "backup/"
 
     /// What a replica with a full disk stores beside deletions, which it takes of every key.
     package enum FullDiskRule: Sendable {
@@ -67,7 +68,7 @@ package enum SystemKeys: String, CaseIterable, Sendable {
     package var onFullDisk: FullDiskRule {
         switch self {
         case .topic, .partition, .transactionsEnabled: .always
-        case .lock, .term, .queue, .queueData, .queueLease, .group, .groupMember, .timerPause, .restore:
+        case .lock, .term, .queue, .queueData, .queueLease, .group, .groupMember, .timerPause, .restore, .backup:
             .withinAllowance
         case .slot, .outcome, .pendingOutcome: .forTransactions
         case .response, .timer, .timerID, .scheduleRoom, .gateway, .deduplication: .deletionsOnly
@@ -80,7 +81,7 @@ package enum SystemKeys: String, CaseIterable, Sendable {
         case .outcome, .queueData, .timerID, .timer: .copied
         case .slot, .queue, .group, .topic, .gateway: .rebuilt
         case .pendingOutcome, .transactionsEnabled, .response, .lock, .term, .queueLease, .groupMember, .timerPause,
-            .scheduleRoom, .restore, .partition, .deduplication:
+            .scheduleRoom, .restore, .partition, .deduplication, .backup:
             .omitted
         }
     }
@@ -91,7 +92,7 @@ package enum SystemKeys: String, CaseIterable, Sendable {
         case .timer, .timerID, .scheduleRoom: .timers
         case .queue, .queueData, .queueLease, .deduplication: .queues
         case .slot, .transactionsEnabled, .lock, .term, .group, .groupMember, .timerPause, .restore, .topic, .partition,
-            .gateway:
+            .gateway, .backup:
             .coordination
         }
     }

@@ -52,6 +52,22 @@ package struct LostPublish: Sendable {
         }
     }
 
+    /// Asks a primary for the time up to which it may have forgotten producers. The response has it as `appendedMs`.
+    package static let forgottenQuery = OffsetQuery.time(.max)
+
+    /// Whether a first attempt may have left both the log and its primary's memory, so that another append would store it again.
+    /// - Parameters:
+    ///   - log: the response to a search for `sinceMs`, before which no attempt has appended.
+    ///   - forgottenMs: the primary's response to `forgottenQuery`.
+    package static func mayBeForgotten(sinceMs: UInt64, in log: OffsetAnswer, forgottenMs: UInt64) -> Bool {
+        mayBeTrimmed(log) && forgottenMs >= sinceMs && !RecoveryMutation.retryTrustsTrimmedLog.isOn
+    }
+
+    /// Whether a log has lost records, and has no batch from before the time that was searched for.
+    package static func mayBeTrimmed(_ log: OffsetAnswer) -> Bool {
+        log.firstOffset > 0 && log.offset == log.firstOffset
+    }
+
     /// Whether every record has its place.
     package var isComplete: Bool { places.allSatisfy { $0 != nil } }
 

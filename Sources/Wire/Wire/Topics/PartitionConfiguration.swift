@@ -40,6 +40,8 @@ package struct PartitionConfiguration: Hashable, Sendable {
     /// An operator has accepted the loss of committed records of all epochs below this one; 0 without an unclean election.
     /// It is stored only when it is not 0, after the other fields, where versions without it do not look.
     package var uncleanEpoch: LogEpoch = 0
+    /// They follow `uncleanEpoch` in the stored form. A node before 0.5.0 drops them when it changes the configuration.
+    package var cuts = LogCuts()
 
     package init(
         topic: String, epoch: LogEpoch, primary: NodeID, replicas: [NodeID], target: [NodeID] = [],
@@ -92,6 +94,7 @@ package struct PartitionConfiguration: Hashable, Sendable {
             $0.integer($1.logID)
         }
         if uncleanEpoch > 0 { writer.integer(uncleanEpoch) }
+        if uncleanEpoch > 0, cuts.epoch > 0 { cuts.encode(into: &writer) }
         return writer.bytes
     }
 
@@ -124,6 +127,7 @@ package struct PartitionConfiguration: Hashable, Sendable {
             return LogMember(node: node, logID: try reader.integer("log id"))
         }
         if reader.remaining > 0 { uncleanEpoch = try reader.integer("unclean epoch") }
+        if reader.remaining > 0 { cuts = try LogCuts(from: &reader) }
     }
 
     /// Where the replicas should be, the preferred primary first.

@@ -12,6 +12,8 @@ package struct TopicRegister: Hashable, Sendable {
 
     /// Precedes the owner in the stored form. Releases before 0.4.0 stop reading there.
     private static let ownerVersion: UInt8 = 1
+    /// Precedes the origin, which follows the owner. Releases before 0.5.0 stop reading there.
+    private static let originVersion: UInt8 = 2
 
     /// Its name.
     package var name: String
@@ -21,6 +23,8 @@ package struct TopicRegister: Hashable, Sendable {
     package var configuration: TopicConfiguration
     /// Nil for a topic that any number of queues may read.
     package var owner: Owner?
+    /// Nil unless a restore has filled the topic.
+    package var origin: TopicOrigin?
 
     /// The register of a topic.
     package static func key(_ name: String) -> Key { SystemKeys.topic.key("\(name)") }
@@ -46,6 +50,10 @@ package struct TopicRegister: Hashable, Sendable {
             writer.text(owner.queue)
             writer.integer(owner.id)
         }
+        if let origin {
+            writer.integer(Self.originVersion)
+            origin.encode(into: &writer)
+        }
         return writer.bytes
     }
 
@@ -57,11 +65,14 @@ package struct TopicRegister: Hashable, Sendable {
                 let configuration = try? TopicConfiguration(from: &reader)
             else { return nil }
             var topic = TopicRegister(name: name, id: TopicID(id), configuration: configuration)
-            if reader.remaining > 0, (try? reader.integer("version")) == Self.ownerVersion,
-                let queue = try? reader.text("owner"), let queueID: UInt64 = try? reader.integer("owner's id")
+            var part: UInt8? = reader.remaining > 0 ? try? reader.integer("version") : nil
+            if part == Self.ownerVersion, let queue = try? reader.text("owner"),
+                let queueID: UInt64 = try? reader.integer("owner's id")
             {
                 topic.owner = Owner(queue: queue, id: queueID)
+                part = reader.remaining > 0 ? try? reader.integer("version") : nil
             }
+            if part == Self.originVersion { topic.origin = try? TopicOrigin(from: &reader) }
             return topic
         }
         guard let read else { return nil }

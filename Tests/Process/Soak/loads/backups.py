@@ -5,6 +5,7 @@ import contextlib
 import functools
 import shutil
 import time
+from datetime import timedelta
 
 import stormo
 from cluster import TOKEN
@@ -42,7 +43,9 @@ class Backups(Load):
 
     async def _save(self):
         shutil.rmtree(self._newest, ignore_errors=True)
-        self._events_before = contents(await read_topic(self.client, "events"))
+        events = await read_topic(self.client, "events")
+        self._events_before = contents(events)
+        self._newest_event = max((record.timestamp for record in events), default=None)
         is_disturbed = self.run.is_disturbed
         report = await self.run.cluster.command("backup", "save", self._newest, "-o", "json")
         self._count += 1
@@ -62,6 +65,20 @@ class Backups(Load):
         missing, foreign = self._events_before - copy, copy - contents(await read_topic(self.client, "events"))
         if missing or foreign:
             self.fail(f"{self._copy} lacks {len(missing)} records from before its backup, and has {len(foreign)} that the topic lacks")
+        await self._compare_time_ranges()
+
+    async def _compare_time_ranges(self):
+        """A report up to a moment shortly before the backup must find the same records in the copy."""
+        # While a fault changes the time of day, two requests may mean different moments by one date.
+        if not self._events_before or self.run.is_disturbed:
+            return
+        until = self._newest_event - timedelta(seconds=1)
+        original, copy, again = [
+            contents([record async for record in self.client.read_range(topic, until=until)]) & self._events_before
+            for topic in ("events", self._copy, "events")
+        ]
+        if original == again != copy and not self.run.is_disturbed:
+            self.fail(f"until {until}, {self._copy} has {len(copy)} records and its original {len(original)}")
 
     async def _delete(self):
         with contextlib.suppress(stormo.NotFound):

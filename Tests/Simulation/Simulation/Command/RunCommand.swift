@@ -18,6 +18,7 @@ struct RunCommand: AsyncParsableCommand {
     @Flag(help: "Clients store, replace and cancel delayed records beside a schedule.") var timers = false
     @Flag(help: "The clocks of one, most or all hosts leap, under running nodes and at a start.") var clocks = false
     @Flag(help: "Clients retry puts and publishes by their write ids.") var retries = false
+    @Flag(help: "A queue and its topic go through restores, unclean elections and late retries.") var recoveries = false
     @OptionGroup var reduction: ReductionOptions
     @Option(help: "Scenarios at a time.") var jobs = Processors.count
 
@@ -45,6 +46,7 @@ struct RunCommand: AsyncParsableCommand {
         if backups { return .backups }
         if clocks { return .clocks }
         if retries { return .retries }
+        if recoveries { return .recoveries }
         if timers { return .timers }
         return logs ? .logs : groups ? .groups : queues ? .queues : transactions ? .transactions : .registers
     }

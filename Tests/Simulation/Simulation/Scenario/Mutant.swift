@@ -9,10 +9,12 @@ package enum Mutant: CaseIterable, Sendable {
     case transaction(TransactionMutation)
     case timer(TimerMutation)
     case retry(RetryMutation)
+    case recovery(RecoveryMutation)
 
     package static let allCases: [Mutant] =
         Mutation.allCases.map(node) + QueueMutation.allCases.map(queue) + TransactionMutation.allCases.map(transaction)
         + TimerMutation.allCases.map(timer) + RetryMutation.allCases.map(retry)
+        + RecoveryMutation.allCases.map(recovery)
 
     package var name: String {
         switch self {
@@ -21,6 +23,7 @@ package enum Mutant: CaseIterable, Sendable {
         case .transaction(let mutation): mutation.rawValue
         case .timer(let mutation): mutation.rawValue
         case .retry(let mutation): mutation.rawValue
+        case .recovery(let mutation): mutation.rawValue
         }
     }
 
@@ -33,6 +36,7 @@ package enum Mutant: CaseIterable, Sendable {
             case .transaction(let mutation):
                 TransactionMutation.$broken.withValue(isBroken ? mutation : nil, operation: body)
             case .retry(let mutation): RetryMutation.$broken.withValue(isBroken ? mutation : nil, operation: body)
+            case .recovery(let mutation): RecoveryMutation.$broken.withValue(isBroken ? mutation : nil, operation: body)
             case .timer(let mutation): TimerMutation.$broken.withValue(isBroken ? mutation : nil, operation: body)
             }
         }
@@ -44,6 +48,7 @@ package enum Mutant: CaseIterable, Sendable {
             case .queue(let mutation): await QueueMutation.$broken.withValue(mutation, operation: body)
             case .transaction(let mutation): await TransactionMutation.$broken.withValue(mutation, operation: body)
             case .retry(let mutation): await RetryMutation.$broken.withValue(mutation, operation: body)
+            case .recovery(let mutation): await RecoveryMutation.$broken.withValue(mutation, operation: body)
             case .timer(let mutation): await TimerMutation.$broken.withValue(mutation, operation: body)
             }
         }

@@ -20,6 +20,8 @@ package enum Workload: CaseIterable, Sendable {
     case clocks
     /// Puts and publishes with write ids. `RetryRun` takes only the seed from the scenario.
     case retries
+    /// Restores, unclean elections and late retries. `RecoveryRun` takes only the seed from the scenario.
+    case recoveries
 
     var hasLogs: Bool { self == .logs || self == .transactions || self == .backups }
 
@@ -29,6 +31,7 @@ package enum Workload: CaseIterable, Sendable {
         case .queue: self = .queues
         case .transaction: self = .transactions
         case .retry: self = .retries
+        case .recovery: self = .recoveries
         case .timer: self = .timers
         case .node(let mutation) where Mutation.ofClocks.contains(mutation): self = .clocks
         case .node(let mutation) where Mutation.ofBackups.contains(mutation): self = .backups

@@ -1,0 +1,34 @@
+import ArgumentParser
+
+/// The backups that pruning keeps: the newest of each of the last hours, days and weeks that have one.
+///
+/// It counts periods and never reads the clock, so neither an outage nor a wrong date makes it delete more.
+struct BackupRetention: Hashable, Sendable, ExpressibleByArgument {
+    private static let periodsMs: [Character: UInt64] = ["h": 3_600_000, "d": 86_400_000, "w": 604_800_000]
+
+    /// How many periods of each length, in milliseconds, keep a backup.
+    private var counts: [UInt64: Int] = [:]
+
+    /// Reads a list such as `24h,14d,8w`.
+    init?(argument: String) {
+        for item in argument.split(separator: ",", omittingEmptySubsequences: false) {
+            guard let periodMs = item.last.flatMap({ Self.periodsMs[$0] }), let count = Int(item.dropLast()), count > 0,
+                counts.updateValue(count, forKey: periodMs) == nil
+            else { return nil }
+        }
+    }
+
+    /// Returns the backups to delete. `verified` always stays, and so do those of other clusters and of later releases.
+    func surplus(of backups: [BackupFolder.Entry], verified: BackupFolder.Entry) -> [BackupFolder.Entry] {
+        let own = backups.filter { $0.manifest.cluster == verified.manifest.cluster && !$0.manifest.isOfLaterRelease }
+            .sorted { ($0.manifest.startedMs, $0.name) > ($1.manifest.startedMs, $1.name) }
+        var kept: Set = [verified.name]
+        for (periodMs, count) in counts {
+            var periods: Set<UInt64> = []
+            for backup in own where periods.count < count {
+                if periods.insert(backup.manifest.startedMs / periodMs).inserted { kept.insert(backup.name) }
+            }
+        }
+        return own.filter { !kept.contains($0.name) }
+    }
+}

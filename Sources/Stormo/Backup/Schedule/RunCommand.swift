@@ -1,0 +1,45 @@
+import ArgumentParser
+import CommandKit
+import QueueCore
+import StormoClient
+
+extension BackupCommand {
+    struct Run: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Save backups on a schedule, prune old ones, and copy each new one off-site.",
+            discussion: """
+                It runs until it is interrupted, and saves at once if the cluster has missed a time. Several hosts may run it: one \
+                of them saves each backup, into its own directory. Nothing is pruned unless the new backup verifies.
+                  stormo backup run /srv/backups --keep 24h,14d --then 'restic backup "$1"'
+                """)
+
+        @Argument(help: "Directory of the backups.") var directory: String
+        @Option(help: "When to save: the five fields of a crontab line, in UTC.") var cron = "17 * * * *"
+        @Option(
+            help: ArgumentHelp(
+                "Keep only the newest backup of so many hours, days and weeks, as in 24h,14d,8w. All stay by default.",
+                valueName: "periods"))
+        var keep: BackupRetention?
+        @Option(
+            help: ArgumentHelp("A shell command to run after each backup. $1 is the new folder.", valueName: "command"))
+        var then: String?
+        @OptionGroup var flags: ClientFlags
+
+        func validate() throws { _ = try times() }
+
+        private func times() throws -> CronExpression {
+            do { return try CronExpression(cron) } catch { throw ValidationError("--cron: \(error.detail)") }
+        }
+
+        func run() async throws {
+            let session = try ClientSession(flags, name: "backup")
+            try Files.makeDurableDirectory(directory)
+            let save = BackupSave(folder: BackupFolder(path: directory), cluster: session.configuration.clusterName)
+            let copy = then.flatMap { $0.isEmpty ? nil : CopyCommand(text: $0) }
+            try await session.runUntilInterrupt { [keep, times = try times()] client in
+                var schedule = BackupSchedule(client: client, save: save, times: times, retention: keep, copy: copy)
+                try await schedule.run()
+            }
+        }
+    }
+}
