@@ -32,6 +32,27 @@ extension ProcessTests {
             }
         }
 
+        @Test func `a ring of five replicas gives them to new topics, and can remove two lost nodes`() async throws {
+            var places = try NodePlace.loopback(5)
+            for index in places.indices { places[index].arguments = ["--replication-factor", "5"] }
+            try await TestCluster.with(places, in: TestDirectory()) { cluster, client in
+                try await cluster.waitUntilReady(client)
+                try await cluster.expect("topic create made --partitions 1")
+                try await cluster.expect("queue create owned --owns-topic")
+                try await cluster.expect("topic publish implicit first")
+                #expect(try await client.topics().map(\.configuration.replicationFactor) == [5, 5, 5])
+                for index in 3..<5 { try await cluster[index].killNow() }
+                try await eventually("the others can remove both", cluster.running) {
+                    try await cluster.command("ring remove n4,n5").code == 0
+                }
+                try await eventually("the change ends", cluster.running) {
+                    try await client.put("k", "v")
+                    return client.cluster?.ring?.allMembers.count == 3
+                }
+                try await cluster.expect("topic publish made second")
+            }
+        }
+
         @Test func `operators add, watch, repair, remove and forget`() async throws {
             try await TestCluster.with(NodePlace.loopback(4), initialMembers: 3, in: TestDirectory()) {
                 cluster, client in

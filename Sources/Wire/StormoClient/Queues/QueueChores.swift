@@ -68,7 +68,8 @@ struct QueueChores {
             let settings =
                 definition.ownership.handsOverLetters
                 ? nil : TopicConfiguration.ofQueue(ownsTopic: definition.policy.ownsTopic)
-            _ = try await partition.client.router.topicDirectory.askedNow(topic, creating: settings)
+            _ = try await partition.client.router.topicDirectory.askedNow(
+                topic, creating: settings?.replicated(asIn: partition.client.cluster))
         }
         _ = try await pipelined(found, inFlightMax: found.count) { letter throws(ClientError) in
             // Every client derives the same number, so a letter that is published again is stored once.

@@ -48,7 +48,7 @@ struct QueueDirectory: Sendable {
     ) async throws(QueueError) -> (definition: QueueDefinition, isNew: Bool) {
         try QueueLimits.check(name: name)
         let wanted = try configuration.validated(for: name)
-        let settings = chosen ?? .ofQueue(ownsTopic: wanted.ownsTopic)
+        let settings = (chosen ?? .ofQueue(ownsTopic: wanted.ownsTopic)).replicated(asIn: client.cluster)
         var written: QueueDefinition?
         var failure = ClientError.overloaded("other clients keep creating and deleting queue '\(name)'")
         for _ in 0..<ClientLimits.seekAttemptsMax {
