@@ -264,6 +264,7 @@ sim: stormo-sim-with-mutants
 	$(SIMULATOR) run --retries --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --groups --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --queues --seeds $(SEEDS) $(ARGS)
+	$(SIMULATOR) run --recoveries --seeds $(SEEDS) $(ARGS)
 
 sim-mutants: stormo-sim-with-mutants
 	$(MUTANTS) $(ARGS)

@@ -307,7 +307,9 @@ let package = Package(
         tests("Node/NodeShellTests", ["NodeShell", "NodeCore", "Membership", "Wire"]),
         // Only a target of tests may look into the gateway in every build.
         tests("Support/GatewayTestKit", ofGatewayTests),
-        tests("Gateway/GatewayTests", ofGatewayTests + ["GatewayTestKit", "Settings", nioCore, nioHTTP1, nioEmbedded]),
+        tests(
+            "Gateway/GatewayTests",
+            ofGatewayTests + ["GatewayTestKit", "QueueCore", "Settings", nioCore, nioHTTP1, nioEmbedded]),
         tests(
             "Agents/GatewayApplicationTests",
             applicationModules + ofGatewayTests + ["GatewayTestKit", "ApplicationKit", "GuestBook", "Settings"]),
