@@ -1,0 +1,165 @@
+"""Tasks, workflows, remote control and events, with two workers that all tests share."""
+
+import contextlib
+import time
+
+import httpx
+import jobs
+import kit
+import pytest
+from celery import chain, chord, group
+from celery.exceptions import ChordError, TaskRevokedError
+from celery.exceptions import TimeoutError as ResultTimeout
+from kombu.exceptions import EncodeError, OperationalError
+
+WAIT = kit.PATIENCE_SECONDS
+WORKERS = {"w0@test", "w1@test"}
+
+
+def test_results_and_failures(served):
+    result = jobs.add.delay(1, 2)
+    assert result.get(WAIT) == 3
+    assert served.cluster.client.get(f"{served.namespace}/results/{result.id}").expires_at
+    served.app.backend.mark_as_revoked(result.id)
+    assert served.app.backend.get_task_meta(result.id, cache=False)["status"] == "SUCCESS"
+    result.forget()
+    with pytest.raises(ResultTimeout):
+        served.app.AsyncResult(result.id).get(0.1)
+    with pytest.raises(KeyError):
+        jobs.fail.delay().get(WAIT)
+
+
+def test_progress_is_reported(served):
+    path, states = served.file(), []
+
+    def on_message(meta):
+        states.append(meta["status"])
+        path.with_suffix(".go").touch()
+
+    assert jobs.hold.delay(str(path)).get(WAIT, on_message=on_message) in WORKERS
+    assert states == ["HOLDING", "SUCCESS"]
+
+
+def test_retries_and_requeues(served):
+    assert group(jobs.succeed_at.s(2), jobs.requeue_once.s())().get(WAIT) == [2, "redelivered"]
+
+
+def test_workflows(served):
+    assert chain(jobs.add.s(1, 2), jobs.add.s(3), jobs.add.s(4))().get(WAIT) == 10
+    assert chord((jobs.echo.s(number) for number in range(30)), jobs.echo.s())().get(WAIT) == list(range(30))
+    inner = chord([jobs.echo.s(1), jobs.echo.s(2)], jobs.echo.s())
+    assert chord([inner, jobs.echo.s(3) | jobs.add.s(1)], jobs.echo.s())().get(WAIT) == [[1, 2], 4]
+    assert chord([jobs.echo.s(1)], group(jobs.echo.s(), jobs.add.s([2])))().get(WAIT) == [[1], [1, 2]]
+    assert sorted(chord([jobs.grow_chord.s(7), jobs.echo.s(1)], jobs.echo.s())().get(WAIT)) == [0, 1, 7]
+    assert chord([jobs.echo.s(1).set(ignore_result=True)], jobs.echo.s().set(countdown=0.5))().get(WAIT) == [1]
+    kit.eventually(lambda: not [entry for entry in served.cluster.client.scan(f"{served.namespace}/chords/") if "/members/" in entry.key])
+
+
+def test_a_frozen_chord_runs_again_for_a_caller_but_not_for_a_repeated_task(served):
+    path = served.file()
+    frozen = chord([jobs.echo.s(1), jobs.echo.s(2)], jobs.record.s(str(path)))
+    frozen.freeze()
+    for count in (1, 2):
+        frozen.delay()
+        kit.eventually(lambda count=count: len(path.read_text().splitlines()) == count)
+    jobs.launch.delay(frozen).get(WAIT)
+    kit.eventually(lambda: not any(map(served.describe().get, ("ready", "in_flight"))))
+    assert path.read_text().splitlines() == ["[1, 2]"] * 2
+
+
+def error_of(served, result):
+    """Returns a task's own error, whereas `get` would raise that of a parent."""
+    return served.app.AsyncResult(result.id).get(WAIT, propagate=False)
+
+
+def test_a_failed_member_fails_the_body(served):
+    result = chord([jobs.echo.s(1), jobs.fail.s()], jobs.echo.s())()
+    with pytest.raises(KeyError):
+        result.get(WAIT)
+    error = error_of(served, result)
+    assert isinstance(error, ChordError) and "KeyError" in str(error)
+
+
+def test_what_is_too_large_fails_alone(served):
+    for task in (jobs.text, jobs.fail):
+        with pytest.raises(EncodeError, match="at most 1,000,000"):
+            task.delay(1_100_000).get(WAIT)
+    assert "at most 1,000,000" in str(error_of(served, chord([jobs.text.s(1_100_000)], jobs.echo.s())()))
+    assert "413" in str(error_of(served, chord([jobs.text.s(600_000), jobs.text.s(600_000)], jobs.echo.s())()))
+    with pytest.raises(Exception, match="413|422"):
+        jobs.echo.delay("x" * 1_100_000)
+    assert len(jobs.text.delay(990_000).get(WAIT)) == 990_000
+    assert len(chord([jobs.text.s(700_000)], jobs.echo.s())().get(WAIT)[0]) == 700_000
+
+
+def test_routes(served):
+    assert jobs.echo.apply_async([1], queue="mail für @all").get(WAIT) == 1
+    # This producer learns of the binding from the cluster.
+    stranger = jobs.create_app(served.url, task_queues=None)
+    assert stranger.send_task("jobs.echo", [2], exchange="media", routing_key="image.png.small").get(WAIT) == 2
+    with pytest.raises(OperationalError, match="no queue is bound"):
+        stranger.send_task("jobs.echo", [3], exchange="media", routing_key="video.mp4")
+
+
+def test_a_broadcast_task_runs_on_each_worker(served):
+    path = served.file()
+    path.with_suffix(".go").touch()
+    jobs.hold.apply_async([str(path)], queue="everyone")
+    kit.eventually(lambda: sorted(path.read_text().split()) == sorted(WORKERS))
+
+
+def test_foreign_records_and_unknown_tasks_become_dead_letters(served):
+    client, queue = served.cluster.client, f"{served.namespace}.celery"
+    values = [b"\xff", 7, {"properties": {}}, {"properties": {"delivery_info": {}, "body_encoding": "?"}, "headers": {}, "body": "x"}]
+    for value in values:
+        client.publish(queue, value)
+        client.publish(f"{served.namespace}..x.celery.pidbox", value, key="broadcast")
+    served.app.send_task("jobs.unknown")
+    kit.eventually(lambda: len(list(client.peek(queue, "dead"))) == len(values) + 1)
+    assert len(served.app.control.ping(timeout=WAIT, limit=2)) == 2
+
+
+def test_inspect_and_revoke(served):
+    inspect = served.app.control.inspect(timeout=WAIT, limit=2)
+    assert set(inspect.ping()) == WORKERS
+    assert served.url.split(":")[2].split("@")[0] not in str([inspect.stats(), inspect.conf(), served.programs[0].log.read_text()])
+    path = served.file()
+    waiting = jobs.record.apply_async([1, str(path)], queue="later")
+    served.app.control.revoke(waiting.id, reply=True, timeout=WAIT, limit=2)
+    # Only the prefork pool can end a running task.
+    served.app.control.add_consumer("later", destination=["w0@test"], reply=True, timeout=WAIT)
+    running = jobs.hold.apply_async([str(path)], queue="later")
+    kit.eventually(lambda: running.id in [task["id"] for task in inspect.active()["w0@test"]])
+    running.revoke(terminate=True)
+    for result in (waiting, running):
+        with pytest.raises(TaskRevokedError):
+            result.get(WAIT)
+    kit.eventually(lambda: served.describe("later")["settled"] == 2)
+    assert "1" not in path.read_text().split()
+
+
+def test_events(served):
+    events = []
+    with served.app.connection() as connection:
+        receiver = served.app.events.Receiver(connection, handlers={"*": events.append})
+        with receiver.consumer_context(wakeup=False) as (consuming, _, _):
+            task_id, deadline = jobs.add.delay(1, 2).id, time.monotonic() + WAIT
+            while not {(task_id, "task-succeeded"), (None, "worker-heartbeat")} <= {(event.get("uuid"), event["type"]) for event in events}:
+                assert time.monotonic() < deadline, events
+                with contextlib.suppress(TimeoutError):
+                    consuming.drain_events(timeout=1)
+
+
+def test_flower_shows_workers_and_tasks(served):
+    port = kit.free_port()
+    served.start("flower", "--address=127.0.0.1", f"--port={port}", "--basic-auth=test:test", "--inspect-timeout=3000")
+
+    def fetch(path):
+        with contextlib.suppress(httpx.TransportError):
+            response = httpx.get(f"http://127.0.0.1:{port}/api/{path}", auth=("test", "test"), trust_env=False, verify=False, timeout=WAIT)
+            return response.json() if response.is_success else None
+
+    kit.eventually(lambda: set(fetch("workers?status=1") or ()) == WORKERS)
+    result = jobs.add.delay(20, 22)
+    kit.eventually(lambda: (fetch(f"task/info/{result.id}") or {}).get("result") == "42")
+    kit.eventually(lambda: (fetch("workers?refresh=1") or {}).get("w0@test", {}).get("registered"))

@@ -1,0 +1,160 @@
+"""What depends on how workers start, stop and die."""
+
+import re
+import sys
+import time
+
+import jobs
+import kit
+import pytest
+from celery import chord, group
+
+WAIT = kit.PATIENCE_SECONDS
+QUIET = ["--without-mingle", "--without-gossip"]
+
+
+def test_higher_priorities_come_first_also_at_a_worker_that_declares_none(site):
+    path, priorities = site.file(), [0, 3, 5, 1, 200, 4, 2]
+    results = [jobs.record.apply_async([min(number, 5), str(path)], queue="ranked", priority=number) for number in priorities]
+    site.start_worker(*QUIET, "--queues", "ranked", "--pool", "solo", "--concurrency", "1", "--prefetch-multiplier", "1", task_queues=None)
+    for result in results:
+        result.get(WAIT)
+    assert path.read_text().split() == list("5543210")
+
+
+def test_a_backlog_starves_none_of_many_queues(site):
+    path, queues = site.file(), [f"q{number}" for number in range(17)]
+    for _ in range(60):
+        jobs.record.apply_async(["backlog", str(path), 0.2], queue=queues[0])
+    results = [jobs.echo.apply_async([queue], queue=queue) for queue in queues[1:]]
+    site.start_worker(*QUIET, "--queues", ",".join(queues), "--prefetch-multiplier", "1")
+    assert [result.get(WAIT) for result in results] == queues[1:]
+    assert len(path.read_text().split()) < 60
+
+
+def test_a_countdown_waits_in_the_cluster_and_a_long_task_keeps_its_lease(site):
+    site.create_queue(ack_wait=2)
+    workers = [site.start_worker(*QUIET, "--pool", pool) for pool in ("prefork", "solo")]
+    for worker in workers:
+        worker.wait_until_ready()
+    path, topic, began = site.file(), f"{site.namespace}.celery", time.time()
+    distant = jobs.echo.apply_async([1], countdown=3 * 3600)
+    soon = jobs.record.apply_async(["soon", str(path)], countdown=3)
+    assert soon.get(WAIT) == "soon" and time.time() - began >= 3
+    assert group(jobs.record.s(number, str(path), 5) for number in range(3))().get(WAIT) == [0, 1, 2]
+    kit.eventually(lambda: site.describe()["settled"] == 4)
+    assert sorted(path.read_text().split()) == ['"soon"', "0", "1", "2"]
+    assert [record.value["headers"]["id"] for record in site.cluster.client.scheduled(topic)] == [distant.id]
+    assert not any(distant.id in worker.log.read_text() for worker in workers)
+    site.app.control.purge()
+    assert not list(site.cluster.client.scheduled(topic))
+
+
+def test_a_stopping_worker_finishes_its_task_and_returns_the_others(site):
+    site.create_queue(ack_wait=3600)
+    worker, path = site.start_worker(*QUIET, "--concurrency", "1"), site.file()
+    running = jobs.hold.delay(str(path))
+    kit.eventually(path.read_text)
+    waiting = [jobs.echo.delay(number) for number in range(3)]
+    kit.eventually(lambda: all(result.id in worker.log.read_text() for result in waiting))
+    worker.child.terminate()
+    kit.eventually(lambda: "Warm shutdown" in worker.log.read_text())
+    path.with_suffix(".go").touch()
+    assert worker.child.wait(WAIT) == 0 and running.get(WAIT) == "w0@test"
+    queue = site.describe()
+    assert queue["in_flight"] == 0 and queue["settled"] == sum(result.ready() for result in [running, *waiting])
+    site.start_worker(*QUIET)
+    assert [result.get(WAIT) for result in waiting] == [0, 1, 2]
+
+
+@pytest.mark.parametrize("deduplicates", [False, True])
+def test_a_body_starts_once_if_its_starter_is_killed(site, deduplicates):
+    """The starter dies before the body's first message, between two of them, or before its own acknowledgement."""
+    site.start_worker(*QUIET, worker_deduplicate_successful_tasks=deduplicates)
+    path, deaths = site.file(), [site.folder / f"death{number}" for number in range(3)]
+    bodies = [jobs.record.si(number, str(path)) for number in range(5)]
+    results = [
+        chord([jobs.echo.s(1), jobs.echo.s(2)], bodies[0].set(headers={"die_before": str(deaths[0])}))(),
+        chord([jobs.echo.s(1), jobs.echo.s(2)], group(*bodies[1:3], bodies[3].set(headers={"die_before": str(deaths[1])})))(),
+        chord([jobs.echo.s(1).set(headers={"die_after_run": str(deaths[2])})], bodies[4])(),
+    ]
+    assert [result.get(WAIT) for result in results] == [0, [1, 2, 3], 4]
+    kit.eventually(lambda: not any(map(site.describe().get, ("ready", "in_flight", "delayed"))))
+    assert all(death.exists() for death in deaths) and sorted(path.read_text().split()) == list("01234")
+
+
+def test_a_new_worker_learns_of_revocations(site):
+    site.start_worker("--pool", "solo").wait_until_ready()
+    site.app.control.revoke("some-task", reply=True, timeout=WAIT, limit=1)
+    # The greeting waits for only a second, which a slow machine may miss, so the test repeats it with patience.
+    assert "mingle: searching" in site.programs[0].log.read_text()
+    assert "some-task" in site.app.control.inspect(timeout=WAIT, limit=1).hello("other@test")["w0@test"]["revoked"]
+
+
+def test_beat_and_a_deleted_queue(site):
+    path = site.file()
+    site.start_worker(*QUIET).wait_until_ready()
+    site.start("beat", "--schedule", site.folder / "beat", beat_schedule={"tick": {"task": "jobs.record", "schedule": 0.3, "args": [1, str(path)]}})
+    kit.eventually(path.read_text)
+    site.cluster.client.delete_queue(f"{site.namespace}.celery")
+    before = len(path.read_text().split())
+    kit.eventually(lambda: len(path.read_text().split()) > before + 3)
+
+
+@pytest.fixture(scope="module")
+def guarded(cluster, tmp_path_factory):
+    """A gateway with a certificate of a private authority, which demands tokens."""
+    folder = tmp_path_factory.mktemp("certificates")
+    kit.run(kit.BINARY, "cert", "init", cwd=folder)
+    kit.run(kit.BINARY, "cert", "node", "host", "127.0.0.1", cwd=folder)
+    gateway = kit.Gateway(cluster, "--certificate", folder / "host/stormo.crt", "--key", folder / "host/stormo.key", ca=folder / "host/ca.crt")
+    kit.eventually(gateway.is_ready)
+    yield gateway
+    gateway.kill()
+
+
+def test_tls_and_a_list_of_gateways(site, guarded):
+    token = site.cluster.create_token(*site.grants, gateways=[guarded])
+    url = f"stormos://:{token}@127.0.0.1:{kit.free_port()}/{site.namespace}?ssl_ca_certs={guarded.ca};stormos://127.0.0.1:{guarded.port}"
+    worker = site.start_worker(*QUIET, url=url)
+    assert chord([jobs.echo.s(1)], jobs.echo.s())().get(WAIT) == [1]
+    inspect = site.app.control.inspect(timeout=WAIT, limit=1)
+    assert token not in str([inspect.stats(), inspect.conf(), worker.log.read_text()])
+
+
+def test_wrong_settings_stop_the_worker_with_their_cause(site, guarded):
+    front, name = site.cluster.front, site.namespace
+    cases = [
+        ("broker: .*cannot connect", {"url": f"stormo://127.0.0.1:{kit.free_port()}"}),
+        ("broker: .*401", {"url": f"stormo://:wrong-secret@{front}/{name}"}),
+        ("broker: .*colon before the token", {"url": f"stormo://wrong-secret@{front}/{name}"}),
+        ("broker: .*certificate", {"url": f"stormos://127.0.0.1:{guarded.port}"}),
+        ("broker: .*not encrypted", {"broker_use_ssl": True}),
+        ("result backend: .*403", {"result_backend": site.url + "-other"}),
+    ]
+    for missing in site.grants:
+        token = site.cluster.create_token(*(grant for grant in site.grants if grant != missing))
+        cases.append((f"broker: .*403.*{missing.split(':')[1]}", {"url": f"stormo://:{token}@{front}/{name}"}))
+    for cause, worker in [(cause, site.start_worker(**settings)) for cause, settings in cases]:
+        assert worker.child.wait(WAIT) == 1
+        assert re.search(f"Celery cannot use Stormo as its {cause}", log := worker.log.read_text()), log
+        assert "wrong-secret" not in log
+
+
+def test_the_guide(site):
+    guide = (kit.PROJECT / "docs/guide/celery.md").read_text()
+    tasks, program = re.findall(r"(?ms)^```python\n(.*?)^```", guide)[:2]
+    token = site.cluster.create_token(*re.findall(r"--allow '(.*?)'", guide)[:3])
+    (site.folder / "tasks.py").write_text(tasks.replace("TOKEN", token))
+    site.start("--workdir", site.folder, "worker", "--concurrency", "1", module="tasks")
+    assert kit.run(sys.executable, "-c", program, cwd=site.folder) == "3\n90\n"
+
+
+def test_a_subscriber_goes_on_after_old_commands_were_dropped(site):
+    worker, topic = site.start_worker(*QUIET).wait_until_ready(), f"{site.namespace}..x.celery.pidbox"
+    assert site.app.control.ping(timeout=WAIT, limit=1)
+    site.cluster.client.delete(f"{site.namespace}/trimmed/celery.pidbox")
+    site.start("control", "enable_events").child.wait(WAIT)
+    assert site.cluster.client.describe_queue(topic)["ready"] == 0
+    site.cluster.client.delete_queue(topic)
+    kit.eventually(lambda: "may have missed messages" in worker.log.read_text() and site.app.control.ping(limit=1))

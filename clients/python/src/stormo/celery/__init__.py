@@ -1,0 +1,14 @@
+"""Celery's broker and result backend. Importing this module registers the URL schemes `stormo` and `stormos` (TLS).
+
+import stormo.celery
+
+url = "stormo://:TOKEN@127.0.0.1:8080"
+app = Celery("tasks", broker=url, backend=url)
+"""
+
+from ._backend import Backend
+from ._startup import register as _register
+
+__all__ = ["Backend"]
+
+_register()

@@ -1,0 +1,59 @@
+"""Makes Celery know Stormo, and stops a worker whose settings cannot work before it takes a task."""
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+from typing import Any
+
+from .. import Denied, StormoError
+from ._address import Address, parse_urls
+from ._backend import Backend
+from ._libraries import BACKEND_ALIASES, TRANSPORT_ALIASES, Gossip, Mingle, signals
+from ._requests import OUTAGES, client_of
+from ._transport import TLSTransport, Transport
+
+# The seconds for which a starting worker tries to reach a gateway.
+START_TIMEOUT = 10.0
+PROBE_TTL = 60
+
+
+def register() -> None:
+    """kombu has no entry point for transports, and Celery lists those that can carry its workers' greetings and heartbeats."""
+    for transport in (Transport, TLSTransport):
+        TRANSPORT_ALIASES[transport.scheme] = f"{transport.__module__}:{transport.__name__}"
+        BACKEND_ALIASES[transport.scheme] = "stormo.celery:Backend"
+    for step in (Mingle, Gossip):
+        step.compatible_transports = {*step.compatible_transports, Transport.driver_type}
+    signals.worker_init.connect(_check_worker)
+
+
+def _check_worker(sender: Any, **_: Any) -> None:
+    app = sender.app
+    with app.connection_for_read() as connection:
+        if isinstance(connection.transport, Transport):
+            with _exit_on_failure(app, "broker"):
+                _probe(connection.transport.address)
+                for queue in app.amqp.queues.consume_from.values():
+                    queue(connection.default_channel).declare()
+    # The class is compared by name, so that no other backend is created before its time.
+    if str(app.backend_cls or app.conf.result_backend).startswith("stormo"):
+        with _exit_on_failure(app, "result backend"):
+            if isinstance(app.backend, Backend):
+                _probe(parse_urls(app.backend.url.split(";")))
+
+
+def _probe(address: Address) -> None:
+    client_of(address, START_TIMEOUT).put(address.key("probe"), True, ttl=PROBE_TTL)
+
+
+@contextmanager
+def _exit_on_failure(app: Any, role: str) -> Iterator[None]:
+    """Celery only logs the exception of a signal's receiver, unless it is SystemExit."""
+    try:
+        yield
+    except (StormoError, ValueError) as error:
+        if isinstance(error, OUTAGES) and app.conf.broker_connection_retry_on_startup:
+            return
+        advice = ""
+        if isinstance(error, Denied):
+            advice = "\nA worker's token needs write:key:NAMESPACE/*, write:queue:NAMESPACE.* and write:topic:NAMESPACE.*."
+        raise SystemExit(f"Celery cannot use Stormo as its {role}: {error}{advice}") from error
