@@ -31,6 +31,9 @@ def flatten(value):
     match value:
         case Kept():
             return {"$kept": [camel(member) for member in value.path]}
+        case str():
+            # A result may echo the caller's own key, which may be an instance of a subclass.
+            return str.__str__(value)
         case bytes():
             return {"$bytes": list(value)}
         case datetime():
@@ -43,7 +46,7 @@ def flatten(value):
         case list() | tuple():
             return [flatten(item) for item in value]
         case dict():
-            return {camel(name): flatten(member) for name, member in value.items()}
+            return {camel(flatten(name)): flatten(member) for name, member in value.items()}
         case stormo.Absent(key):
             return {"key": key, "absent": True}
         case _ if dataclasses.is_dataclass(value):
@@ -181,7 +184,7 @@ class Python:
             finally:
                 running.remove(job.alone)
 
-        handler = handle if self._shell is stormo.Client else lambda job: asyncio.to_thread(handle, job)
+        handler = handle if self._shell is not kit.Blocking else lambda job: asyncio.to_thread(handle, job)
         self._client.work(queues, handler, stop=stop, **options)
         return result
 

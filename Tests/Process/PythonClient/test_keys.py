@@ -1,3 +1,4 @@
+import enum
 import itertools
 import random
 
@@ -140,3 +141,15 @@ def test_snapshots_begin_complete(client, other, name):
     other.delete(state.popitem()[0])
     assert next(snapshots) == state
     snapshots.close()
+
+
+def test_an_enum_names_the_same_key_and_topic_as_its_text_alone_and_among_concurrent_calls(client, other, topic):
+    member = enum.Enum("Name", {"LIMIT": topic}, type=str).LIMIT
+    client.put(member, 5)
+    assert client.get(member).value == 5
+    assert client.update(member, lambda limit: limit + 1) == 6
+    assert [(entry.key, entry.value) for entry in client.scan(member)] == [(topic, 6)]
+    reads = [in_background(lambda name=name: client.get(name).value) for name in [member, topic] * 10]
+    publishes = [in_background(lambda name=name: client.publish(name, 1).offset) for name in [member, topic] * 10]
+    assert ({read() for read in reads}, {publish() for publish in publishes}) == ({6}, set(range(20)))
+    assert other.get("Name.LIMIT") is None

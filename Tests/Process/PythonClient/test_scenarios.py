@@ -11,12 +11,22 @@ import httpx
 import kit
 import pytest
 import stormo
+import variants
 from scenarios import AnyOrder, table
 
 RUNTIMES = {"node": ["node"], "deno": ["deno", "run", "--allow-net=127.0.0.1"]}
-SHELLS = {"sync": stormo.Client, "asyncio": kit.Blocking}
+SHELLS = {
+    "sync": stormo.Client,
+    "asyncio": kit.Blocking,
+    "subclasses": variants.WithSubclasses,
+    "shared": variants.Crowded,
+    "shared subclasses": variants.CrowdedWithSubclasses,
+}
 # Each package runs the whole table. Its second runtime differs only in how it runs handlers, or in its `fetch`.
 SELECTIONS = {"sync": "", "node": "", "asyncio": "^a worker", "deno": "values|lost response|another gateway"}
+# Only gets, puts, deletes and publishes share requests, and the scenarios with time limits add no kind of argument.
+SHARING = "values|conditions|mistakes|^transactions|lost response|another gateway|owns"
+SELECTIONS |= {"subclasses": "^(?!.*(time limit|died|renews))", "shared": SHARING, "shared subclasses": SHARING}
 RUNS = [(title, package) for title in table("") for package, words in SELECTIONS.items() if re.search(words, title)]
 
 

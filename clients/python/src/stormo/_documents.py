@@ -6,9 +6,10 @@ import re
 from collections.abc import Mapping
 from datetime import datetime
 from json.encoder import encode_basestring
-from typing import Any
+from typing import Any, TypeVar
 from urllib.parse import quote
 
+T = TypeVar("T")
 Document = dict[str, Any]
 
 
@@ -41,8 +42,26 @@ def present(**members: object) -> Document:
     return {name: value for name, value in members.items() if value is not None}
 
 
+def exact(argument: T) -> T:
+    """Returns the plain text or number that an instance of a subclass holds, which is also what JSON encodes.
+
+    A subclass, such as an enum, may print, compare and hash as something else. Every argument passes through here before it
+    becomes part of a URL or a header, or the key of a cache.
+    """
+    plain: Any = argument
+    if isinstance(plain, str):
+        plain = str.__str__(plain)
+    elif isinstance(plain, int) and not isinstance(plain, bool):
+        plain = int.__int__(plain)
+    elif isinstance(plain, float):
+        plain = float.__float__(plain)
+    result: T = plain
+    return result
+
+
 def segment(name: str) -> str:
     """Escapes a name as one path segment. Dots are escaped too, because HTTP libraries resolve `.` and `..`."""
+    name = exact(name)
     if isinstance(name, str) and _PLAIN_SEGMENT.fullmatch(name):
         return name
     return quote(name, safe="").replace(".", "%2E")

@@ -11,7 +11,7 @@ from typing import Literal, TypeAlias, TypeVar
 from urllib.parse import quote, urlencode, urlsplit
 
 from ._batching import Batcher
-from ._documents import Document, encode, parse, with_decoded_values
+from ._documents import Document, encode, exact, parse, with_decoded_values
 from ._effects import Disconnected, Emit, Plan, Response, Runtime, Send, Source, Wait
 from ._errors import Denied, OutcomeUnknown, Refused, StormoError, Unavailable, error_of
 from ._write_ids import WriteIds, refuses_parameter
@@ -98,7 +98,7 @@ def check_header(name: str, value: str) -> str:
     """Rejects a value that cannot be a header. The message omits the value, which may be a secret."""
     if not _HEADER_WORD.fullmatch(value):
         raise ValueError(f"{name} must be printable ASCII, not empty, and without surrounding spaces or line breaks")
-    return value
+    return exact(value)
 
 
 class Session:
@@ -106,7 +106,7 @@ class Session:
 
     def __init__(self, gateways: str | Sequence[str], token: str | None, timeout: float, runtime: Runtime) -> None:
         addresses = [gateways] if isinstance(gateways, str) else gateways
-        self._gateways = [_base_url(address) for address in addresses]
+        self._gateways = [_base_url(exact(address)) for address in addresses]
         if not self._gateways:
             raise ValueError("expected at least one gateway, such as 'http://127.0.0.1:8080'")
         if not 0 < timeout < float("inf"):
@@ -365,7 +365,7 @@ def _idempotency_headers(key: IdempotencyKey) -> dict[str, str]:
 
 
 def _target(request: Request) -> str:
-    given = request.query and {name: value for name, value in request.query.items() if value is not None}
+    given = request.query and {name: exact(value) for name, value in request.query.items() if value is not None}
     return f"{request.path}?{urlencode(given, quote_via=quote)}" if given else request.path
 
 

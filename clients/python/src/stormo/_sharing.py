@@ -10,7 +10,7 @@ from functools import lru_cache, partial
 from typing import Any, NamedTuple, TypeAlias
 
 from ._batching import BATCH_BYTES_MAX, Batcher, Call
-from ._documents import Document, segment
+from ._documents import Document, exact, segment
 from ._effects import Await, Plan
 from ._errors import StormoError
 from ._session import ATTEMPT_MAX, BATCHERS_MAX, CONNECT_MAX, IdempotencyKey, Request, Safety, Session, Unsettled
@@ -49,7 +49,7 @@ def read_key(session: Session, entry: bytes, alone: Callable[[], Request]) -> Pl
 def write_key(session: Session, key: str, entry: bytes, given: IdempotencyKey, alone: Callable[[], Request]) -> Plan[Document]:
     if (given is not None and given is not False) or len(entry) > KEY_ENTRY_BYTES_MAX:
         return _send_alone(session, alone())
-    return _perform(session, _WRITES if given is None else _WRITES_WITHOUT_ID, entry, key, alone)
+    return _perform(session, _WRITES if given is None else _WRITES_WITHOUT_ID, entry, exact(key), alone)
 
 
 @lru_cache(maxsize=BATCHERS_MAX)
@@ -59,7 +59,7 @@ def _records_route(topic: str, has_write_id: bool) -> Route:
 
 def append_record(session: Session, topic: str, key: bytes | None, entry: bytes, given: IdempotencyKey) -> Plan[Document]:
     """Returns either the record's place, or a response whose `offsets` has it."""
-    route = _records_route(topic, given is None)
+    route = _records_route(exact(topic), given is None)
 
     def alone() -> Request:
         return Request("POST", route.path, Safety.KEYED, route.body([entry]), idempotency_key=given)
@@ -80,7 +80,7 @@ def append_records(session: Session, path: str, body: bytes, given: IdempotencyK
 
 def _send_alone(session: Session, request: Request) -> Plan[Document]:
     key = request.idempotency_key
-    earlier = Unsettled(may_have_applied=True, retry_id=key) if key and is_write_id(key) else None
+    earlier = Unsettled(may_have_applied=True, retry_id=exact(key)) if key and is_write_id(key) else None
     return (yield from session.send(request, earlier)).document
 
 

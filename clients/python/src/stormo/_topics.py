@@ -174,8 +174,8 @@ def publish(
 def _key_bytes(key: object) -> bytes | None:
     """A key of another type counts as none here, and the gateway refuses it."""
     if isinstance(key, str):
-        return key.encode()
-    return bytes(key) if isinstance(key, (bytes, bytearray, memoryview)) else None
+        return str.encode(key)
+    return bytes(memoryview(key)) if isinstance(key, (bytes, bytearray, memoryview)) else None
 
 
 def publish_many(
