@@ -26,6 +26,7 @@ final class GatewayServices: Sendable {
     /// One slot for each stream that a ticket has opened.
     let ticketStreams: ClientSlots
     let writeIDs: WriteIDOffer
+    let firstAttempts = FirstAttempts()
     /// Milliseconds of a monotonic clock, by which attempts to sign in are counted.
     let monotonicMs: @Sendable () -> Int64
     private let openAPI = Mutex<[UInt8]?>(nil)

@@ -25,6 +25,8 @@ final class LongWait: Sendable {
             isAbandoned.store(hasClientLeft, ordering: .relaxed)
             task.cancel()
         }
-        return try await task.value
+        // A request of SQS has no `wait_ms`, and all of its wait counts as asked for.
+        let waitMs = call.acceptedBody?.given("wait_ms")?.whole ?? .max
+        return try await call.waiting(atMostMs: waitMs) { try await task.value }
     }
 }

@@ -33,7 +33,7 @@ package enum HTTPReference {
             "  since. Otherwise the retry gets a 504: read, then use a new key. A client that never repeats a request after getting its",
             "  response can add `Idempotency-Scope: retries`: the gateway then responds first, and stores many responses in one sync.",
             "  [Transactions](transactions.md#retries) have keys of their own, and their retries always get the first outcome.",
-            "- **Write ids** (`first`, `retry`) make a put, a delete or a publish safe to retry without the two further writes of an",
+            "- **Write ids** (`first`, `recall`, `retry`) make a put, a delete or a publish safe to retry without the two further writes of an",
             "  `Idempotency-Key`. A client [makes them](adr/0055-a-write-pays-for-its-retry.md) from the response header `Stormo-Time`.",
             "- **Bodies** are limited to 1 MiB. A key's value, or the records of one publish, may be 1 MiB after decoding and 8 MiB as JSON",
             "  text, so anything that you read can be written back. A null field counts as omitted, except where it is a value or",
@@ -41,7 +41,8 @@ package enum HTTPReference {
             "- **Lists** are paginated: pass the previous page's `next_cursor` as `cursor`.",
             "- **Streams** are Server-Sent Events. A client that reconnects to any gateway with `Last-Event-ID` misses nothing.",
             "- **Traces.** A request continues the trace in its `traceparent` header or starts a new one, and the response names it. A",
-            "  topic's events carry the `traceparent:` of the publishing request. `stormo trace ID` shows where the time went.",
+            "  record that is published in a sampled trace, also with a delay, gets the header `traceparent` unless it has one.",
+            "  `stormo trace ID` shows where the time went.",
             "- Any request can also fail with \(common(of: routes)).",
         ]
         for group in OpenAPIDocument.groups(routes) {

@@ -251,6 +251,12 @@ extension Operation {
         "readKeys", .keys, "Reads many keys, each with its own outcome.",
         details:
             "Each is a quorum read; together they are not a snapshot. Once the response has \(KeyBatchRoutes.responseBytesMax >> 20) MiB, further keys get status 413 and the code `response_too_large`: ask for them again.",
+        parameters: [
+            .header(
+                "Stormo-Key-Wait-Ms", .whole(KeyBatchRoutes.keyWaitMsRange),
+                "After this time, and once half of the keys are read, the others get status 503 and the code `slow_key`."
+            )
+        ],
         body: .closed([.required("keys", .list(.keyName, batchSize))]).example(#"{"keys":["a","b"]}"#),
         idempotencyKey: .ignored,
         answers: [results([.optional("value", .any), .optional("value_base64", .base64)])])
@@ -259,7 +265,7 @@ extension Operation {
         "writeKeys", .keys, "Writes and deletes many keys, each with its own outcome.",
         details:
             "Unlike `POST /txn`, it is not atomic. A key may appear once. If any entry is invalid, nothing is written.",
-        parameters: [.firstAttempt],
+        parameters: [.firstAttempt, .recall],
         body: .closed([
             .required(
                 "writes",
@@ -278,7 +284,7 @@ extension Operation {
                         ]
                     ), batchSize))
         ]).example(#"{"writes":[{"key":"a","value":1,"ttl":60},{"key":"b","delete":true}]}"#),
-        answers: [results([]), computedKey])
+        answers: [results([]), computedKey, .resultNotRemembered])
 }
 
 // Calls of LockRoutes.

@@ -123,7 +123,7 @@ extension Operation {
         "publishRecords", .topics, "Publishes records. They are on disk when the response is sent.",
         details:
             "After a partial failure, the error `outcome_unknown` has one entry per record in `offsets`: its position, null if it was not stored, or `unknown`. The body of a read is accepted as it is. Up to \(RecordDocument.delayedMax) of the records can be delayed.",
-        parameters: [topicName, .firstAttempt, .retry],
+        parameters: [topicName, .firstAttempt, .retry, .recall],
         body: .closed([
             .required("records", .list(.newRecord, 1...100_000)),
             .optional("next_offset", .count, "Ignored; allowed so that the body of a read can be published."),
@@ -131,7 +131,7 @@ extension Operation {
             #"{"records":[{"key":"sensor-7","value":{"celsius":21.5}}]}"#), idempotencyKey: .isRepeatable,
         answers: [
             .json(.object([.required("offsets", .list(.either([.position, .scheduledID])))])), unknownTopic,
-            invalidTopic,
+            invalidTopic, .resultNotRemembered,
         ])
 
     static func readRecords(_ limits: GatewayLimits) -> Operation {

@@ -2,18 +2,22 @@ package import HTTPTypes
 package import JSON
 package import Logging
 import NIOCore
+import Synchronization
 package import Wire
+import WireTransport
 
 /// A request that has passed all checks of its route.
 package struct Call: Sendable {
     /// What does not change after admission. It is shared, so that a copy of a call retains one object instead of thirty.
-    private final class Admitted: Sendable {
+    final class Admitted: Sendable {
         let head: RequestHead
         let parameters: [(name: String, value: String)]
         let query: Query
         let identity: Identity
         let record: RequestRecord
         let channel: any Channel
+        /// See ``Call/waiting(atMostMs:_:)``.
+        let waitedUs = Atomic<UInt64>(0)
 
         init(
             _ head: RequestHead, _ parameters: [(name: String, value: String)], _ query: Query, _ identity: Identity,
@@ -24,7 +28,7 @@ package struct Call: Sendable {
         }
     }
 
-    private let admitted: Admitted
+    let admitted: Admitted
 
     init(
         head: RequestHead, parameters: [(name: String, value: String)], query: Query, identity: Identity,
@@ -62,6 +66,16 @@ package struct Call: Sendable {
     /// Whether what has this version may be the work of a first attempt of which nobody knows what became.
     func mayHaveWritten(_ version: Ballot?) -> Bool {
         if let unfinishedSince, let version { version > unfinishedSince } else { false }
+    }
+
+    /// Runs a wait that the client has asked for. Up to `atMostMs` of its time do not make the request slow.
+    func waiting<Value>(atMostMs: Int, _ body: () async throws -> Value) async rethrows -> Value {
+        let startNs = SystemClock.monotonicNs
+        defer {
+            let us = (SystemClock.monotonicNs - startNs) / 1_000
+            admitted.waitedUs.add(us / 1_000 < UInt64(atMostMs) ? us : UInt64(atMostMs) * 1_000, ordering: .relaxed)
+        }
+        return try await body()
     }
 
     /// What the route says that it takes.

@@ -3,6 +3,7 @@ import JSON
 import Logging
 import NIOCore
 import StormoClient
+import Synchronization
 import Wire
 import WireTransport
 
@@ -28,6 +29,8 @@ final class Exchange {
     private var audited: Identity?
     /// Set on admission.
     private var call: Call?
+    /// Outlives `call`, which the handler consumes.
+    private var admitted: Call.Admitted?
     /// The client's grants at admission. A stream ends when they change.
     private var grants: Grants?
     /// The ticket in a stream's query, which overrides the credentials in the headers.
@@ -140,6 +143,7 @@ final class Exchange {
 
     /// Runs the route's handler. `done` runs once, on any thread.
     func handle(on executor: LoopExecutor, _ done: @escaping Reply.Completion) {
+        admitted = call?.admitted
         if let sqs, let call = call.take() {
             let executor = call.body.count <= pipeline.configuration.limits.quickBodyBytesMax ? executor : nil
             return startTask(on: executor, done) { try await sqs.respond(to: call, on: executor) }
@@ -199,7 +203,8 @@ final class Exchange {
             record.audit(audited, response.status.code, isReplayed: isReplayed, at: channel, in: pipeline.audit)
         }
         sqs?.audit(record, status: response.status.code, at: channel)
-        if isInFlight { pipeline.endRequest(record, response.status, label: sqs?.routeLabel) }
+        let waitedUs = admitted.take()?.waitedUs.load(ordering: .relaxed) ?? 0
+        if isInFlight { pipeline.endRequest(record, response.status, label: sqs?.routeLabel, waitedUs: waitedUs) }
         pipeline.decorate(&response, head.headers, record)
         if let stream = response.stream, let route = record.route, route.role != .open {
             response.stream = pipeline.authorizing(stream, head.headers, ticket, for: route, grants: grants)

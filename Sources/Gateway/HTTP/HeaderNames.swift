@@ -15,6 +15,8 @@ extension HTTPField.Name {
     package static let idempotencyReplayed = known("Idempotency-Replayed")
     /// See ``DeferredAnswers``.
     static let idempotencyScope = known("Idempotency-Scope")
+    /// See ``SlowKeyRule``.
+    static let keyWait = known("Stormo-Key-Wait-Ms")
     static let lastEventID = known("Last-Event-ID")
     static let rateLimit = known("RateLimit")
     static let rateLimitPolicy = known("RateLimit-Policy")

@@ -237,7 +237,18 @@ final class Pipeline: Sendable {
         let answers = IdempotentAnswers(
             client: client, kind: route.idempotencyKey,
             deferred: call.header(.idempotencyScope) == "retries" && !draining.isSet ? deferredAnswers : nil)
-        return .task { [call] in try await answers.answer(call, key: key) { try await route.handler($0).response() } }
+        return .task { [call] in
+            if let response = await Self.rememberedResponse(to: call, by: route) { return response }
+            return try await answers.answer(call, key: key) { try await route.handler($0).response() }
+        }
+    }
+
+    /// Nil unless the call is a retry whose first attempt succeeded at this gateway.
+    private static func rememberedResponse(to call: Call, by route: Route) async -> Response? {
+        guard case .retry(let id)? = call.attempt else { return nil }
+        var recall = call
+        recall.attempt = .recall(id)
+        return try? await route.handler(recall).response()
     }
 
     // MARK: The end of a request
@@ -266,8 +277,8 @@ final class Pipeline: Sendable {
     }
 
     /// Counts a request whose answer is there, under `label` if it has no route.
-    func endRequest(_ record: RequestRecord, _ status: HTTPResponse.Status, label: String?) {
-        let ms = Double(record.trace.end(record, status, place: configuration.name, client)) / 1_000
+    func endRequest(_ record: RequestRecord, _ status: HTTPResponse.Status, label: String?, waitedUs: UInt64) {
+        let ms = Double(record.trace.end(record, status, waitedUs: waitedUs, place: configuration.name, client)) / 1_000
         metrics.end(
             .init(method: record.method.rawValue, path: record.route?.path ?? label ?? "", status: status.code), ms: ms)
         guard logger.logLevel <= .debug else { return }

@@ -27,18 +27,26 @@ struct RequestTrace: Sendable {
                 isSampled: false)
     }
 
-    /// The head of the answer is there. Gives the time that it took, in microseconds.
-    func end(_ record: RequestRecord, _ status: HTTPResponse.Status, place: String, _ client: StormoClient) -> UInt64 {
+    /// Reports the request once the head of its response is there, and returns its whole duration in microseconds.
+    ///
+    /// The span leaves out the time that the client chose to wait, because nodes list every long span as slow.
+    func end(
+        _ record: RequestRecord, _ status: HTTPResponse.Status, waitedUs: UInt64, place: String, _ client: StormoClient
+    ) -> UInt64 {
         let durationUs = (SystemClock.monotonicNs - startNs) / 1_000
-        // Who asks to wait for something is not served slowly.
-        guard context.isSampled || record.query.isEmpty || !record.query.contains("wait_ms=") else {
-            return durationUs
-        }
+        let waitedUs = min(durationUs, max(waitedUs, Self.waitUs(in: record.query)))
         client.report(
             Span(
-                trace: context.trace, id: context.span, parent: parent, startUs: startUs, durationUs: durationUs,
-                place: place, name: "\(record.method) \(record.path)", detail: "\(status.code)"),
-            durationUs: durationUs, isSampled: context.isSampled)
+                trace: context.trace, id: context.span, parent: parent, startUs: startUs + waitedUs,
+                durationUs: durationUs - waitedUs, place: place, name: "\(record.method) \(record.path)",
+                detail: waitedUs < 1_000 ? "\(status.code)" : "\(status.code) after waiting \(waitedUs / 1_000) ms"),
+            durationUs: durationUs - waitedUs, isSampled: context.isSampled)
         return durationUs
+    }
+
+    /// The wait that a query asks for, for the handlers that do not measure theirs.
+    private static func waitUs(in query: Substring) -> UInt64 {
+        guard !query.isEmpty, query.contains("wait_ms="), let text = (try? Query(query))?["wait_ms"] else { return 0 }
+        return UInt32(text).map { UInt64($0) * 1_000 } ?? 0
     }
 }

@@ -37,10 +37,25 @@ indirect enum WriteAttempt: Sendable {
     // Indirect, because every `Call` has room for one.
     case first(WriteID)
     case retry(WriteID)
+    /// Asks for the result that this gateway remembers, and writes nothing.
+    case recall(WriteID)
+
+    var id: WriteID {
+        switch self {
+        case .first(let id), .retry(let id), .recall(let id): id
+        }
+    }
 
     /// Nil for a request without a write id. Throws 422 for a malformed or expired id, and for a request with two ids or keys.
     init?(_ call: Call, _ route: Route, client: StormoClient) throws(Problem) {
         guard route.takesFirstAttempt || route.takesRetry else { return nil }
+        if let text = call.query["recall"] {
+            guard call.query["first"] == nil, call.query["retry"] == nil, call.head.headers.idempotencyKey == nil else {
+                throw .invalidParameter("recall", "cannot be combined with Idempotency-Key, first or retry")
+            }
+            self = .recall(try Self.id(text, in: "recall", client))
+            return
+        }
         switch (call.query["first"], call.query["retry"], call.head.headers.idempotencyKey) {
         case (nil, nil, let key):
             guard route.takesRetry, let key, WriteID(key) != nil else { return nil }
@@ -77,4 +92,13 @@ extension Operation.Parameter {
         "A new write id, in place of an `Idempotency-Key`. Send the request only once.")
     static let retry = query(
         "retry", .text(54...82, pattern: WriteID.pattern), "The write id of an attempt whose outcome is unknown.")
+    static let recall = query(
+        "recall", .text(54...82, pattern: WriteID.pattern),
+        "The write id of a first attempt with this body. Writes nothing, and returns that attempt's results if this gateway remembers them."
+    )
+}
+
+extension Operation.Answer {
+    static let resultNotRemembered = problem(
+        .notFound, "result_not_found", "after `recall`: the outcome is still unknown")
 }

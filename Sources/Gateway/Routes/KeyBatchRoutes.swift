@@ -1,5 +1,6 @@
 import HTTPTypes
 import JSON
+import NIOCore
 import StormoClient
 import Synchronization
 import Wire
@@ -12,6 +13,8 @@ struct KeyBatchRoutes {
     static let keysMax = 1_000
     /// The size of a response, in bytes, from which it takes no further values.
     static let responseBytesMax = 4 << 20
+    /// The values of the header `Stormo-Key-Wait-Ms`.
+    static let keyWaitMsRange = 1...60_000
     /// Writes of one request in flight. They share syncs, and their values are in memory already.
     private static let writesInFlightMax = 256
 
@@ -48,24 +51,12 @@ struct KeyBatchRoutes {
         var fields = try FieldReader(call)
         let keys = fields.batch("keys").enumerated().compactMap { fields.batchKey($1, field: "keys[\($0)]") }
         try fields.check()
+        let waitMs = try Self.keyWaitMs(of: call)
         let memory = try await services.context.memory.reservePage(for: call)
         defer { memory.release() }
-        let (readBytes, trace) = (ByteCount(), call.record.trace.context)
-        let results: [Read] = await withCheckedContinuation { next in
-            KeyFanOut<Result<Found, Problem>>.run(count: keys.count, inFlightMax: StormoClient.manyKeysInFlightMax) {
-                index, done in
-                guard readBytes.value < Self.responseBytesMax else {
-                    return done(.success(.failure(Self.responseTooLarge)))
-                }
-                find(keys[index], trace: trace) { result in
-                    if case .success(.success(let found)) = result { readBytes.add(found.value.count) }
-                    done(result)
-                }
-            } completion: {
-                next.resume(returning: $0)
-            }
-        }
-        return Self.response(keys, results.map { $0.mapError(Problem.init).flatMap(\.self) }) { found, writer in
+        let results = await find(keys, waitMs: waitMs, for: call)
+        return Self.response(keys, results.map { $0?.mapError(Problem.init).flatMap(\.self) ?? .failure(Self.slowKey) })
+        { found, writer in
             guard writer.bytes.count < Self.responseBytesMax else {
                 return Self.write(Self.responseTooLarge, to: &writer)
             }
@@ -73,6 +64,38 @@ struct KeyBatchRoutes {
             writer.storedValue(found.value)
             writer.member("version", found.version)
             if let expiryMs = found.expiryMs { writer.member("expires_at", Timestamp.rfc3339(milliseconds: expiryMs)) }
+        }
+    }
+
+    private static func keyWaitMs(of call: Call) throws(Problem) -> Int? {
+        guard let text = call.header(.keyWait) else { return nil }
+        guard let ms = Int(text), keyWaitMsRange.contains(ms) else {
+            throw .invalidParameter("Stormo-Key-Wait-Ms", "expected 1 to \(keyWaitMsRange.upperBound)")
+        }
+        return ms
+    }
+
+    /// Nil stands for a key that was too slow.
+    private func find(_ keys: [Key], waitMs: Int?, for call: Call) async -> [Read?] {
+        let (readBytes, trace) = (ByteCount(), call.record.trace.context)
+        return await withCheckedContinuation { (next: CheckedContinuation<[Read?], Never>) in
+            let cutoff = SlowKeyCutoff<Read>(keys: keys.count) { next.resume(returning: $0) }
+            let timer = waitMs.map { cutoff.startTimer(ms: $0, on: call.channel.eventLoop) }
+            KeyFanOut<Result<Found, Problem>>.run(count: keys.count, inFlightMax: StormoClient.manyKeysInFlightMax) {
+                index, done in
+                let store: @Sendable (Read) -> Void = { result in
+                    if case .success(.success(let found)) = result { readBytes.add(found.value.count) }
+                    if waitMs != nil { cutoff.store(result, at: index) }
+                    done(result)
+                }
+                guard readBytes.value < Self.responseBytesMax else {
+                    return store(.success(.failure(Self.responseTooLarge)))
+                }
+                find(keys[index], trace: trace, store)
+            } completion: {
+                timer?.cancel()
+                cutoff.finish(with: $0)
+            }
         }
     }
 
@@ -101,6 +124,10 @@ struct KeyBatchRoutes {
         }
     }
 
+    private static let slowKey = Problem(
+        .serviceUnavailable, "slow_key", "The key was not read in time",
+        "the other keys were faster: ask for this key again")
+
     private static let responseTooLarge = Problem(
         .contentTooLarge, "response_too_large", "The response is too large",
         "the response already has \(responseBytesMax) bytes of values: ask for this key again")
@@ -122,13 +149,24 @@ struct KeyBatchRoutes {
 
     private func store(_ writes: [Write], _ call: Call) throws -> Reply {
         let trace = call.record.trace.context
-        let window: WriteWindow? = if case .first(let id)? = call.attempt { id.window } else { nil }
-        guard window == nil || !writes.contains(where: \.change.isConditional) else { throw Problem.notPlainWrite }
+        guard call.attempt == nil || !writes.contains(where: \.change.isConditional) else {
+            throw Problem.notPlainWrite
+        }
+        let (attempts, window) = (services.firstAttempts, call.attempt?.id.window)
+        let entries = call.attempt == nil ? [] : writes.map { AttemptEntry($0.key, $0.change) }
+        if case .recall(let id)? = call.attempt {
+            return .task {
+                let results = try await attempts.results(of: id, by: call.identity, entries)
+                return Self.response(to: writes, results.map(\.writeAnswer))
+            }
+        }
         return .callback { [client = services.client] respond in
+            let number = call.attempt.flatMap { attempts.begin($0.id, of: call.identity, entries) }
             KeyFanOut<WriteAnswer>.run(count: writes.count, inFlightMax: Self.writesInFlightMax) { index, done in
                 let (key, change) = writes[index]
                 client.write(key, change, consistency: .quorum, trace: trace, within: window, completion: done)
             } completion: {
+                if number != nil { attempts.finish(number, $0.map { AttemptResult($0) }) }
                 respond(.success(Self.response(to: writes, $0)))
             }
         }

@@ -257,9 +257,9 @@ struct KeyRoutes {
     }
 
     private func store(_ write: Write, _ call: Call) throws -> Reply {
-        if case .retry(let id)? = call.attempt {
+        if let attempt = call.attempt {
             guard write.condition == .none, write.consistency == .quorum else { throw Problem.notPlainWrite }
-            return .task { write.answer(try await retry(write.change, of: write.key, id, call)) }
+            return .task { write.answer(try await retry(write.change, of: write.key, attempt, call)) }
         }
         guard write.condition == .none, call.unfinishedSince == nil else {
             return .task { try await writeAfterChecks(write, call) }
@@ -293,9 +293,9 @@ struct KeyRoutes {
         let key = try KeyName.key(call.parameter("key"), field: "key")
         try await services.computedKeys.requireStored(key)
         let condition = try WriteCondition(call)
-        if case .retry(let id)? = call.attempt {
+        if let attempt = call.attempt {
             guard condition == .none else { throw Problem.notPlainWrite }
-            _ = try await retry(.delete(condition: .none), of: key, id, call)
+            _ = try await retry(.delete(condition: .none), of: key, attempt, call)
             return Response(status: .noContent)
         }
         if try await earlierWrite(of: call, to: key, recognisedBy: condition == .none ? .tombstone : nil) != nil {
@@ -307,9 +307,15 @@ struct KeyRoutes {
         return Response(status: .noContent)
     }
 
-    private func retry(_ change: RegisterChange, of key: Key, _ id: WriteID, _ call: Call) async throws -> WriteAnswer {
+    private func retry(_ change: RegisterChange, of key: Key, _ attempt: WriteAttempt, _ call: Call) async throws
+        -> WriteAnswer
+    {
+        if case .recall(let id) = attempt {
+            let entries = [AttemptEntry(key, change)]
+            return try await services.firstAttempts.results(of: id, by: call.identity, entries)[0].writeAnswer.get()
+        }
         let begunBy = call.unfinishedSince?.time ?? services.client.hybridTime
-        return try await services.client.retry(change, of: key, after: id.window, begunBy: begunBy)
+        return try await services.client.retry(change, of: key, after: attempt.id.window, begunBy: begunBy)
     }
 
     /// Settles an earlier attempt at this request whose outcome is unknown. Returns nil if there was none or the key has not changed

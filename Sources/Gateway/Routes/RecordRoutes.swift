@@ -6,6 +6,9 @@ import WireTransport
 
 /// Records of the table *Topics*: published, read and followed.
 struct RecordRoutes {
+    /// With the header of a trace, more records than this might not fit into one batch.
+    private static let tracedRecordsMax = 10_000
+
     let services: GatewayServices
 
     var routes: [Route] {
@@ -46,6 +49,9 @@ struct RecordRoutes {
 
     private func append(_ records: [Record], to topic: String, _ call: Call) async throws -> PublishOutcome {
         let client = services.client
+        let (attempts, trace) = (services.firstAttempts, call.record.trace.context)
+        let records =
+            trace.isSampled && records.count <= Self.tracedRecordsMax ? records.map { $0.traced(trace) } : records
         switch (call.attempt, call.idempotencyNumber) {
         case (nil, nil): return await client.publishEach(toExisting: topic, records)
         case (nil, let number?):
@@ -54,7 +60,18 @@ struct RecordRoutes {
             }
             return await client.publishAgain(topic, records, producerID: number, firstSentMs: since.time.milliseconds)
         case (.first(let id)?, _):
-            return await client.publish(topic, records, producerID: id.producerID(of: call.identity), within: id.window)
+            let number = attempts.begin(id, of: call.identity, Self.entries(records, in: topic))
+            let outcome = await client.publish(
+                topic, records, producerID: id.producerID(of: call.identity), within: id.window)
+            attempts.finish(number, outcome.fates.map { AttemptResult($0) })
+            return outcome
+        case (.recall(let id)?, _):
+            let results = try await attempts.results(of: id, by: call.identity, Self.entries(records, in: topic))
+            return PublishOutcome(
+                places: try results.map { result in
+                    guard case .appended(let position) = result else { throw Problem.resultNotRemembered }
+                    return position
+                })
         case (.retry(let id)?, _):
             guard id.rank == nil || records.count == 1 else {
                 throw Problem.invalidBody([
@@ -66,6 +83,11 @@ struct RecordRoutes {
             return try await client.retryPublish(
                 topic, records, producerID: id.producerID(of: call.identity), rank: id.rank, after: id.window)
         }
+    }
+
+    private static func entries(_ records: [Record], in topic: String) -> [AttemptEntry] {
+        let topicHash = XXH64.hash(Array(topic.utf8))
+        return records.map { AttemptEntry($0, topicHash: topicHash) }
     }
 
     /// Stores the delayed records first, so that their refusal leaves nothing behind.

@@ -48,17 +48,24 @@ import Wire
             let put = try await first("/kv/batch/write", Self.put, gateway)
             let publish = try await first("/topics/t/records", records(3), gateway)
             let stored = Key.system("idempotent/").bytes
-            #expect(try await gateway.client.scan(prefix: stored, after: [], limit: 9, keysOnly: true).items.isEmpty)
-
-            let again = try await gateway.call("PUT /kv/a?retry=\(put.id).0", #"{"value":1}"#)
-            #expect(put.text.contains(try #require(again.word("version"), "\(again.text)")))
-            #expect(
-                try await gateway.call("POST /topics/t/records?retry=\(publish.id)", records(3)).text == publish.text)
-            let last = try await gateway.call(
-                "POST /topics/t/records", records(1), headers: ["Idempotency-Key: \(publish.id).2.7"])
-            #expect(last.text == #"{"offsets":[{"partition":0,"offset":2}]}"#)
-            #expect(try await gateway.client.topic("t")?.records == 3)
-            #expect(try await gateway.client.scan(prefix: stored, after: [], limit: 9, keysOnly: true).items.count == 3)
+            func storedResponses() async throws -> Int {
+                try await gateway.client.scan(prefix: stored, after: [], limit: 9, keysOnly: true).items.count
+            }
+            func retry(at gateway: RealGateway) async throws {
+                let again = try await gateway.call("PUT /kv/a?retry=\(put.id).0", #"{"value":1}"#)
+                #expect(put.text.contains(try #require(again.word("version"), "\(again.text)")))
+                #expect(
+                    try await gateway.call("POST /topics/t/records?retry=\(publish.id)", records(3)).text
+                        == publish.text)
+                let last = try await gateway.call(
+                    "POST /topics/t/records", records(1), headers: ["Idempotency-Key: \(publish.id).2.7"])
+                #expect(last.text == #"{"offsets":[{"partition":0,"offset":2}]}"#)
+                #expect(try await gateway.client.topic("t")?.records == 3)
+            }
+            try await retry(at: gateway)
+            #expect(try await storedResponses() == 0)
+            try await gateway.withSecondGateway { second, _ in try await retry(at: second) }
+            #expect(try await storedResponses() == 3)
         }
     }
 
@@ -80,10 +87,36 @@ import Wire
 
     @Test func `a retry does not undo a later deletion`() async throws {
         try await RealGateway.with { gateway in
-            let id = try await first("/kv/batch/write", Self.put, gateway).id
-            _ = try await gateway.call("DELETE /kv/a")
-            #expect(try await gateway.call("PUT /kv/a?retry=\(id).0", #"{"value":1}"#).code == "outcome_unknown")
+            try await gateway.withSecondGateway { second, _ in
+                let put = try await first("/kv/batch/write", Self.put, gateway)
+                _ = try await gateway.call("DELETE /kv/a")
+                let retry = "PUT /kv/a?retry=\(put.id).0"
+                #expect(try await second.call(retry, #"{"value":1}"#).code == "outcome_unknown")
+                // The first gateway needs no inference, even after the other one has claimed the retry.
+                let remembered = try await gateway.call(retry, #"{"value":1}"#)
+                #expect(put.text.contains(try #require(remembered.word("version"), "\(remembered.text)")))
+            }
             #expect(try await gateway.call("GET /kv/a").status == "404")
+        }
+    }
+
+    @Test func `a recall returns the first results to their user alone, and writes nothing`() async throws {
+        try await withTopic { gateway in
+            let other = try await gateway.account("other", "write:topic:t")
+            let put = try await first("/kv/batch/write", Self.put, gateway)
+            let publish = try await first("/topics/t/records", records(2), gateway)
+            _ = try await gateway.call("DELETE /kv/a")
+            let recall = "POST /topics/t/records?recall=\(publish.id)"
+            #expect(try await gateway.call("POST /kv/batch/write?recall=\(put.id)", Self.put).text == put.text)
+            #expect(try await gateway.call(recall, records(2)).text == publish.text)
+
+            #expect(try await other.call(recall, records(2)).code == "result_not_found")
+            #expect(try await gateway.call(recall, records(3)).code == "result_not_found")
+            let unused = try await newID(gateway)
+            #expect(
+                try await gateway.call("POST /kv/batch/write?recall=\(unused)", Self.put).code == "result_not_found")
+            #expect(try await gateway.call("GET /kv/a").status == "404")
+            #expect(try await gateway.client.topic("t")?.records == 2)
         }
     }
 
@@ -113,7 +146,10 @@ import Wire
             var settings = try #require(try await gateway.client.topic("t")).configuration
             settings.partitions = 3
             _ = try await gateway.client.alterTopic("t", settings)
-            #expect(try await gateway.call("POST /topics/t/records?retry=\(publish.id)", body).text == publish.text)
+            try await gateway.withSecondGateway { second, _ in
+                let again = try await second.call("POST /topics/t/records?retry=\(publish.id)", body)
+                #expect(again.text == publish.text)
+            }
         }
     }
 
@@ -139,6 +175,7 @@ import Wire
                 ("POST /topics/t/records?first=\(id)", #"{"records":[{"value":1,"delay_sec":9}]}"#),
                 ("POST /topics/t/records?first=\(id)&retry=\(id)", records(1)),
                 ("POST /topics/t/records?retry=\(id).0", records(2)),
+                ("POST /kv/batch/write?first=\(id)&recall=\(id)", Self.put),
             ] {
                 #expect(try await gateway.call(request, body).status == "422", "\(request)")
             }

@@ -33,15 +33,20 @@ extension Record {
         }
     }
 
-    /// The same with the trace of the present task, when that is to be recorded and the record has none of its own.
-    func traced(_ context: TraceContext?) -> Record {
-        guard let context, context.isSampled, headers.count < WireLimits.recordHeadersMax,
+    /// The same with a sampled trace, unless the record has one of its own or no room for it. Room for one more header remains,
+    /// which a retry or a transaction may need.
+    package func traced(_ context: TraceContext?) -> Record {
+        guard let context, context.isSampled, headers.count + 1 < WireLimits.recordHeadersMax,
+            encodedCount + Self.tracedBytesSpare <= WireLimits.recordBytesMax,
             !headers.contains(where: { $0.name == Tracing.header })
         else { return self }
         var record = self
         record.headers.append(.init(name: Tracing.header, value: Array(context.traceparent.utf8)))
         return record
     }
+
+    /// Covers the trace's header and the further one.
+    private static let tracedBytesSpare = 256
 }
 
 extension [PositionedRecord] {

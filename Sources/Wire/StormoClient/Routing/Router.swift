@@ -148,9 +148,8 @@ extension RouterEngine {
         try RequestCheck.check(message)
         let timeoutMs = timeoutMs ?? configuration.operationTimeoutMs
         let attemptMs = ClientLimits.attemptMs(timeoutMs) + waitMs
-        // What waits for something is not slow: it is a part of traces that are recorded anyway.
-        let isTraced = waitMs == 0 || Tracing.current?.isSampled ?? false
-        let traced = isTraced ? TracedOperation(spans, place: configuration.name) : nil
+        // A long poll is not traced, because nodes would list its span as slow.
+        let traced = waitMs == 0 ? TracedOperation(spans, place: configuration.name) : nil
         let make = { (continuation: CheckedContinuation<Result<Message, ClientError>, Never>) in
             Operation(
                 message: message, route: route, safety: safety, timeoutMs: timeoutMs + waitMs, attemptMs: attemptMs,

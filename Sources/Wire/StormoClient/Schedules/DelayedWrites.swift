@@ -6,10 +6,12 @@ import Wire
 struct DelayedWrites {
     private let entries: [(publish: Transaction.Publish, due: DueTime)]
     private let nonce: UInt64
+    private let trace: TraceContext?
 
     /// Retries with one idempotency key generate the same ids.
     init(of transaction: Transaction, idempotency: Transact.Idempotency?) {
         entries = transaction.records.compactMap { publish in publish.due.map { (publish, $0) } }
+        trace = entries.isEmpty ? nil : Tracing.current
         nonce = entries.isEmpty ? 0 : idempotency?.key.token ?? .random(in: 0 ... .max)
     }
 
@@ -26,7 +28,8 @@ struct DelayedWrites {
         for (index, (publish, due)) in entries.enumerated() {
             let dueMs = nowMs + due.delayMs(from: nowMs)
             let id = id(at: index, dueMs: dueMs)
-            let waiting = WaitingRecord(publish.record, partition: publish.partition, hasPointer: publish.id != nil)
+            let waiting = WaitingRecord(
+                publish.record.traced(trace), partition: publish.partition, hasPointer: publish.id != nil)
             puts.append(.init(key: id.key(dueMs: dueMs), kind: .put, value: try waiting.encoded()))
             guard waiting.hasPointer else { continue }
             others += id.repointing(to: dueMs, from: try pointers[id.pointer].map(id.key(pointedTo:)))

@@ -94,10 +94,8 @@ extension Transaction {
                 throw .invalid(entry: entry, "expected a partition from 0 to \(topic.partitions - 1), found \(number)")
             }
             guard publish.due == nil else { continue }
-            // The trace's header must leave room for the version's.
-            let isTraced = trace?.isSampled == true && publish.record.headers.count + 1 < WireLimits.recordHeadersMax
             batches.add(
-                isTraced ? publish.record.traced(trace) : publish.record,
+                publish.record.traced(trace),
                 to: PartitionID(topic: topic.id, index: number),
                 versionOfWrite: publish.versionOf.flatMap(written.firstIndex).map { UInt16($0) })
             guard batches.count <= WireLimits.transactionPartitionsMax else {
