@@ -10,7 +10,8 @@ import WireTransport
 
 extension NodeConfiguration {
     /// A node as the settings say.
-    init(_ settings: ResolvedSettings, credentials: Credentials) throws(ConfigurationError) {
+    /// - Parameter isThrowaway: see ``InternalVariables/throwaway``. It counts only for a node on loopback that is its only seed.
+    init(_ settings: ResolvedSettings, credentials: Credentials, isThrowaway: Bool = false) throws(ConfigurationError) {
         let instance = try NodeInstance(settings)
         let listen = try instance.address(settings.value(NodeSettings.listen))
         let advertise = try settings.optional(NodeSettings.advertise).map(instance.address)
@@ -41,7 +42,8 @@ extension NodeConfiguration {
         if try settings.value(NodeSettings.acceptRollback) { origin = .rollbackAccepted }
 
         core.bootstrapExpect = isSeed ? expected : max(expected, seeds.count / 2 + 1)
-        if core.bootstrapExpect == 1 || core.bootstrapExpect < seeds.count {
+        let isAlone = isThrowaway && listen.isLoopback && seeds == [listen]
+        if !isAlone, core.bootstrapExpect == 1 || core.bootstrapExpect < seeds.count {
             // Members redial a lost peer every 500 ms. Across a network, an attempt whose packets were dropped adds a second.
             core.ring.bootstrapSearchMs = listen.isLoopback ? 1_000 : 2_500
         }

@@ -35,7 +35,9 @@ struct NodeCommand: AsyncParsableCommand {
                 try context.settings.optional(NodeSettings.advertise) ?? context.settings.value(NodeSettings.listen)
             let (credentials, renewal) = try await ServiceRunner.credentials(
                 context, logger, reachedAt: address.isWildcard ? nil : address.host)
-            let configuration = try NodeConfiguration(context.settings, credentials: credentials)
+            let configuration = try NodeConfiguration(
+                context.settings, credentials: credentials,
+                isThrowaway: context.environment[InternalVariables.throwaway] != nil)
             let node = StormoNode(configuration: configuration, logger: logger)
             let metrics = try ServiceRunner.metrics(context, credentials, logger, of: NodeInstance(context.settings)) {
                 let items = await node.statistics()?.items ?? []
