@@ -12,7 +12,10 @@ for await (const line of createInterface({ input: process.stdin })) {
     const given = Object.keys(options).length > 0 ? [...args, options] : args;
     Promise.resolve().then(() => client[method](...given)).then(
       (result) => report(id, { gives: result?.data ? result.value : result }),
-      ({ name, message, problem, idempotencyKey: key }) => report(id, { raises: name, message, problem, key }),
+      (error) => {
+        const { name, message, problem, idempotencyKey: key } = error;
+        report(id, { raises: name, message, problem, key, is_unknown: error instanceof stormo.OutcomeUnknown });
+      },
     );
   }
 }

@@ -6,13 +6,23 @@ import contextlib
 import dataclasses
 import http.client
 import http.server
+import itertools
 import json
+import socket
+import struct
 import subprocess
 import threading
 
 import kit
 import stormo
 from drivers import camel
+
+# The result of a proxy's rule that resets the connection.
+RESET = "reset"
+
+
+def refusal(status, code, **members):
+    return status, {}, json.dumps({"status": status, "code": code, "detail": "scripted", **members}).encode()
 
 
 def call(method, *args, **options):
@@ -26,12 +36,15 @@ class Outcome:
     message: str = ""
     problem: dict | None = None
     key: str | None = None
+    is_unknown: bool = False
 
 
 def outcome_of(result):
     match result:
         case stormo.StormoError():
-            return Outcome(None, type(result).__name__, str(result), result.problem, getattr(result, "idempotency_key", None))
+            name = "ClientClosed" if isinstance(result, stormo.ClientClosed) else type(result).__name__
+            key, is_unknown = getattr(result, "idempotency_key", None), isinstance(result, stormo.OutcomeUnknown)
+            return Outcome(None, name, str(result), result.problem, key, is_unknown)
         case stormo.Entry():
             return Outcome(result.value)
         case stormo.Published():
@@ -166,21 +179,32 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         body = self.rfile.read(int(self.headers.get("Content-Length", "0")))
         seen = Seen(self.command, self.path, dict(self.headers), body, self.client_address, self.server.gateway_port)
         self.server.seen.append(seen)
-        if (response := self.server.rule(seen)) is None:
+        if (response := self.server.rule(seen)) in (None, RESET):
+            if response:
+                self.connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+                self.connection.close()
             self.close_connection = True
             return
         status, headers, body = response
         self.send_response_only(status)
-        for name, value in {**headers, "Content-Length": len(body)}.items():
+        is_whole = isinstance(body, bytes)
+        for name, value in (headers | ({"Content-Length": len(body)} if is_whole else {"Transfer-Encoding": "chunked"})).items():
             self.send_header(name, value)
         self.end_headers()
-        self.wfile.write(body)
+        if is_whole:
+            self.wfile.write(body)
+            return
+        for part in itertools.chain(body, [b""]):
+            self.wfile.write(b"%x\r\n%b\r\n" % (len(part), part))
 
     do_POST = do_PUT = do_DELETE = do_GET
 
 
 class ScriptedProxy(http.server.ThreadingHTTPServer):
-    """`rule` returns a request's status, headers and body, or None to close the connection. It may wait for `released`."""
+    """`rule` returns a request's status, headers and body, None to close the connection, or RESET.
+
+    It may wait for `released`. A body may be an iterator of its parts.
+    """
 
     request_queue_size = 1024
 

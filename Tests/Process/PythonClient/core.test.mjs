@@ -90,6 +90,24 @@ test("no method or entry drops an unknown option", async () => {
   assert.deepEqual(sent, []);
 });
 
+test("every call that ends by itself obeys its own timeout", async () => {
+  const client = new stormo.Client("http://a.invalid", { fetch: (_, init) => hang(init), timeout: Infinity });
+  const [n, none, messages, timed] = ["n", () => null, [message("r")], { timeout: 0.05 }];
+  const argumentsOf = {
+    put: [n, 1], compareAndSet: [n, 1, 2], update: [n, none], increment: [n, 1], touch: [n, 1], getMany: [[n]],
+    writeMany: [[{ delete: n }]], transact: [], transactWith: [[n], none], publish: [n, 1], publishMany: [n, [{ value: 1 }]],
+    read: [n, 0], publishLater: [n, 1], publishManyLater: [n, [{ value: 1, delay: 1 }]], cancelScheduled: [n, n],
+    putSchedule: [n, n, 1], schedules: [], createQueue: [n, n], peek: [n, "dead"], redrive: [n, undefined], discard: [n, undefined],
+    ack: [n, messages], nack: [n, messages], extend: [n, messages], release: [n, messages], reject: [n, messages, n],
+  };
+  const endless = ["constructor", "close", "lock", "work", "consume", "follow", "watch", "watchKey", "watchLock", "snapshots"];
+  const names = Object.getOwnPropertyNames(stormo.Client.prototype).filter((name) => !endless.includes(name));
+  await Promise.all(names.map((name) => {
+    const result = client[name](...argumentsOf[name] ?? [n], name === "publishLater" ? { ...timed, delay: 1 } : timed);
+    return assert.rejects(result.next?.() ?? result, /no response within/, name);
+  }));
+});
+
 test("a record that was read can be published again, also from an iterator", async () => {
   const { client, sent } = scripted(json({ messages: [message("r")] }), json({ offsets: [{ partition: 0, offset: 0 }] }));
   await client.publishMany("t", (await client.receive("q")).values(), { idempotencyKey: undefined });

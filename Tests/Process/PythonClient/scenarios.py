@@ -100,6 +100,8 @@ def table(n):
         "a wrong option or an impossible delay is refused before anything is sent": [
             Step("use", "lossy", timeout=0.1),
             Step("put", a, 1, absent=True, raises="TypeError"),
+            Step("put", a, 1, timeout=0, raises="RangeError"),
+            Step("describe_topic", n, timeout="5", raises="TypeError"),
             Step("put_schedule", n, n, 1, cron="* * * * *", timezone="Asia/Tokyo", raises="TypeError"),
             Step("put_schedule", n, n, 1, cron="* * * * *", missed="some", raises="RangeError"),
             Step("alter_queue", n, attempts=3, raises="TypeError"),

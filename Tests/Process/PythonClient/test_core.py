@@ -6,7 +6,17 @@ import threading
 
 import pytest
 import stormo
-from stormo import _keys, _locks, _queues, _topics, _watches
+from stormo import (
+    _keys,
+    _locks,
+    _queues,
+    _ranges,
+    _schedules,
+    _streams,
+    _topics,
+    _transactions,
+    _watches,
+)
 from stormo._effects import Disconnected, Emit, Read, Response, Send, Wait
 from stormo._session import Session
 from stormo._streams import EVENT_BYTES_MAX, EventParser
@@ -29,10 +39,14 @@ class Script:
     """A shell that answers each request with the next outcome, and repeats the last one."""
 
     make_signal = threading.Event
+    batchers = dict
 
     def __init__(self, *outcomes):
         self.outcomes, self.time, self.sent = list(outcomes), 0.0, []
         self.session = Session([A, B], None, 30, self)
+
+    def promise_maker(self):
+        return None
 
     def now(self):
         return self.time
@@ -179,7 +193,35 @@ def test_both_clients_have_the_same_methods():
         return {name: inspect.signature(member) for name, member in vars(client).items() if not name.startswith("_")}
 
     assert methods(stormo.Client) == methods(stormo.AsyncClient)
-    assert list(methods(stormo.Client)["get"].parameters) == ["self", "key", "consistency"]
+    assert list(methods(stormo.Client)["get"].parameters) == ["self", "key", "consistency", "timeout"]
+
+
+def test_every_call_that_ends_by_itself_obeys_its_own_timeout():
+    message = stormo.Message(0, 0, None, None, b"", {}, "receipt", 1)
+    arguments = {"keys": ["k"], "writes": [stormo.Put("k", 1)], "messages": [message], "state": "dead", "ttl": 1}
+    arguments |= {"records": [stormo.DelayedRecord(1, delay=0)], "cron": "* * * * *"}
+    modules = [_keys, _locks, _queues, _ranges, _schedules, _streams, _topics, _transactions]
+    endless = {"close", "lock", "work", "consume", "follow", "watch", "watch_key", "watch_lock", "snapshots"}
+    for name in {name for name in vars(stormo.Client) if not name.startswith("_")} - endless:
+        operation = next(getattr(module, name) for module in modules if hasattr(module, name))
+        _, *parameters = inspect.signature(operation).parameters.values()
+        given = {one.name: arguments.get(one.name, "n") for one in parameters if one.default is one.empty}
+        script = Script(REFUSED)
+        with pytest.raises(stormo.Unavailable):
+            next(script.items(operation(script.session, **given, **{"delay": 1} if name == "publish_later" else {}, timeout=3)))
+        assert 1.5 < script.time <= 3, name
+
+
+def test_a_timeout_bounds_all_requests_of_an_update_but_not_its_function():
+    def slow_change(value):
+        script.time += 100
+        return value
+
+    entry = Response(200, None, b'{"key":"k","value":1,"version":"v"}')
+    script = Script(*[problem(503, "no_quorum", "10")] * 4, entry, REFUSED)
+    with pytest.raises(stormo.Unavailable, match="PUT"):
+        next(script.items(_keys.update(script.session, "k", slow_change)))
+    assert 125 < script.time <= 130
 
 
 def test_a_waiter_keeps_its_place():

@@ -132,14 +132,6 @@ with stormo.Client({cluster.urls!r}) as client, client.lock({name!r}, owner="par
     assert subprocess.check_output([sys.executable, "-B", "-c", program], cwd=sources, text=True) == "parent\n"
 
 
-def test_a_second_event_loop_is_refused_before_it_writes(cluster, other, name):
-    client = stormo.AsyncClient(cluster.urls, token=kit.TOKEN)
-    asyncio.run(client.get(name))
-    with pytest.raises(stormo.ClientClosed, match="event loop"):
-        asyncio.run(client.increment(name))
-    assert other.get(name) is None
-
-
 def test_a_coroutine_is_refused_as_on_lost(client, name):
     with pytest.raises(TypeError, match="plain function"), client.lock(name, on_lost=asyncio.sleep):
         pass

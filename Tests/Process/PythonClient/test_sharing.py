@@ -11,7 +11,7 @@ import callers
 import kit
 import pytest
 import stormo
-from callers import Seen, call, finish
+from callers import Seen, call, finish, refusal
 from kit import eventually
 
 
@@ -48,10 +48,6 @@ def places(client, topic, partitions=1):
 
 def lose_response(seen):
     seen.forward()
-
-
-def refusal(status, code, **members):
-    return status, {}, json.dumps({"status": status, "code": code, "detail": "scripted", **members}).encode()
 
 
 def token(cluster, name, *grants):
@@ -129,7 +125,14 @@ def test_an_invalid_forbidden_or_oversized_call_fails_no_neighbour(connect, clus
 
 def test_a_slow_key_holds_up_neither_the_reads_beside_it_nor_later_writes(connect, proxy, name):
     client = connect(timeout=60)
-    proxy.hold(lambda seen: b"slow" in seen.target.encode() + seen.body)
+
+    def hold_slow_key(seen):
+        if "Stormo-Key-Wait-Ms" in seen.headers and len(seen.entries) > 1:
+            results = [{"status": 503, "code": "slow_key"} if "slow" in key else {"status": 404, "code": "key_not_found"} for key in seen.entries]
+            return 200, {}, json.dumps({"results": results}).encode()
+        return (b"slow" not in seen.target.encode() + seen.body or proxy.released.wait()) and seen.forward()
+
+    proxy.rule = hold_slow_key
     *others, slow_read = client.start([*[call("get", name)] * 10, call("get", f"{name}slow")])
     assert [outcome.raises for outcome in finish(others)] == [None] * 10
     slow_writes = client.start(call("put", f"{name}slow", n) for n in range(5))

@@ -65,7 +65,7 @@ class Crowded(stormo.Client):
         session.batcher = find_busy
 
 
-_NEIGHBOUR = _batching.Call(b"", None, 0)
+_NEIGHBOUR = _batching.Call(b"", None, 0, 0)
 
 
 class CrowdedWithSubclasses(WithSubclasses):

@@ -1,6 +1,6 @@
 // Decides, without I/O, which gateway gets a request next and what its failures mean.
 
-import { Denied, OutcomeUnknown, type StormoError, Unavailable } from "./errors.ts";
+import { ClientClosed, ClosedInDoubt, Denied, OutcomeUnknown, type StormoError, Unavailable } from "./errors.ts";
 import type { Gateway } from "./gateway.ts";
 import type { Document } from "./json.ts";
 import type { Request } from "./session.ts";
@@ -34,6 +34,8 @@ export class Unsettled {
 
 /** The failed attempts of one request. Its methods throw the request's error once a further attempt is pointless. */
 export class Attempts {
+  /** Names the request in errors. */
+  readonly what: string;
   readonly #request: Request;
   readonly #key?: string;
   readonly #deadline: number;
@@ -50,6 +52,7 @@ export class Attempts {
 
   constructor(gateways: Gateway[], request: Request, key: string | undefined, deadline: number) {
     this.#readyAt = new Map(gateways.map((gateway) => [gateway, -Infinity]));
+    this.what = `${request.method} ${request.path}`;
     this.#request = request;
     this.#key = key;
     this.#deadline = deadline;
@@ -98,6 +101,14 @@ export class Attempts {
     }
   }
 
+  /** Returns the error for a request that was interrupted. Closing the client does not settle a write that was sent. */
+  afterInterruption(cause: unknown): unknown {
+    if (!(cause instanceof ClientClosed && this.#isUnknown)) return cause;
+    const error = new ClosedInDoubt(`${this.what} may or may not have taken effect (${cause.message})`, this.#problem);
+    error.idempotencyKey = this.#key;
+    return error;
+  }
+
   #postpone(gateway: Gateway, reason: string, earliest: number): void {
     this.#reasons.set(gateway, reason);
     this.#readyAt.set(gateway, earliest + backoff(Math.floor(this.#count++ / this.#readyAt.size)));
@@ -108,12 +119,11 @@ export class Attempts {
   }
 
   #failure(): StormoError {
-    const what = `${this.#request.method} ${this.#request.path}`;
     const reasons = [...this.#reasons].map(([{ url }, reason]) => `${url}: ${reason}`).join("; ") ||
       (this.#problem.detail ?? "no response");
     const error = this.#isUnknown
-      ? new OutcomeUnknown(`${what} may or may not have taken effect (${reasons})`, this.#problem)
-      : new Unavailable(`${what} failed (${reasons})`, this.#problem);
+      ? new OutcomeUnknown(`${this.what} may or may not have taken effect (${reasons})`, this.#problem)
+      : new Unavailable(`${this.what} failed (${reasons})`, this.#problem);
     error.retryAfter = this.#retryAfter;
     if (error instanceof OutcomeUnknown) error.idempotencyKey = this.#key;
     return error;

@@ -27,6 +27,7 @@ export interface Call {
   entry: string;
   key: string | undefined;
   deadline: number;
+  timeout: number;
 }
 
 export interface QueuedCall extends Call {
@@ -34,6 +35,10 @@ export interface QueuedCall extends Call {
   /** Without an outcome, the call was not sent and continues alone. Only the first outcome counts. */
   settle(outcome?: Outcome): void;
   fail(error: unknown): void;
+}
+
+function isDueBefore(call: Call, other: Call): boolean {
+  return call.deadline < other.deadline;
 }
 
 /** The calls that wait for a request. With `distinctKeys`, a batch has each key once, and a busy key delays no other. */
@@ -61,7 +66,7 @@ class Backlog {
   add(call: QueuedCall): void {
     this.#count += 1;
     this.#characters += call.entry.length;
-    this.#byDeadline.push(call);
+    this.#byDeadline.insert(call, isDueBefore);
     if (this.#followers.has(call.key)) {
       const followers = this.#followers.get(call.key) ?? new Fifo();
       followers.push(call);
@@ -122,10 +127,10 @@ export class Batcher {
   }
 
   /** Queues a call, unless it is the only one or too long. The caller must `leave` in any case. */
-  enter({ entry, key, deadline }: Call): Promise<Outcome | undefined> | undefined {
+  enter({ entry, key, deadline, timeout }: Call): Promise<Outcome | undefined> | undefined {
     if (++this.#active === 1 || entry.length > BATCH_CHARACTERS_MAX) return undefined;
     this.#schedule();
-    return new Promise((settle, fail) => this.#backlog.add({ entry, key, deadline, isWaiting: true, settle, fail }));
+    return new Promise((settle, fail) => this.#backlog.add({ entry, key, deadline, timeout, isWaiting: true, settle, fail }));
   }
 
   leave(): void {

@@ -75,9 +75,9 @@ export function checkOptions<T, R extends Rules<T>>(owner: string, given: T | un
   }
 }
 
-/** Throws for options after a method's last argument. `map` and `forEach` pass an index there, which does no harm. */
-export function refuseOptions(method: string, args: unknown[], length: number): void {
-  if (kindOf(args[length]) === "object") checkOptions(method, args[length] as object, {});
+/** Checks options that may be missing. `map` and `forEach` pass an index in their place, which does no harm. */
+export function checkIfOptions(method: string, given: unknown, rules: { [name: string]: Rule }): void {
+  if (kindOf(given) === "object") checkOptions(method, given as object, rules);
 }
 
 /** Returns the entries as a list, since an iterator can be read only once. */

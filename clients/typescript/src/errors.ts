@@ -35,6 +35,12 @@ export class OutcomeUnknown extends StormoError {
   override name = "OutcomeUnknown";
   /** Repeating the call with this key within 24 hours cannot apply it twice. Undefined if the request had no key. */
   idempotencyKey?: string;
+
+  /** @internal A class has one base, and a write that `close` interrupts is both errors. */
+  static override [Symbol.hasInstance](value: unknown): boolean {
+    return Object.prototype.isPrototypeOf.call(this.prototype, value as object) ||
+      (this === OutcomeUnknown && value instanceof ClosedInDoubt);
+  }
 }
 
 /** The gateway rejected the request. Nothing was changed. */
@@ -77,6 +83,11 @@ export class RecordsLost extends StormoError {
 /** The client was used after `close()`. */
 export class ClientClosed extends StormoError {
   override name = "ClientClosed";
+}
+
+/** The client was closed while a write awaited its response. It is also an instance of OutcomeUnknown. */
+export class ClosedInDoubt extends ClientClosed {
+  idempotencyKey?: string;
 }
 
 const REFUSALS = new Map([[401, Denied], [403, Denied], [404, NotFound], [409, Conflict], [412, Conflict]]);

@@ -1,12 +1,14 @@
 // The exchanges with one gateway: how many run at once, and for how long.
 
-import { Fifo } from "./fifo.ts";
+import { Permits } from "./permits.ts";
 import { after, now, onAbort, PAUSE_MIN } from "./time.ts";
 import { Disconnection, DispatchedExchange, fetchExchange, nodeDispatcher } from "./transport.ts";
-import type { Exchange, Fetch, Finish, Incoming, Outgoing } from "./transport.ts";
+import type { Dispatcher, Exchange, Fetch, Finish, Incoming, Outgoing } from "./transport.ts";
 
 /** The ordinary requests in flight, each with a connection. Further ones wait, in order and until their deadline. */
 const REQUESTS_MAX = 256;
+/** The requests of one priority that wait for a connection at once. The dispatcher opens one for each unless one is idle. */
+const OPENINGS_MAX = 8;
 /** Seconds for the name lookup, the connection and its TLS handshake, where the transport reports their end. */
 const CONNECT_MAX = 4;
 
@@ -19,15 +21,21 @@ export interface Terms {
   signal?: AbortSignal;
 }
 
+function shortened(patience: number, deadline: number): number {
+  return Math.max(PAUSE_MIN, Math.min(patience, deadline - now()));
+}
+
 export class Gateway {
   readonly url: string;
   readonly #origin: string;
   readonly #prefix: string;
   readonly #fetch?: Fetch;
   readonly #aborts = new Set<() => void>();
-  /** Each returns whether it took the permit. */
-  readonly #waiters = new Fifo<() => boolean>();
-  #permits = REQUESTS_MAX;
+  readonly #permits = new Permits(REQUESTS_MAX);
+  readonly #openings = new Permits(OPENINGS_MAX);
+  readonly #priorityOpenings = new Permits(OPENINGS_MAX);
+  /** The last failure to connect. */
+  #unreached?: Disconnection;
   #isClosed = false;
 
   constructor(url: string, fetch?: Fetch) {
@@ -38,15 +46,25 @@ export class Gateway {
   }
 
   async exchange(outgoing: Outgoing, terms: Terms): Promise<Incoming | Disconnection> {
-    if (terms.hasPriority) return await this.#run(outgoing, terms.patience, terms.signal);
+    const { hasPriority, deadline, signal } = terms;
     let { patience } = terms;
-    if (this.#permits > 0) this.#permits -= 1;
-    else if (await this.#waitForPermit(terms)) patience = Math.max(PAUSE_MIN, Math.min(patience, terms.deadline - now()));
-    else return new Disconnection("all of this client's connections stayed busy", false);
+    if (!hasPriority && !this.#permits.takeIfFree()) {
+      if (!await this.#permits.wait(deadline - now(), signal)) {
+        return new Disconnection("all of this client's connections stayed busy", false);
+      }
+      patience = shortened(patience, deadline);
+    }
     try {
-      return await this.#run(outgoing, patience, terms.signal);
+      const dispatcher = this.#fetch || outgoing.streams ? undefined : nodeDispatcher();
+      const openings = dispatcher && (hasPriority ? this.#priorityOpenings : this.#openings);
+      if (openings && !openings.takeIfFree()) {
+        const failure = await this.#awaitOpening(openings, patience, signal);
+        if (failure) return failure;
+        patience = shortened(patience, deadline);
+      }
+      return await this.#run(outgoing, patience, signal, dispatcher, openings);
     } finally {
-      this.#returnPermit();
+      if (!hasPriority) this.#permits.release();
     }
   }
 
@@ -55,31 +73,32 @@ export class Gateway {
     for (const abort of this.#aborts) abort();
   }
 
-  #waitForPermit({ deadline, signal }: Terms): Promise<boolean> {
+  /** Takes a permit, unless its wait ends or another opening fails meanwhile. */
+  async #awaitOpening(openings: Permits, patience: number, signal?: AbortSignal): Promise<Disconnection | undefined> {
+    const earlier = this.#unreached;
+    if (!await openings.wait(patience, signal)) return new Disconnection(`no connection within ${patience.toFixed(1)} s`, false);
+    if (this.#unreached === earlier) return undefined;
+    openings.release();
+    return this.#unreached;
+  }
+
+  /** Releases the caller's permit of `openings` once the request has a connection, or has ended. */
+  #run(
+    outgoing: Outgoing,
+    patience: number,
+    signal?: AbortSignal,
+    dispatcher?: Dispatcher,
+    openings?: Permits,
+  ): Promise<Incoming | Disconnection> {
     return new Promise((resolve) => {
-      let isWaiting = true;
-      const cancels: (() => void)[] = [];
-      const end = (hasPermit: boolean) => {
-        if (!isWaiting) return false;
-        isWaiting = false;
-        for (const cancel of cancels) cancel();
-        resolve(hasPermit);
-        return true;
+      const endOpening = () => {
+        openings?.release();
+        openings = undefined;
       };
-      cancels.push(after(deadline - now(), () => end(false)));
-      cancels.push(onAbort(signal, () => end(false)));
-      this.#waiters.push(() => end(true));
-    });
-  }
-
-  #returnPermit(): void {
-    while (this.#waiters.length > 0) if (this.#waiters.shift()?.()) return;
-    this.#permits += 1;
-  }
-
-  #run(outgoing: Outgoing, patience: number, signal?: AbortSignal): Promise<Incoming | Disconnection> {
-    return new Promise((resolve) => {
-      if (this.#isClosed || signal?.aborted) return resolve(new Disconnection("aborted", false));
+      if (this.#isClosed || signal?.aborted) {
+        endOpening();
+        return resolve(new Disconnection("aborted", false));
+      }
       const abort = () => exchange.abort(new Error("aborted"));
       const expire = (seconds: number) =>
         exchange.abort(new Error(`no ${exchange.mayBeSent ? "response" : "connection"} within ${seconds.toFixed(1)} s`));
@@ -90,19 +109,17 @@ export class Gateway {
       });
       const unlisten = signal && onAbort(signal, abort);
       this.#aborts.add(abort);
-      const exchange = this.#start(outgoing, (outcome) => {
+      const finish: Finish = (outcome) => {
+        if (openings && outcome instanceof Disconnection && !outcome.wasSent && !signal?.aborted) this.#unreached = outcome;
+        endOpening();
         cancel();
         unlisten?.();
         this.#aborts.delete(abort);
         resolve(outcome);
-      });
+      };
+      const exchange: Exchange = dispatcher
+        ? new DispatchedExchange(dispatcher, this.#origin, this.#prefix + outgoing.target, outgoing, finish, endOpening)
+        : fetchExchange(this.#fetch ?? fetch, this.url, outgoing, finish);
     });
-  }
-
-  #start(outgoing: Outgoing, finish: Finish): Exchange {
-    const dispatcher = !this.#fetch && !outgoing.streams && nodeDispatcher();
-    return dispatcher
-      ? new DispatchedExchange(dispatcher, this.#origin, this.#prefix + outgoing.target, outgoing, finish)
-      : fetchExchange(this.#fetch ?? fetch, this.url, outgoing, finish);
   }
 }

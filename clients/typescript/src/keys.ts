@@ -1,6 +1,6 @@
 import { errorOf, isRefusal, type StormoError } from "./errors.ts";
 import { type Document, parse, stringify, type Value } from "./json.ts";
-import { checkHeader, type Connected, type Keyed, type Session } from "./session.ts";
+import { checkHeader, CONFLICTS_SHARE, type Connected, type Keyed, type Session, type Timed } from "./session.ts";
 import { readKey, writeKey } from "./sharing.ts";
 import { backoff, now } from "./time.ts";
 import { listOf, optionalTime, segment, type Stored, storedOf, valueMember } from "./values.ts";
@@ -80,13 +80,15 @@ function write(session: Session, key: string, body: string | undefined, options:
 export async function get<T = Value>(
   this: Connected,
   key: string,
-  { consistency }: { consistency?: "quorum" | "one" } = {},
+  options: { consistency?: "quorum" | "one" } & Timed = {},
 ): Promise<Entry<T> | null> {
+  const { consistency } = options;
+  const session = this.session.limited(options);
   try {
     const path = `/kv/${segment(key)}`;
     const document = consistency === undefined || consistency === "quorum"
-      ? await readKey(this.session, key, { method: "GET", path, safety: "read" })
-      : await this.session.call("GET", path, "read", { query: { consistency } });
+      ? await readKey(session, key, { method: "GET", path, safety: "read" })
+      : await session.call("GET", path, "read", { query: { consistency } });
     return document.status === 404 ? null : entryOf(document);
   } catch (error) {
     if (isRefusal(error, "key_not_found")) return null;
@@ -95,15 +97,24 @@ export async function get<T = Value>(
 }
 
 /** Stores a Uint8Array as it is, or any other value as JSON, and returns the new version. Throws Conflict if a condition fails. */
-export async function put(this: Connected, key: string, value: unknown, options: PutOptions & Keyed = {}): Promise<string> {
+export async function put(
+  this: Connected,
+  key: string,
+  value: unknown,
+  options: PutOptions & Keyed & Timed = {},
+): Promise<string> {
   const body = valueMember(value);
   body.ttl = options.ttl;
-  return (await write(this.session, key, stringify(body), options)).version ?? SUPERSEDED;
+  return (await write(this.session.limited(options), key, stringify(body), options)).version ?? SUPERSEDED;
 }
 
 /** Deletes a key if it exists. Throws Conflict if `ifVersion` is not its version. */
-export async function deleteKey(this: Connected, key: string, options: { ifVersion?: string } & Keyed = {}): Promise<void> {
-  await write(this.session, key, undefined, options);
+export async function deleteKey(
+  this: Connected,
+  key: string,
+  options: { ifVersion?: string } & Keyed & Timed = {},
+): Promise<void> {
+  await write(this.session.limited(options), key, undefined, options);
 }
 
 /** Stores `value` if the key's value equals `old`, and returns whether it did. An `old` of null expects no key. */
@@ -112,11 +123,11 @@ export async function compareAndSet(
   key: string,
   old: unknown,
   value: unknown,
-  { ttl, idempotencyKey }: { ttl?: number } & Keyed = {},
+  { ttl, idempotencyKey, timeout }: { ttl?: number } & Keyed & Timed = {},
 ): Promise<boolean> {
   const body = { key, ...valueMember(old, "old"), ...valueMember(value, "new"), ttl };
   try {
-    await this.session.call("POST", "/kv/cas", "keyed", { body, idempotencyKey });
+    await this.session.limited({ timeout }).call("POST", "/kv/cas", "keyed", { body, idempotencyKey });
     return true;
   } catch (error) {
     if (isRefusal(error, "comparison_failed")) return false;
@@ -127,25 +138,26 @@ export async function compareAndSet(
 /**
  * Atomically replaces a key's value by `change(value)`, and returns the new value. A missing key counts as `default`, or null.
  * `change` runs again whenever another client wrote first, so it must have no side effects. Throws Conflict if that goes on for
- * the client's timeout.
+ * most of the timeout.
  */
 export async function update<T = Value>(
   this: Connected,
   key: string,
   change: (value: T) => T | Promise<T>,
-  options: { default?: Value; ttl?: number } = {},
+  options: { default?: Value; ttl?: number } & Timed = {},
 ): Promise<T> {
-  const deadline = now() + this.session.timeout;
+  const session = this.session.limited({ timeout: options.timeout ?? this.session.timeout });
+  const deadline = now() + session.timeout * CONFLICTS_SHARE;
   for (let conflicts = 0;; conflicts += 1) {
-    const entry = await get.call(this, key);
-    const value = await change(entry ? entry.value : structuredClone(options.default ?? null));
+    const entry = await get.call({ session }, key);
+    const value = await session.callApplication(() => change(entry ? entry.value : structuredClone(options.default ?? null)));
     try {
-      await put.call(this, key, value, { ttl: options.ttl, ifVersion: entry?.version, ifAbsent: !entry });
+      await put.call({ session }, key, value, { ttl: options.ttl, ifVersion: entry?.version, ifAbsent: !entry });
       return value;
     } catch (error) {
       if (!isRefusal(error, "precondition_failed") || now() >= deadline) throw error;
     }
-    await this.session.pause(backoff(conflicts) / 5);
+    await session.pause(Math.min(backoff(conflicts) / 5, deadline - now()));
   }
 }
 
@@ -154,22 +166,26 @@ export async function increment(
   this: Connected,
   key: string,
   by: number | bigint = 1,
-  { ttl, idempotencyKey }: { ttl?: number } & Keyed = {},
+  { ttl, idempotencyKey, timeout }: { ttl?: number } & Keyed & Timed = {},
 ): Promise<number | bigint> {
-  return parse((await this.session.call("POST", "/kv/increment", "keyed", { body: { key, by, ttl }, idempotencyKey })).value);
+  return parse(
+    (await this.session.limited({ timeout }).call("POST", "/kv/increment", "keyed", { body: { key, by, ttl }, idempotencyKey }))
+      .value,
+  );
 }
 
 /** Lets a key expire `ttl` seconds from now, or never. The version changes. Throws NotFound if the key is gone. */
-export async function touch(this: Connected, key: string, ttl: number | null): Promise<void> {
-  await this.session.call("POST", "/kv/touch", "repeatable", { body: { key, ttl } });
+export async function touch(this: Connected, key: string, ttl: number | null, options?: Timed): Promise<void> {
+  await this.session.limited(options).call("POST", "/kv/touch", "repeatable", { body: { key, ttl } });
 }
 
 /** Deletes the keys under a non-empty prefix, not atomically. Returns their number, without those of a lost response. */
-export async function deletePrefix(this: Connected, prefix: string): Promise<number> {
+export async function deletePrefix(this: Connected, prefix: string, options?: Timed): Promise<number> {
+  const session = this.session.limited(options);
   let deleted = 0;
   let cursor: string | undefined;
   do {
-    const page = await this.session.call("DELETE", "/kv", "repeatable", { query: { prefix, cursor } });
+    const page = await session.call("DELETE", "/kv", "repeatable", { query: { prefix, cursor } });
     deleted += page.deleted;
     cursor = page.next_cursor;
   } while (cursor);
@@ -177,23 +193,28 @@ export async function deletePrefix(this: Connected, prefix: string): Promise<num
 }
 
 /** Yields the entries under a prefix in the order of their keys. The pages are not one snapshot. */
-export function scan<T = Value>(this: Connected, prefix = ""): AsyncGenerator<Entry<T>, void> {
-  return this.session.items("/kv", entryOf, { prefix });
+export function scan<T = Value>(this: Connected, prefix = "", options?: Timed): AsyncGenerator<Entry<T>, void> {
+  return this.session.limitingRequests(options).items("/kv", entryOf, { prefix });
 }
 
 /** Returns the entries of those keys that exist. The reads are not one snapshot. */
-export async function getMany<T = Value>(this: Connected, keys: Iterable<string>): Promise<Map<string, Entry<T>>> {
+export async function getMany<T = Value>(
+  this: Connected,
+  keys: Iterable<string>,
+  options?: Timed,
+): Promise<Map<string, Entry<T>>> {
+  const session = this.session.limited(options);
   const entries = new Map<string, Entry>();
   const pending = [...new Set(listOf(keys))];
   while (pending.length > 0) {
     const asked = pending.splice(0, KEYS_PER_READ);
-    const { results } = await this.session.call("POST", "/kv/batch/read", "read", { body: { keys: asked } });
+    const { results } = await session.call("POST", "/kv/batch/read", "read", { body: { keys: asked } });
     for (const [index, key] of asked.entries()) {
       const result = results[index];
       if (result.code === "response_too_large") pending.push(key);
       else if (result.code !== "key_not_found") {
         // A single read retries a failure, and throws if it lasts.
-        const entry = result.status === 200 ? entryOf(result) : await get.call(this, key);
+        const entry = result.status === 200 ? entryOf(result) : await get.call({ session }, key);
         if (entry) entries.set(key, entry);
       }
     }
@@ -205,7 +226,7 @@ export async function getMany<T = Value>(this: Connected, keys: Iterable<string>
 export async function writeMany(
   this: Connected,
   writes: Iterable<Put | Delete>,
-  { idempotencyKey }: Keyed = {},
+  { idempotencyKey, timeout }: Keyed & Timed = {},
 ): Promise<WriteResult[]> {
   const documents = Array.from(writes, (write) => ({
     ...writeDocument(write),
@@ -213,7 +234,7 @@ export async function writeMany(
     if_absent: ("put" in write && write.ifAbsent) || undefined,
   }));
   if (documents.length === 0) return [];
-  const { results } = await this.session.call("POST", "/kv/batch/write", "keyed", {
+  const { results } = await this.session.limited({ timeout }).call("POST", "/kv/batch/write", "keyed", {
     body: { writes: documents },
     idempotencyKey,
   });

@@ -1,6 +1,6 @@
 import { isRefusal, LockHeld, LockLost, Unavailable } from "./errors.ts";
 import { defaultOwner } from "./host.ts";
-import { type Abortable, CLEANUP_MAX, type Connected, POLL_MAX, type Session } from "./session.ts";
+import { type Abortable, CLEANUP_MAX, type Connected, POLL_MAX, type Session, type Timed } from "./session.ts";
 import { type ServerEvent, subscribe } from "./streams.ts";
 import { now, PAUSE_MAX, sleep } from "./time.ts";
 
@@ -185,8 +185,8 @@ export async function lock<T>(
 }
 
 /** Returns the owner that holds a lock, or null if it is free. */
-export async function lockOwner(this: Connected, name: string): Promise<string | null> {
-  return (await this.session.call("GET", "/lock", "read", { query: { name } })).owner;
+export async function lockOwner(this: Connected, name: string, options?: Timed): Promise<string | null> {
+  return (await this.session.limited(options).call("GET", "/lock", "read", { query: { name } })).owner;
 }
 
 /** Yields a lock's owner, or null while it is free: at once, and after each change. Short holdings may be skipped. */

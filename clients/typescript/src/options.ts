@@ -32,15 +32,17 @@ const signal = orNull((name, value) => {
 
 export const client = { token: anything, timeout: anything, fetch: callback, warn: callback };
 export const abortable = { signal };
-export const keyed = { idempotencyKey: anything };
+export const timed = { timeout: numberThat("a positive number of seconds", (value) => value > 0) };
+export const keyed = { idempotencyKey: anything, ...timed };
 export const expiring = { ttl: number };
 
 const conditions = { ifVersion: text, ifAbsent: flag };
-export const get = { consistency: text };
+export const get = { consistency: text, ...timed };
 export const keyedExpiring = { ...keyed, ...expiring };
 export const put = { ...keyedExpiring, ...conditions };
 export const deleteKey = { ...keyed, ifVersion: text };
-export const update = { ...expiring, default: anything };
+export const update = { ...expiring, default: anything, ...timed };
+export const streamTicket = { ...expiring, ...timed };
 export const lock = { ...expiring, wait: number, owner: text, signal };
 
 const content = { key: anything, headers: ofType("object") };
@@ -55,25 +57,27 @@ export const createTopic = {
   retention: orNull(seconds(0)),
   retentionBytes: number,
   cleanup: oneOf("delete", "compact"),
+  ...timed,
 };
 export const publish = { ...content, ...keyed };
 export const publishLater = { ...publish, ...timing };
 export const record = { ...content, value: anything };
 export const delayedRecord = { ...record, ...timing };
-export const read = { offset: number, time: date, limit: number, wait: number, signal };
-export const readRange = { since: date, until: date, signal };
+export const read = { offset: number, time: date, limit: number, wait: number, signal, ...timed };
+export const readRange = { since: date, until: date, signal, ...timed };
 export const follow = { start, after: text, onLoss: callback, signal };
-export const putSchedule = { ...content, cron: text, timeZone: text, missed: oneOf("one", "skip", "all") };
+export const putSchedule = { ...content, cron: text, timeZone: text, missed: oneOf("one", "skip", "all"), ...timed };
 // These members are not options, so no error lists them.
 for (const rules of [publish, record]) Object.defineProperties(rules, { delay: { value: notNow }, at: { value: notNow } });
 
-const settings = { ackWait, maxAttempts, backoff, deadLetterTopic: text, maxRun };
+const settings = { ackWait, maxAttempts, backoff, deadLetterTopic: text, maxRun, ...timed };
 export const createQueue = { ...settings, start, ordered: flag, ownsTopic: flag };
 export const alterQueue = { ...settings, paused: flag };
-export const receive = { limit: count(BATCH_MAX), wait: seconds(0, 60), ackWait, signal };
+export const receive = { limit: count(BATCH_MAX), wait: seconds(0, 60), ackWait, signal, ...timed };
 export const retry = { delay: retryDelay };
-export const nack = { delay: orNull(retryDelay), reason: anything };
-export const extend = { ackWait };
+export const nack = { delay: orNull(retryDelay), reason: anything, ...timed };
+export const extend = { ackWait, ...timed };
+export const describeQueue = { signal, ...timed };
 
 const jobs = {
   timeLimit: numberThat("a positive number of seconds", (value) => value > 0),

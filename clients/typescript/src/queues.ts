@@ -2,7 +2,7 @@
 
 import { oneOf } from "./checks.ts";
 import { type Document, stringify, type Value } from "./json.ts";
-import type { Abortable, Connected, Session } from "./session.ts";
+import type { Abortable, Connected, Session, Timed } from "./session.ts";
 import { recordOf, type TopicRecord } from "./topics.ts";
 import { listOf, optionalTime, segment } from "./values.ts";
 
@@ -123,32 +123,36 @@ export async function createQueue(
   this: Connected,
   queue: string,
   topic: string,
-  options: QueueSettings & { start?: "earliest" | "latest"; ordered?: boolean; ownsTopic?: boolean } = {},
+  options: QueueSettings & { start?: "earliest" | "latest"; ordered?: boolean; ownsTopic?: boolean } & Timed = {},
 ): Promise<void> {
   const { start, ordered, ownsTopic } = options;
   const body = { ...settingsDocument(options), topic, from: start, ordered, owns_topic: ownsTopic };
-  await this.session.call("PUT", pathOf(queue), "repeatable", { body });
+  await this.session.limited(options).call("PUT", pathOf(queue), "repeatable", { body });
 }
 
 /** Changes the given settings, and keeps the queue's progress. A paused queue hands out nothing, but its running jobs go on. */
-export async function alterQueue(this: Connected, queue: string, changes: QueueSettings & { paused?: boolean }): Promise<Queue> {
+export async function alterQueue(
+  this: Connected,
+  queue: string,
+  changes: QueueSettings & { paused?: boolean } & Timed,
+): Promise<Queue> {
   const body = { ...settingsDocument(changes), paused: changes.paused };
-  return await this.session.call("PATCH", pathOf(queue), "repeatable", { body }) as Queue;
+  return await this.session.limited(changes).call("PATCH", pathOf(queue), "repeatable", { body }) as Queue;
 }
 
 /** Returns a queue's settings and counts. Throws NotFound if it does not exist. */
-export async function describeQueue(this: Connected, queue: string, { signal }: Abortable = {}): Promise<Queue> {
-  return await this.session.call("GET", pathOf(queue), "read", { signal }) as Queue;
+export async function describeQueue(this: Connected, queue: string, { signal, timeout }: Abortable & Timed = {}): Promise<Queue> {
+  return await this.session.limited({ timeout }).call("GET", pathOf(queue), "read", { signal }) as Queue;
 }
 
 /** Deletes a queue. Its dead letters stay, and so does its topic unless the queue owns it. */
-export async function deleteQueue(this: Connected, queue: string): Promise<void> {
-  await this.session.call("DELETE", pathOf(queue), "keyed");
+export async function deleteQueue(this: Connected, queue: string, options?: Timed): Promise<void> {
+  await this.session.limited(options).call("DELETE", pathOf(queue), "keyed");
 }
 
 /** Drops all ready, in-flight and delayed messages, and the scheduled ones if the queue owns its topic. */
-export async function purgeQueue(this: Connected, queue: string): Promise<void> {
-  await this.session.call("POST", `${pathOf(queue)}/purge`, "keyed");
+export async function purgeQueue(this: Connected, queue: string, options?: Timed): Promise<void> {
+  await this.session.limited(options).call("POST", `${pathOf(queue)}/purge`, "keyed");
 }
 
 /** Yields the messages in one state without taking them. */
@@ -156,6 +160,7 @@ export function peek<T = Value>(
   this: Connected,
   queue: string,
   state: PeekedMessage["state"],
+  options?: Timed,
 ): AsyncGenerator<PeekedMessage<T>, void> {
   oneOf("in_flight", "delayed", "dead")("state", state);
   const convert = (item: Document) => ({
@@ -169,17 +174,17 @@ export function peek<T = Value>(
     reason: item.reason ?? null,
     deadAt: optionalTime(item.dead_at),
   });
-  return this.session.items(`${pathOf(queue)}/messages`, convert, { state });
+  return this.session.limitingRequests(options).items(`${pathOf(queue)}/messages`, convert, { state });
 }
 
 /** Returns the dead letters with these ids, or all that exist now, to this queue only. The result is their number. */
-export function redrive(this: Connected, queue: string, ids?: Iterable<string>): Promise<number> {
-  return closeLetters(this.session, queue, "redrive", ids);
+export function redrive(this: Connected, queue: string, ids?: Iterable<string>, options?: Timed): Promise<number> {
+  return closeLetters(this.session.limited(options), queue, "redrive", ids);
 }
 
 /** Drops the dead letters with these ids, or all that exist now. The result is their number. */
-export function discard(this: Connected, queue: string, ids?: Iterable<string>): Promise<number> {
-  return closeLetters(this.session, queue, "discard", ids);
+export function discard(this: Connected, queue: string, ids?: Iterable<string>, options?: Timed): Promise<number> {
+  return closeLetters(this.session.limited(options), queue, "discard", ids);
 }
 
 async function closeLetters(session: Session, queue: string, action: string, ids?: Iterable<string>): Promise<number> {
@@ -205,10 +210,12 @@ async function closeLetters(session: Session, queue: string, action: string, ids
 export async function receive<T = Value>(
   this: Connected,
   queues: string | readonly string[],
-  options: ReceiveOptions = {},
+  options: ReceiveOptions & Timed = {},
 ): Promise<Message<T>[]> {
   const names = queueNames(queues);
-  return (await sendReceive(this.session, names, options, [])).messages.map((item: Document) => messageOf(item, names[0]));
+  return (await sendReceive(this.session.limited(options), names, options, [])).messages.map((item: Document) =>
+    messageOf(item, names[0])
+  );
 }
 
 /** Also acknowledges the receipts in `acks`. */
@@ -242,8 +249,8 @@ export async function sendReceipts<M extends Message>(
 }
 
 /** Durably acknowledges messages. Returns the stale ones, which another worker may have by now. */
-export function ack(this: Connected, queue: string, messages: Iterable<Message>): Promise<Message[]> {
-  return sendReceipts(this.session, queue, "ack", messages);
+export function ack(this: Connected, queue: string, messages: Iterable<Message>, options?: Timed): Promise<Message[]> {
+  return sendReceipts(this.session.limited(options), queue, "ack", messages);
 }
 
 /** Has messages delivered again after `delay` seconds, or after the queue's backoff. Returns the stale ones. */
@@ -251,9 +258,12 @@ export function nack(
   this: Connected,
   queue: string,
   messages: Iterable<Message>,
-  { delay, reason }: { delay?: number; reason?: unknown } = {},
+  { delay, reason, timeout }: { delay?: number; reason?: unknown } & Timed = {},
 ): Promise<Message[]> {
-  return sendReceipts(this.session, queue, "nack", messages, { delay_sec: delay, reason: reasonText(reason) });
+  return sendReceipts(this.session.limited({ timeout }), queue, "nack", messages, {
+    delay_sec: delay,
+    reason: reasonText(reason),
+  });
 }
 
 /** Moves the messages' deadline to `ackWait` seconds from now. Returns the stale ones. */
@@ -261,17 +271,23 @@ export function extend(
   this: Connected,
   queue: string,
   messages: Iterable<Message>,
-  { ackWait }: { ackWait?: number } = {},
+  { ackWait, timeout }: { ackWait?: number } & Timed = {},
 ): Promise<Message[]> {
-  return sendReceipts(this.session, queue, "extend", messages, { ack_wait_sec: ackWait });
+  return sendReceipts(this.session.limited({ timeout }), queue, "extend", messages, { ack_wait_sec: ackWait });
 }
 
 /** Returns messages that were not begun, without counting their attempt. Returns the stale ones. */
-export function release(this: Connected, queue: string, messages: Iterable<Message>): Promise<Message[]> {
-  return sendReceipts(this.session, queue, "release", messages);
+export function release(this: Connected, queue: string, messages: Iterable<Message>, options?: Timed): Promise<Message[]> {
+  return sendReceipts(this.session.limited(options), queue, "release", messages);
 }
 
 /** Sends messages to the dead letters. Returns the stale ones. */
-export function reject(this: Connected, queue: string, messages: Iterable<Message>, reason: unknown): Promise<Message[]> {
-  return sendReceipts(this.session, queue, "reject", messages, { reason: reasonText(reason) });
+export function reject(
+  this: Connected,
+  queue: string,
+  messages: Iterable<Message>,
+  reason: unknown,
+  options?: Timed,
+): Promise<Message[]> {
+  return sendReceipts(this.session.limited(options), queue, "reject", messages, { reason: reasonText(reason) });
 }

@@ -1,5 +1,5 @@
 import type { Value } from "./json.ts";
-import type { Abortable, Connected, Query } from "./session.ts";
+import type { Abortable, Connected, Query, Timed } from "./session.ts";
 import { recordOf, topicPath, type TopicRecord } from "./topics.ts";
 
 const PAGE_MAX = 1000;
@@ -20,12 +20,13 @@ export interface RangeOptions extends Abortable {
 export async function* readRange<T = Value>(
   this: Connected,
   topic: string,
-  { since, until = END_OF_TIME, signal }: RangeOptions = {},
+  { since, until = END_OF_TIME, signal, timeout }: RangeOptions & Timed = {},
 ): AsyncGenerator<TopicRecord<T>, void> {
+  const session = this.session.limitingRequests({ timeout });
   if (since && since > until) throw new RangeError(`since (${since.toISOString()}) is after until (${until.toISOString()})`);
-  const read = (query: Query) => this.session.call("GET", `${topicPath(topic)}/records`, "read", { query, signal });
+  const read = (query: Query) => session.call("GET", `${topicPath(topic)}/records`, "read", { query, signal });
   const ends: number[] = [];
-  for (const partition of (await this.session.call("GET", topicPath(topic), "read", { signal })).partitions.keys()) {
+  for (const partition of (await session.call("GET", topicPath(topic), "read", { signal })).partitions.keys()) {
     const page = await read({ partition, time: until.toISOString(), limit: 1 });
     ends.push(page.records[0]?.offset ?? page.next_offset);
   }

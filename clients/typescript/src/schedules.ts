@@ -2,7 +2,7 @@
 
 import { isRefusal, OutcomeUnknown } from "./errors.ts";
 import type { Document, Value } from "./json.ts";
-import type { Connected, Keyed } from "./session.ts";
+import type { Connected, Keyed, Timed } from "./session.ts";
 import { type Content, contentOf, type NewRecord, recordDocument, type RecordOptions, sendRecords, topicPath } from "./topics.ts";
 import { segment } from "./values.ts";
 
@@ -55,7 +55,7 @@ export async function publishLater(
   this: Connected,
   topic: string,
   value: unknown,
-  options: Timing & RecordOptions & Keyed,
+  options: Timing & RecordOptions & Keyed & Timed,
 ): Promise<Scheduled> {
   return (await publishManyLater.call(this, topic, [{ ...options, value }], options))[0];
 }
@@ -65,7 +65,7 @@ export async function publishManyLater(
   this: Connected,
   topic: string,
   records: Iterable<NewRecord & Timing>,
-  options: Keyed = {},
+  options: Keyed & Timed = {},
 ): Promise<Scheduled[]> {
   const documents = Array.from(records, (record) => {
     if ((typeof record.delay === "number") === (record.at !== undefined)) {
@@ -73,18 +73,25 @@ export async function publishManyLater(
     }
     return timedDocument(record);
   });
-  return (await sendRecords(this.session, topic, documents, options)).map(scheduledOf);
+  return (await sendRecords(this.session.limited(options), topic, documents, options)).map(scheduledOf);
 }
 
 /** Yields a topic's waiting records, the earliest first. */
-export function scheduled<T = Value>(this: Connected, topic: string): AsyncGenerator<Scheduled & Content<T>, void> {
-  return this.session.items(`${topicPath(topic)}/scheduled`, (item) => ({ ...scheduledOf(item), ...contentOf(item) }));
+export function scheduled<T = Value>(
+  this: Connected,
+  topic: string,
+  options?: Timed,
+): AsyncGenerator<Scheduled & Content<T>, void> {
+  return this.session.limitingRequests(options).items(
+    `${topicPath(topic)}/scheduled`,
+    (item) => ({ ...scheduledOf(item), ...contentOf(item) }),
+  );
 }
 
 /** Cancels a waiting record. Returns false if none has this id, as after the record was appended. */
-export async function cancelScheduled(this: Connected, topic: string, id: string): Promise<boolean> {
+export async function cancelScheduled(this: Connected, topic: string, id: string, options?: Timed): Promise<boolean> {
   try {
-    await this.session.call("DELETE", `${topicPath(topic)}/scheduled/${segment(id)}`, "keyed");
+    await this.session.limited(options).call("DELETE", `${topicPath(topic)}/scheduled/${segment(id)}`, "keyed");
     return true;
   } catch (error) {
     if (!isRefusal(error, "record_not_found")) throw error;
@@ -101,24 +108,24 @@ export async function putSchedule(
   name: string,
   topic: string,
   value: unknown,
-  options: ScheduleOptions,
+  options: ScheduleOptions & Timed,
 ): Promise<Schedule> {
   const { cron, timeZone, missed } = options;
   const body = { topic, cron, time_zone: timeZone, missed, record: recordDocument({ ...options, value }) };
-  return await this.session.call("PUT", `/schedules/${segment(name)}`, "repeatable", { body }) as Schedule;
+  return await this.session.limited(options).call("PUT", `/schedules/${segment(name)}`, "repeatable", { body }) as Schedule;
 }
 
 /** Returns a schedule's settings and its next times. Throws NotFound if it does not exist. */
-export async function describeSchedule(this: Connected, name: string): Promise<Schedule> {
-  return await this.session.call("GET", `/schedules/${segment(name)}`, "read") as Schedule;
+export async function describeSchedule(this: Connected, name: string, options?: Timed): Promise<Schedule> {
+  return await this.session.limited(options).call("GET", `/schedules/${segment(name)}`, "read") as Schedule;
 }
 
 /** Deletes a schedule. The records that it has published stay. */
-export async function deleteSchedule(this: Connected, name: string): Promise<void> {
-  await this.session.call("DELETE", `/schedules/${segment(name)}`, "keyed");
+export async function deleteSchedule(this: Connected, name: string, options?: Timed): Promise<void> {
+  await this.session.limited(options).call("DELETE", `/schedules/${segment(name)}`, "keyed");
 }
 
 /** Yields the schedules by name. */
-export function schedules(this: Connected): AsyncGenerator<Schedule, void> {
-  return this.session.items("/schedules", (item) => item as Schedule);
+export function schedules(this: Connected, options?: Timed): AsyncGenerator<Schedule, void> {
+  return this.session.limitingRequests(options).items("/schedules", (item) => item as Schedule);
 }

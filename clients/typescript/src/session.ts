@@ -15,6 +15,8 @@ export const ATTEMPT_MAX = 10;
 export const POLL_MAX = 30;
 /** Bounds the requests that only save others a wait: releasing a lock, and returning messages. */
 export const CLEANUP_MAX = 5;
+/** A call that repeats itself after conflicts begins no round after this share of its timeout, so that the last one can end. */
+export const CONFLICTS_SHARE = 0.75;
 const PAGE_MAX = 1000;
 /** A client has a batcher for each topic that it publishes to. Beyond this number it begins with new ones. */
 const BATCHERS_MAX = 1024;
@@ -37,6 +39,11 @@ export interface Keyed {
 
 export interface Abortable {
   signal?: AbortSignal;
+}
+
+export interface Timed {
+  /** Replaces the client's timeout for this call. */
+  timeout?: number;
 }
 
 export type Query = { [name: string]: string | number | boolean | undefined };
@@ -108,7 +115,7 @@ function patienceOf(timeout: number, left: number): number {
   return Math.max(PAUSE_MIN, Math.min(ATTEMPT_MAX, timeout / 2, left));
 }
 
-function isProblem(document: Document): boolean {
+export function isProblem(document: Document): boolean {
   return typeof document.code === "string";
 }
 
@@ -129,43 +136,118 @@ function interpret({ status, text, stream }: Incoming, streams?: boolean): Inter
   }
 }
 
+/** Returns a read whose `wait_ms` is replaced. */
+function withWait(request: Request, wait: number): Request {
+  const member = { wait_ms: Math.ceil(wait * 1000) };
+  if (typeof request.body === "object") return { ...request, wait, body: { ...request.body, ...member } };
+  return { ...request, wait, query: { ...request.query, ...member } };
+}
+
 /** The state that all requests of a client share. */
+interface Shared {
+  readonly warn: (message: string, cause: unknown) => void;
+  readonly fetch: ClientOptions["fetch"];
+  readonly writeIds: WriteIds;
+  readonly batchers: Map<string, Map<number, Batcher>>;
+  readonly cleanups: Set<() => unknown>;
+  readonly pending: Set<AbortController>;
+  /** The first one is tried first. */
+  gateways: Gateway[];
+  hasConnected: boolean;
+  closed?: ClientClosed;
+}
+
+/** Sends the requests of a client. A call with its own timeout or trace has a session of its own over the same state. */
 export class Session {
   readonly timeout: number;
   readonly warn: (message: string, cause: unknown) => void;
-  readonly writeIds = new WriteIds();
-  readonly #batchers = new Map<string, Batcher>();
-  readonly #fetch: ClientOptions["fetch"];
+  readonly writeIds: WriteIds;
+  readonly #shared: Shared;
+  /** The session that belongs to no call. */
+  readonly #root: Session;
   readonly #headers: HeaderValues;
   readonly #jsonHeaders: HeaderValues;
-  readonly #cleanups = new Set<() => unknown>();
-  readonly #pending = new Set<AbortController>();
-  /** The first one is tried first. */
-  #gateways: Gateway[];
-  #hasConnected = false;
-  #closed?: ClientClosed;
+  /** When all requests of the call must have ended. */
+  #end: number;
 
-  constructor(gateways: string | readonly string[], { token, timeout = 30, fetch, warn }: ClientOptions) {
-    this.#gateways = [gateways].flat().map((address) => new Gateway(baseUrl(address), fetch));
-    if (this.#gateways.length === 0) throw new RangeError('expected at least one gateway, such as "http://127.0.0.1:8080"');
+  static open(urls: string | readonly string[], { token, timeout = 30, fetch, warn }: ClientOptions): Session {
+    const gateways = [urls].flat().map((address) => new Gateway(baseUrl(address), fetch));
+    if (gateways.length === 0) throw new RangeError('expected at least one gateway, such as "http://127.0.0.1:8080"');
+    const shared: Shared = {
+      warn: warn ?? ((message, cause) => console.warn("stormo: %s:", message, cause)),
+      fetch,
+      writeIds: new WriteIds(),
+      batchers: new Map(),
+      cleanups: new Set(),
+      pending: new Set(),
+      gateways,
+      hasConnected: false,
+    };
+    return new Session(shared, timeout, token === undefined ? {} : { Authorization: `Bearer ${checkHeader("token", token)}` });
+  }
+
+  private constructor(shared: Shared, timeout: number, headers: HeaderValues, parent?: Session) {
     checkSeconds({ timeout });
     this.timeout = timeout;
-    this.warn = warn ?? ((message, cause) => console.warn("stormo: %s:", message, cause));
-    this.#fetch = fetch;
-    this.#headers = token === undefined ? {} : { Authorization: `Bearer ${checkHeader("token", token)}` };
-    this.#jsonHeaders = { ...this.#headers, "Content-Type": "application/json" };
+    this.warn = shared.warn;
+    this.writeIds = shared.writeIds;
+    this.#shared = shared;
+    this.#root = parent ? parent.#root : this;
+    this.#end = parent ? parent.#end : Infinity;
+    this.#headers = headers;
+    this.#jsonHeaders = { ...headers, "Content-Type": "application/json" };
+  }
+
+  /** Returns a session in which each request has the timeout of these options. */
+  limitingRequests(options?: Timed): Session {
+    return options?.timeout === undefined ? this : new Session(this.#shared, options.timeout, this.#headers, this);
+  }
+
+  /** Returns a session whose requests all end within the timeout of these options. */
+  limited(options?: Timed): Session {
+    const session = this.limitingRequests(options);
+    if (session !== this) session.#end = now() + session.timeout;
+    return session;
+  }
+
+  traced(traceparent: string): Session {
+    return new Session(this.#shared, this.timeout, { ...this.#headers, traceparent }, this);
+  }
+
+  get traceparent(): string | undefined {
+    return this.#headers.traceparent;
+  }
+
+  get gateways(): readonly Gateway[] {
+    return this.#shared.gateways;
+  }
+
+  /** The action's time does not count toward the timeout of a `limited` session. */
+  async callApplication<T>(action: () => T | Promise<T>): Promise<T> {
+    const began = now();
+    const result = await action();
+    this.#end += now() - began;
+    return result;
+  }
+
+  /** Returns the seconds for a request that begins at this time. */
+  timeLeft(time: number): number {
+    if (time >= this.#end) throw new Unavailable(`the call has used up its timeout of ${this.timeout} s`);
+    return Math.min(this.timeout, this.#end - time);
   }
 
   /** Whether the transport never repeats a POST by itself, as a browser's `fetch` may. Write ids depend on that. */
   get sendsOnce(): boolean {
-    return !this.#fetch && nodeDispatcher() !== undefined;
+    return !this.#shared.fetch && nodeDispatcher() !== undefined;
   }
 
-  batcher(route: string, create: () => Batcher): Batcher {
-    let batcher = this.#batchers.get(route);
+  /** A route has one batcher for each power of two among its calls' timeouts. */
+  batcher(route: string, exponent: number, create: (root: Session) => Batcher): Batcher {
+    const { batchers } = this.#shared;
+    let batcher = batchers.get(route)?.get(exponent);
     if (batcher) return batcher;
-    if (this.#batchers.size >= BATCHERS_MAX) this.#batchers.clear();
-    this.#batchers.set(route, batcher = create());
+    if (batchers.size >= BATCHERS_MAX) batchers.clear();
+    batchers.set(route, (batchers.get(route) ?? new Map()).set(exponent, batcher = create(this.#root)));
     return batcher;
   }
 
@@ -189,25 +271,30 @@ export class Session {
     const retryId = earlier?.retryId;
     const keyed = retryId ? undefined : idempotencyHeaders(request);
     const headers = { ...(request.body ? this.#jsonHeaders : this.#headers), ...request.headers, ...keyed };
-    const body = typeof request.body === "object" ? stringify(request.body) : request.body;
-    const outgoing = { method, target: retryId ? `${request.path}?retry=${retryId}` : targetOf(request), headers, body, streams };
+    const outgoingOf = (request: Request) => {
+      const body = typeof request.body === "object" ? stringify(request.body) : request.body;
+      return { method, target: retryId ? `${request.path}?retry=${retryId}` : targetOf(request), headers, body, streams };
+    };
+    let outgoing = outgoingOf(request);
     const hasPriority = streams || wait > 0 || request.safety === "repeatable";
     const key = retryId ?? keyed?.["Idempotency-Key"];
-    deadline ??= now() + timeout + wait;
+    deadline ??= now() + wait + (request.timeout ?? this.timeLeft(now()));
     let attempts: Attempts | undefined;
     if (earlier) {
-      attempts = new Attempts(this.#gateways, request, key, deadline);
+      attempts = new Attempts(this.#shared.gateways, request, key, deadline);
       attempts.resume(earlier);
-      if (earlier.outage) this.#record(attempts, request, ...earlier.outage, earlier.problem);
+      if (earlier.outage) this.#record(attempts, ...earlier.outage, earlier.problem);
     }
-    for (;;) {
-      const [gateway, delay] = attempts?.choose(now()) ?? [this.#gateways[0], 0];
-      if (delay > 0) await this.pause(delay, signal);
-      const patience = patienceOf(timeout, deadline - now()) + wait;
+    for (let waitLeft = wait;;) {
+      const gateway = attempts ? await this.#awaitTurn(attempts, signal) : this.#shared.gateways[0];
+      // The body of a keyed request must not change, so only a read's wait can shrink to what is left of it.
+      if (attempts && wait > 0 && request.safety === "read") {
+        outgoing = outgoingOf(withWait(request, waitLeft = Math.max(0, deadline - timeout - now())));
+      }
+      const patience = patienceOf(timeout, deadline - now()) + waitLeft;
       const outcome = await gateway.exchange(outgoing, { patience, deadline, hasPriority, signal });
       let problem = {};
-      if (outcome instanceof Disconnection) this.check(signal);
-      else {
+      if (!(outcome instanceof Disconnection)) {
         const { document, isSuccess } = this.#observe(outcome, streams);
         if (isSuccess) {
           this.#prefer(gateway);
@@ -215,19 +302,48 @@ export class Session {
         }
         problem = document;
       }
-      this.#record(attempts ??= new Attempts(this.#gateways, request, key, deadline), request, gateway, outcome, problem);
-      this.#avoid(gateway);
+      this.#record(attempts ??= new Attempts(this.#shared.gateways, request, key, deadline), gateway, outcome, problem);
+      if (!signal?.aborted) this.#avoid(gateway);
     }
   }
 
-  /** Sends one POST, or a GET if there is no body, to the last gateway that worked, and never repeats it. */
-  async attempt(target: string, body: string | undefined, seconds: number, hasPriority: boolean): Promise<Document | Unsettled> {
-    const gateway = this.#gateways[0];
-    const outgoing = { method: body ? "POST" : "GET", target, headers: { ...(body ? this.#jsonHeaders : this.#headers) }, body };
-    const terms = { patience: patienceOf(this.timeout, seconds), deadline: now() + seconds, hasPriority };
-    const outcome = await gateway.exchange(outgoing, terms);
+  async #awaitTurn(attempts: Attempts, signal?: AbortSignal): Promise<Gateway> {
+    try {
+      this.check(signal);
+      const [gateway, delay] = attempts.choose(now());
+      if (delay > 0) await this.pause(delay, signal);
+      return gateway;
+    } catch (error) {
+      throw attempts.afterInterruption(error);
+    }
+  }
+
+  /** Returns the argument for `awaitNextGateway`, for a POST whose failed attempts have changed nothing. */
+  harmlessAttempts(path: string, deadline: number): Attempts {
+    return new Attempts(this.#shared.gateways, { method: "POST", path, safety: "read" }, undefined, deadline);
+  }
+
+  /** Applies the rules of `send` to a failure of `attempt`. Returns the next gateway, or throws the final error. */
+  async awaitNextGateway(attempts: Attempts, outage: [Gateway, Incoming | Disconnection], problem: Document): Promise<Gateway> {
+    this.#record(attempts, ...outage, problem);
+    this.#avoid(outage[0]);
+    return await this.#awaitTurn(attempts);
+  }
+
+  /** Sends one POST, or a GET if there is no body, and never repeats it. A closed client reports an outage. */
+  async attempt(
+    gateway: Gateway,
+    target: string,
+    body: string | undefined,
+    deadline: number,
+    hasPriority: boolean,
+    more?: HeaderValues,
+  ): Promise<Document | Unsettled> {
+    const common = body ? this.#jsonHeaders : this.#headers;
+    const headers = more ? { ...common, ...more } : common;
+    const terms = { patience: patienceOf(this.timeout, deadline - now()), deadline, hasPriority };
+    const outcome = await gateway.exchange({ method: body ? "POST" : "GET", target, headers, body }, terms);
     if (outcome instanceof Disconnection) {
-      this.check();
       this.#avoid(gateway);
       return new Unsettled({ mayHaveApplied: outcome.wasSent, outage: [gateway, outcome] });
     }
@@ -242,36 +358,41 @@ export class Session {
   #observe(response: Incoming, streams?: boolean): Interpretation {
     const result = interpret(response, streams);
     if (result.isSuccess || isProblem(result.document) || response.time) {
-      this.#hasConnected = true;
+      this.#shared.hasConnected = true;
       if (!response.stream) this.writeIds.observe(response.time, now());
     }
     return result;
   }
 
   #prefer(gateway: Gateway): void {
-    if (this.#gateways[0] !== gateway) this.#gateways = [gateway, ...this.#gateways.filter((other) => other !== gateway)];
+    if (this.#shared.gateways[0] !== gateway) {
+      this.#shared.gateways = [
+        gateway,
+        ...this.#shared.gateways.filter((other) => other !== gateway),
+      ];
+    }
   }
 
   #avoid(gateway: Gateway): void {
-    this.#gateways = [...this.#gateways.filter((other) => other !== gateway), gateway];
+    this.#shared.gateways = [...this.#shared.gateways.filter((other) => other !== gateway), gateway];
   }
 
   #errorOf(status: number, problem: Document): StormoError {
     const error = errorOf(status, problem);
     // Once the address has proved right, another server's response means that a proxy has lost its gateways.
-    const isForeign = this.#hasConnected && !isProblem(problem) && !isInvalid(error);
+    const isForeign = this.#shared.hasConnected && !isProblem(problem) && !isInvalid(error);
     if (!(error instanceof Refused && (isForeign || refusesParameter(problem, "retry")))) return error;
     return new (status < 300 ? OutcomeUnknown : Unavailable)(error.message, error.problem);
   }
 
-  #record(attempts: Attempts, request: Request, gateway: Gateway, outcome: Incoming | Disconnection, problem: Document): void {
+  #record(attempts: Attempts, gateway: Gateway, outcome: Incoming | Disconnection, problem: Document): void {
     if (outcome instanceof Disconnection) return attempts.recordDisconnection(gateway, outcome, now());
     let error = this.#errorOf(outcome.status, problem);
     if (error instanceof Refused) {
       const advice = outcome.status === 401 && !this.#headers.Authorization ? " (this client has no token: pass { token })" : "";
       // An error's stack keeps the message that it was created with.
       error = new (error.constructor as typeof Refused)(
-        `${request.method} ${request.path}: ${error.message}${advice}`,
+        `${attempts.what}: ${error.message}${advice}`,
         error.problem,
       );
     }
@@ -284,9 +405,9 @@ export class Session {
       try {
         return await attempt();
       } catch (error) {
-        if (!(error instanceof Unavailable || error instanceof OutcomeUnknown)) throw error;
+        if (error instanceof ClientClosed || !(error instanceof Unavailable || error instanceof OutcomeUnknown)) throw error;
         const delay = Math.max(PAUSE_MAX, error.retryAfter);
-        if (!this.#hasConnected || now() + delay >= until) throw error;
+        if (!this.#shared.hasConnected || now() + delay >= until) throw error;
         this.warn(`${what} waits for the cluster`, error.message);
         await this.pause(delay, signal);
       }
@@ -299,11 +420,11 @@ export class Session {
     const controller = new AbortController();
     const cancel = after(seconds, () => controller.abort(new Error(`no response within ${seconds.toFixed(1)} s`)));
     const unlisten = onAbort(outer, () => controller.abort());
-    this.#pending.add(controller);
+    this.#shared.pending.add(controller);
     try {
       return await action(controller.signal);
     } finally {
-      this.#pending.delete(controller);
+      this.#shared.pending.delete(controller);
       unlisten();
       cancel();
     }
@@ -316,24 +437,24 @@ export class Session {
 
   /** Throws if the client is closed or the signal is aborted. */
   check(signal?: AbortSignal): void {
-    if (this.#closed) throw this.#closed;
+    if (this.#shared.closed) throw this.#shared.closed;
     signal?.throwIfAborted();
   }
 
   /** Has `close` await a cleanup, which may still send requests. Returns a function that withdraws it. */
   onClose(cleanup: () => unknown): () => void {
-    this.#cleanups.add(cleanup);
-    return () => this.#cleanups.delete(cleanup);
+    this.#shared.cleanups.add(cleanup);
+    return () => this.#shared.cleanups.delete(cleanup);
   }
 
   async close(): Promise<void> {
     // The iteration includes the cleanups that are added meanwhile.
-    for (const cleanup of this.#cleanups) {
-      this.#cleanups.delete(cleanup);
+    for (const cleanup of this.#shared.cleanups) {
+      this.#shared.cleanups.delete(cleanup);
       await cleanup();
     }
-    this.#closed = new ClientClosed("the client is closed");
-    for (const controller of this.#pending) controller.abort();
-    for (const gateway of this.#gateways) gateway.close();
+    this.#shared.closed = new ClientClosed("the client is closed");
+    for (const controller of this.#shared.pending) controller.abort();
+    for (const gateway of this.#shared.gateways) gateway.close();
   }
 }

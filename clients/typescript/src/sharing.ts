@@ -1,18 +1,28 @@
 // The cheap first attempt of gets, puts, deletes and publishes, which concurrent calls share (ADRs 55 and 56).
-// That attempt is made once. A call that it does not settle continues alone, so errors and retries are each call's own.
+// A request that fails as a whole is repeated as a whole, so that a slow gateway gets no more work than a fast one. A call that is
+// refused, or whose outcome no gateway remembers, continues alone.
 
-import { Unsettled } from "./attempts.ts";
+import { type Attempts, Unsettled } from "./attempts.ts";
 import { BATCH_CHARACTERS_MAX, Batcher, type Call, type Outcome, type QueuedCall } from "./batching.ts";
 import { StormoError } from "./errors.ts";
+import type { Gateway } from "./gateway.ts";
 import type { Document } from "./json.ts";
-import { ATTEMPT_MAX, type Request, type Session } from "./session.ts";
-import { now } from "./time.ts";
+import { ATTEMPT_MAX, isProblem, type Request, type Session } from "./session.ts";
+import { backoff, now } from "./time.ts";
+import { Disconnection } from "./transport.ts";
 import { isWriteId, refusesParameter } from "./write-ids.ts";
 
-/** The calls of a shared read continue alone after this many seconds, so that a slow key does not hold up the others. */
-const SHARED_READ_MAX = 1;
+/** After this many seconds, the gateway answers a shared read without its slow keys. */
+const KEY_WAIT_MAX = 1;
+/** The seconds for which a client with other gateways asks one for a lost response. */
+const RECALL_MAX = 2;
+/** Behind a balancer, the next request may reach the gateway that remembers. */
+const RECALL_MISSES_MAX = 3;
+/** How often refused entries are sent again at once. Nodes that pace their writers refuse every write id, so writes then go alone. */
+const PROMPT_REPEATS_MAX = 2;
+/** The refusals that no other kind of request would escape at the same gateway. */
+const OUTAGE_CODES = ["no_quorum", "unreachable", "shutting_down", "no_nodes"];
 const DEADLINE_MARGIN_MAX = 1;
-const TIME_REQUEST_MAX = 2;
 /** Unlike the route of one key, that of many takes no body over 1 MiB. */
 const KEY_ENTRY_CHARACTERS_MAX = 340_000;
 
@@ -42,7 +52,10 @@ export function writeKey(session: Session, key: string, alone: Request & { body?
   return perform(session, { path: "/kv/batch/write", member: "writes", hasWriteId }, entry, key, alone);
 }
 
-/** Returns the record's place. `key` is equal for exactly those records whose keys have the same bytes. */
+/**
+ * Returns the record's place. `key` is equal for exactly those records whose keys have the same bytes. Only `entry` carries the
+ * call's trace: the caller may repeat `alone` with its key in another span, and its body must not differ.
+ */
 export async function appendRecord(session: Session, key: string | undefined, entry: string, alone: Request): Promise<Document> {
   const route: Route = { path: alone.path, member: "records", hasWriteId: alone.idempotencyKey === undefined };
   const document = await perform(session, route, entry, key, alone);
@@ -54,8 +67,9 @@ export async function appendRecords(session: Session, request: Request & { body:
   const began = now();
   const writeId = request.idempotencyKey === undefined && session.sendsOnce && session.writeIds.make(began);
   if (!writeId) return await sendAlone(session, request);
-  const outcome = await attempt(session, request.path, request.body, writeId, session.timeout, false);
-  return outcome instanceof Unsettled ? (await session.send(request, outcome, began + session.timeout)).document : outcome;
+  const deadline = began + session.timeLeft(began);
+  const outcome = await attempt(session, session.gateways[0], request.path, request.body, writeId, deadline, false);
+  return outcome instanceof Unsettled ? (await session.send(request, outcome, deadline)).document : outcome;
 }
 
 async function sendAlone(session: Session, request: Request): Promise<Document> {
@@ -70,15 +84,30 @@ async function perform(session: Session, route: Route, entry: string, key: Call[
   if (hasOwnKey || (route.hasWriteId && (!session.sendsOnce || session.writeIds.areUnsupported(began)))) {
     return await sendAlone(session, alone);
   }
-  const call = { entry, key, deadline: began + session.timeout };
-  const batcher = session.batcher(route.hasWriteId ? `${route.path}?first` : route.path, () => makeBatcher(session, route));
+  const seconds = session.timeLeft(began);
+  const call = { entry, key, deadline: began + seconds, timeout: session.timeout };
+  // A request ends at the earliest deadline of its calls, so only timeouts within a factor of two share one.
+  const exponent = Math.floor(Math.log2(seconds));
+  const batcher = session.batcher(
+    route.hasWriteId ? `${route.path}?first` : route.path,
+    exponent,
+    (root) => makeBatcher(root, route, 2 ** exponent),
+  );
   try {
     const shared = batcher.enter(call);
     const writeId = !shared && route.hasWriteId && session.writeIds.make(began);
     let outcome = shared && await shared;
     if (writeId) {
       const isSmall = entry.length <= BATCH_CHARACTERS_MAX;
-      const whole = await attempt(session, route.path, bodyOf(route, [call]), writeId, session.timeout, isSmall);
+      const whole = await attempt(
+        session,
+        session.gateways[0],
+        route.path,
+        bodyOf(route, [call]),
+        writeId,
+        call.deadline,
+        isSmall,
+      );
       outcome = split(route, [call], whole, writeId)[0];
     }
     if (outcome && !(outcome instanceof Unsettled)) return outcome;
@@ -88,40 +117,134 @@ async function perform(session: Session, route: Route, entry: string, key: Call[
   }
 }
 
-function makeBatcher(session: Session, route: Route): Batcher {
-  const margin = Math.min(DEADLINE_MARGIN_MAX, session.timeout / 4);
+function makeBatcher(session: Session, route: Route, shortestTimeout: number): Batcher {
+  const margin = Math.min(DEADLINE_MARGIN_MAX, shortestTimeout / 4);
   return new Batcher((calls) => sendBatch(session, route, calls), route.member === "writes", margin);
 }
 
+/** Makes the first attempt at a write, and asks the same gateway for its response if that is lost. */
 async function attempt(
   session: Session,
+  gateway: Gateway,
   path: string,
   body: string,
   writeId: string | undefined,
-  seconds: number,
-  hasPriority = true,
+  deadline: number,
+  hasPriority: boolean,
 ): Promise<Outcome> {
-  const outcome = await session.attempt(writeId ? `${path}?first=${writeId}` : path, body, seconds, hasPriority);
-  if (!(outcome instanceof Unsettled)) return outcome;
+  const outcome = await session.attempt(gateway, writeId ? `${path}?first=${writeId}` : path, body, deadline, hasPriority);
+  if (!(outcome instanceof Unsettled) || !writeId) return outcome;
   if (refusesParameter(outcome.problem, "first")) session.writeIds.forget(now());
-  if (outcome.mayHaveApplied) return new Unsettled({ ...outcome, retryId: writeId });
-  // A gateway also refuses an id that was too long on its way, which is no reason to wait.
-  return writeId && outcome.problem.status === 503 ? new Unsettled({ mayHaveApplied: false }) : outcome;
+  if (!outcome.mayHaveApplied) {
+    // A gateway also refuses an id that was too long on its way, which is no reason to wait.
+    return outcome.problem.code === "unavailable" ? new Unsettled({ ...outcome, outage: undefined }) : outcome;
+  }
+  const remembered = !isProblem(outcome.problem) &&
+    await recall(session, gateway, `${path}?recall=${writeId}`, body, deadline, hasPriority);
+  return remembered || new Unsettled({ ...outcome, retryId: writeId });
 }
 
-async function sendBatch(session: Session, route: Route, calls: QueuedCall[]): Promise<void> {
-  const deadline = Math.min(...calls.map((call) => call.deadline));
+/** Returns nothing if the gateway is gone, has never seen the write id or is older than 0.5.0, or if the client is closed. */
+async function recall(
+  session: Session,
+  gateway: Gateway,
+  target: string,
+  body: string,
+  deadline: number,
+  hasPriority: boolean,
+): Promise<Document | undefined> {
+  const isOnly = session.gateways.length === 1;
+  const until = isOnly ? deadline : now() + Math.min(RECALL_MAX, (deadline - now()) / 3);
+  for (let misses = 0, failures = 0; now() < until && misses < RECALL_MISSES_MAX;) {
+    const outcome = await session.attempt(gateway, target, body, until, hasPriority);
+    if (!(outcome instanceof Unsettled)) return outcome;
+    if (!outcome.outage) misses += outcome.problem.code === "result_not_found" ? 1 : RECALL_MISSES_MAX;
+    else if (isProblem(outcome.problem) || !(outcome.mayHaveApplied || isOnly)) break;
+    else if (await session.pause(Math.min(backoff(failures++), until - now())).then(() => false, () => true)) break;
+  }
+  return undefined;
+}
+
+async function sendBatch(root: Session, route: Route, calls: QueuedCall[]): Promise<void> {
+  let { deadline, timeout } = calls[0];
+  for (const call of calls) {
+    deadline = Math.min(deadline, call.deadline);
+    timeout = Math.min(timeout, call.timeout);
+  }
+  const session = timeout === root.timeout ? root : root.limitingRequests({ timeout });
+  let attempts: Attempts | undefined;
+  for (let gateway = session.gateways[0], promptRepeats = 0;;) {
+    const outcomes = route === READS
+      ? await read(session, gateway, calls, deadline, promptRepeats === 0)
+      : await write(session, gateway, route, calls, deadline);
+    const failed = settleFinal(route, calls, outcomes, promptRepeats);
+    if (failed.size === 0) return;
+    calls = [...failed.keys()];
+    const failures = [...failed.values()];
+    if (!failures.some(isOutage) && promptRepeats < PROMPT_REPEATS_MAX) {
+      promptRepeats += 1;
+      continue;
+    }
+    const { outage, problem } = failures.find(isOutage) ?? failures[0];
+    attempts ??= session.harmlessAttempts(route.path, deadline);
+    try {
+      gateway = await session.awaitNextGateway(attempts, outage ?? [gateway, { status: problem.status, text: "" }], problem);
+    } catch (error) {
+      return failed.forEach((own, call) => call.deadline - deadline > call.timeout / 10 ? call.settle(own) : call.fail(error));
+    }
+  }
+}
+
+function isOutage({ outage, problem }: Unsettled): boolean {
+  return outage !== undefined || OUTAGE_CODES.includes(problem.code);
+}
+
+/** Returns the calls that are to share a further request, and gives the others their outcomes. */
+function settleFinal(route: Route, calls: QueuedCall[], outcomes: Outcome[], promptRepeats: number): Map<QueuedCall, Unsettled> {
+  const failed = new Map<QueuedCall, Unsettled>();
+  outcomes.forEach((outcome, index) => {
+    if (outcome instanceof Unsettled && calls.length > 1 && (route === READS || !outcome.mayHaveApplied)) {
+      const mayPass = outcome.problem.status >= 500 && (route === READS || promptRepeats < PROMPT_REPEATS_MAX);
+      if (mayPass || isOutage(outcome)) return failed.set(calls[index], outcome);
+    }
+    calls[index].settle(outcome);
+  });
+  return failed;
+}
+
+async function read(
+  session: Session,
+  gateway: Gateway,
+  calls: Call[],
+  deadline: number,
+  skipsSlowKeys: boolean,
+): Promise<Outcome[]> {
+  const waitMs = Math.ceil(Math.min(KEY_WAIT_MAX, session.timeout / 4) * 1000);
+  // A browser would first ask the gateway whether it allows the header.
+  const headers = skipsSlowKeys && session.sendsOnce ? { "Stormo-Key-Wait-Ms": String(waitMs) } : undefined;
+  return split(READS, calls, await session.attempt(gateway, READS.path, bodyOf(READS, calls), deadline, true, headers));
+}
+
+async function write(
+  session: Session,
+  gateway: Gateway,
+  route: Route,
+  calls: QueuedCall[],
+  deadline: number,
+): Promise<Outcome[]> {
   if (route.hasWriteId && session.writeIds.isOutdated(now())) {
-    await session.attempt("/health", undefined, Math.min(TIME_REQUEST_MAX, (deadline - now()) / 2), true);
+    const health = await session.attempt(gateway, "/health", undefined, deadline, true);
+    if (health instanceof Unsettled && health.outage?.[1] instanceof Disconnection) {
+      return calls.map(() => new Unsettled({ ...health, mayHaveApplied: false }));
+    }
   }
   const writeId = route.hasWriteId ? session.writeIds.make(now()) : undefined;
-  if (route.hasWriteId && !writeId) return calls.forEach((call) => call.settle());
-  const seconds = Math.min(deadline - now(), route === READS ? SHARED_READ_MAX : ATTEMPT_MAX);
-  let whole = await attempt(session, route.path, bodyOf(route, calls), writeId, seconds);
+  if (route.hasWriteId && !writeId) return calls.map(() => new Unsettled({ mayHaveApplied: false }));
+  let whole = await attempt(session, gateway, route.path, bodyOf(route, calls), writeId, deadline, true);
   if (whole instanceof Unsettled && whole.retryId && route.member === "records" && calls.length > 1) {
     whole = await retryRecords(session, route, calls, whole, Math.min(ATTEMPT_MAX, (deadline - now()) / 2));
   }
-  split(route, calls, whole, writeId).forEach((outcome, index) => calls[index].settle(outcome));
+  return split(route, calls, whole, writeId);
 }
 
 /** Repeats a whole request, because the gateway searches the logs once for each retry. */

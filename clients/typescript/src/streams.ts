@@ -2,7 +2,7 @@
 
 import { StormoError } from "./errors.ts";
 import { type Document, parseResponse } from "./json.ts";
-import { checkHeader, type Connected, type Query, type Request, type Session } from "./session.ts";
+import { checkHeader, type Connected, type Query, type Request, type Session, type Timed } from "./session.ts";
 import { after, backoff, now, onAbort } from "./time.ts";
 
 /** A value of 1 MiB takes at most 8 MiB as JSON. */
@@ -95,8 +95,17 @@ export async function* subscribe<T>(
 }
 
 /** Lets a browser open one stream, such as `/watch?prefix=a/`, with this client's rights: for `ttl` seconds, or an hour. */
-export async function streamTicket(this: Connected, path: string, { ttl }: { ttl?: number } = {}): Promise<StreamTicket> {
+export async function streamTicket(
+  this: Connected,
+  path: string,
+  { ttl, timeout }: { ttl?: number } & Timed = {},
+): Promise<StreamTicket> {
   const body = { path, ttl_sec: ttl };
-  const { gateway, document } = await this.session.send({ method: "POST", path: "/stream-tickets", safety: "read", body });
+  const { gateway, document } = await this.session.limited({ timeout }).send({
+    method: "POST",
+    path: "/stream-tickets",
+    safety: "read",
+    body,
+  });
   return { url: gateway + document.url, path: document.url, expiresAt: new Date(document.expires_at) };
 }

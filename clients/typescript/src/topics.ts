@@ -1,9 +1,12 @@
+import { BATCH_CHARACTERS_MAX } from "./batching.ts";
 import { RecordsLost } from "./errors.ts";
 import { type Document, stringify, type Value } from "./json.ts";
-import type { Abortable, Connected, Keyed, Request, Session } from "./session.ts";
+import type { Abortable, Connected, Keyed, Request, Session, Timed } from "./session.ts";
 import { appendRecord, appendRecords } from "./sharing.ts";
 import { type ServerEvent, subscribe } from "./streams.ts";
 import { fromBase64, segment, type Stored, storedOf, textOrBytes, toBase64, valueMember } from "./values.ts";
+
+const HEADERS_MAX = 64;
 
 /** A repeated header is a list. */
 export type RecordHeaders = { [name: string]: string | Uint8Array | (string | Uint8Array)[] };
@@ -112,6 +115,13 @@ function refuseDelay(record: object): void {
   if ("delay" in record || "at" in record) throw new TypeError("this would append a delayed record now: use publishLater");
 }
 
+/** Follows the gateway's rule: a record keeps a trace of its own, and room for one more header. */
+function withTrace(record: NewRecord, traceparent: string): NewRecord {
+  const { headers = {} } = record;
+  if ("traceparent" in headers || Object.values(headers).flat().length + 1 >= HEADERS_MAX) return record;
+  return { ...record, headers: { ...headers, traceparent } };
+}
+
 /** Returns the same text for a key's string and for its bytes, and different texts for different keys. */
 function keyIdentity(key: RecordOptions["key"]): string | undefined {
   const decoded = key instanceof Uint8Array ? textOrBytes(key) : key ?? undefined;
@@ -119,7 +129,7 @@ function keyIdentity(key: RecordOptions["key"]): string | undefined {
 }
 
 /** Creates a topic, or changes the given settings of an existing one. Needs the admin role. */
-export async function createTopic(this: Connected, topic: string, options: TopicOptions = {}): Promise<void> {
+export async function createTopic(this: Connected, topic: string, options: TopicOptions & Timed = {}): Promise<void> {
   const body = {
     partitions: options.partitions,
     replication_factor: options.replicationFactor,
@@ -128,17 +138,17 @@ export async function createTopic(this: Connected, topic: string, options: Topic
     retention_bytes: options.retentionBytes,
     cleanup: options.cleanup,
   };
-  await this.session.call("PUT", topicPath(topic), "repeatable", { body });
+  await this.session.limited(options).call("PUT", topicPath(topic), "repeatable", { body });
 }
 
 /** Returns a topic's configuration and partitions, as the gateway describes them. */
-export async function describeTopic(this: Connected, topic: string): Promise<Document> {
-  return await this.session.call("GET", topicPath(topic), "read");
+export async function describeTopic(this: Connected, topic: string, options?: Timed): Promise<Document> {
+  return await this.session.limited(options).call("GET", topicPath(topic), "read");
 }
 
 /** Deletes a topic with all its records. Needs the admin role. */
-export async function deleteTopic(this: Connected, topic: string): Promise<void> {
-  await this.session.call("DELETE", topicPath(topic), "keyed");
+export async function deleteTopic(this: Connected, topic: string, options?: Timed): Promise<void> {
+  await this.session.limited(options).call("DELETE", topicPath(topic), "keyed");
 }
 
 /** Durably appends one record to an existing topic. */
@@ -146,11 +156,17 @@ export async function publish(
   this: Connected,
   topic: string,
   value: unknown,
-  options: RecordOptions & Keyed = {},
+  options: RecordOptions & Keyed & Timed = {},
 ): Promise<Published> {
   refuseDelay(options);
-  const entry = stringify(recordDocument({ value, key: options.key, headers: options.headers }));
-  return await appendRecord(this.session, keyIdentity(options.key), entry, publishRequest(topic, entry, options)) as Published;
+  const session = this.session.limited(options);
+  const record = { value, key: options.key, headers: options.headers };
+  const entry = stringify(recordDocument(record));
+  const { traceparent } = session;
+  // A larger record shares no request, and the gateway adds its trace if that fits.
+  const isTraced = traceparent?.endsWith("1") && entry.length <= BATCH_CHARACTERS_MAX;
+  const traced = traceparent && isTraced ? stringify(recordDocument(withTrace(record, traceparent))) : entry;
+  return await appendRecord(session, keyIdentity(options.key), traced, publishRequest(topic, entry, options)) as Published;
 }
 
 /** Durably appends records of up to 1 MiB in all. After OutcomeUnknown, some of them may be stored and others not. */
@@ -158,14 +174,14 @@ export async function publishMany(
   this: Connected,
   topic: string,
   records: Iterable<NewRecord>,
-  options: Keyed = {},
+  options: Keyed & Timed = {},
 ): Promise<Published[]> {
   const entries = Array.from(records, (record) => {
     refuseDelay(record);
     return stringify(recordDocument(record));
   });
   if (entries.length === 0) return [];
-  return (await appendRecords(this.session, publishRequest(topic, entries.join(","), options))).offsets;
+  return (await appendRecords(this.session.limited(options), publishRequest(topic, entries.join(","), options))).offsets;
 }
 
 /** Returns records of a partition from `offset`, from `time`, or from its first. Waits up to `wait` seconds (30 at most). */
@@ -173,14 +189,20 @@ export async function read<T = Value>(
   this: Connected,
   topic: string,
   partition: number,
-  { offset, time, limit = 100, wait = 0, signal }: { offset?: number; time?: Date; limit?: number; wait?: number } & Abortable =
-    {},
+  { offset, time, limit = 100, wait = 0, signal, timeout }:
+    & { offset?: number; time?: Date; limit?: number; wait?: number }
+    & Abortable
+    & Timed = {},
 ): Promise<{ records: TopicRecord<T>[]; nextOffset: number }> {
   if (time !== undefined && (offset !== undefined || !(time instanceof Date))) {
     throw new RangeError(`time must be a Date, and cannot be combined with offset; found ${time}`);
   }
   const query = { partition, offset, time: time?.toISOString(), limit, wait_ms: Math.round(wait * 1000) };
-  const page = await this.session.call("GET", `${topicPath(topic)}/records`, "read", { query, wait, signal });
+  const page = await this.session.limited({ timeout }).call("GET", `${topicPath(topic)}/records`, "read", {
+    query,
+    wait,
+    signal,
+  });
   return { records: page.records.map(recordOf), nextOffset: page.next_offset };
 }
 

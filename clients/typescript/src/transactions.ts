@@ -7,7 +7,7 @@ import type { Lock } from "./locks.ts";
 import * as rules from "./options.ts";
 import type { Message } from "./queues.ts";
 import { timedDocument, type Timing } from "./schedules.ts";
-import type { Connected, Keyed } from "./session.ts";
+import { CONFLICTS_SHARE, type Connected, type Keyed, type Timed } from "./session.ts";
 import { backoff, now } from "./time.ts";
 import type { NewRecord } from "./topics.ts";
 import { listOf, valueMember } from "./values.ts";
@@ -77,8 +77,12 @@ function anyWriteDocument(write: Put | Delete | Increment): Document {
  *
  * A worker never acknowledges a job in `acks`. Unless a transaction commits or the job is rejected, it is delivered again.
  */
-export function transact(this: Connected, transaction: Changes & Keyed & { reads?: readonly string[] }): Promise<Committed> {
-  const { checks = [], reads = [], writes = [], records = [], acks = [], cancels = [], idempotencyKey, ...unknown } = transaction;
+export function transact(
+  this: Connected,
+  transaction: Changes & Keyed & Timed & { reads?: readonly string[] },
+): Promise<Committed> {
+  const { checks = [], reads = [], writes = [], records = [], acks = [], cancels = [], idempotencyKey, timeout, ...unknown } =
+    transaction;
   return Delivery.acknowledgeBy(async () => {
     // A misspelt part would let the rest commit without it.
     if (Object.keys(unknown).length > 0) throw new TypeError(`a transaction has no part "${Object.keys(unknown)[0]}"`);
@@ -96,7 +100,7 @@ export function transact(this: Connected, transaction: Changes & Keyed & { reads
       cancels: cancels.length > 0 ? cancels.map(({ topic, id }) => ({ topic, id })) : undefined,
     };
     const safety = writes.length + records.length + acks.length + cancels.length > 0 ? "keyed" : "read";
-    const document = await this.session.call("POST", "/txn", safety, { body, idempotencyKey });
+    const document = await this.session.limited({ timeout }).call("POST", "/txn", safety, { body, idempotencyKey });
     return {
       reads: document.reads.map((read: Document) => read.absent ? null : entryOf(read)),
       writes: body.writes.map(({ key }, index) => ({ key, version: null, value: null, ...document.writes[index] })),
@@ -108,27 +112,29 @@ export function transact(this: Connected, transaction: Changes & Keyed & { reads
 /**
  * Reads keys at one moment, and commits the changes that `decide` returns unless one of the keys has changed meanwhile.
  * `decide` gets one entry per key, and may return null to change nothing. It runs again whenever another client wrote first, so it
- * must have no side effects. Throws Conflict if that goes on for the client's timeout, or if the changes themselves are refused.
+ * must have no side effects. Throws Conflict if that goes on for most of the timeout, or if the changes themselves are refused.
  */
 export async function transactWith(
   this: Connected,
   keys: readonly string[],
   decide: (...entries: (Entry | null)[]) => Changes | null | Promise<Changes | null>,
+  options?: Timed,
 ): Promise<Committed> {
-  const deadline = now() + this.session.timeout;
+  const session = this.session.limited({ timeout: options?.timeout ?? this.session.timeout });
+  const deadline = now() + session.timeout * CONFLICTS_SHARE;
   for (let conflicts = 0;; conflicts += 1) {
-    const seen = await transact.call(this, { reads: keys });
-    const changes = await decide(...seen.reads);
+    const seen = await transact.call({ session }, { reads: keys });
+    const changes = await session.callApplication(() => decide(...seen.reads));
     if (!changes) return seen;
     const own = changes.checks ?? [];
     const guards = seen.reads.map((entry, index): Check => entry ?? { key: keys[index], absent: true });
     try {
-      return { ...await transact.call(this, { ...changes, checks: [...own, ...guards] }), reads: seen.reads };
+      return { ...await transact.call({ session }, { ...changes, checks: [...own, ...guards] }), reads: seen.reads };
     } catch (error) {
       const failures: Document[] = error instanceof Conflict ? error.problem.failures ?? [] : [];
       const isOutdated = guards.some((_, index) => failures.some(({ entry }) => entry === `checks[${own.length + index}]`));
       if (!isOutdated || now() >= deadline) throw error;
     }
-    await this.session.pause(backoff(conflicts) / 5);
+    await session.pause(Math.min(backoff(conflicts) / 5, deadline - now()));
   }
 }

@@ -57,7 +57,14 @@ export function fetchExchange(fetch: Fetch, gateway: string, outgoing: Outgoing,
   const { method, target, headers, body, streams } = outgoing;
   const controller = new AbortController();
   async function run(): Promise<Incoming> {
-    const init = { method, headers, body, redirect: "manual", cache: "no-store", signal: controller.signal } as const;
+    const init = {
+      method,
+      headers: { ...headers },
+      body,
+      redirect: "manual",
+      cache: "no-store",
+      signal: controller.signal,
+    } as const;
     const response = await fetch(gateway + target, init);
     const { status, headers: received } = response;
     if (streams && response.ok && received.get("Content-Type")?.startsWith("text/event-stream")) {
@@ -101,11 +108,17 @@ export class DispatchedExchange implements Exchange {
   readonly #finish: Finish;
   readonly #incoming: Incoming = { status: 0, retryAfter: null, time: null, text: "" };
   readonly #chunks: Bytes[] = [];
+  readonly #onSending: () => void;
   #abortRequest?: (reason: Error) => void;
   #abortReason?: Error;
 
-  constructor(dispatcher: Dispatcher, origin: string, path: string, { method, headers, body }: Outgoing, finish: Finish) {
+  /** Calls `onSending` once the request has a connection. */
+  constructor(dispatcher: Dispatcher, origin: string, path: string, outgoing: Outgoing, finish: Finish, onSending: () => void) {
+    const { method, body } = outgoing;
+    // Unlike `fetch`, a dispatcher does not decompress.
+    const headers = Object.assign({ "Accept-Encoding": "identity" }, outgoing.headers);
     this.#finish = finish;
+    this.#onSending = onSending;
     try {
       dispatcher.dispatch({ origin, path, method, headers, body, maxRedirections: 0, headersTimeout: 0, bodyTimeout: 0 }, this);
     } catch (error) {
@@ -125,6 +138,7 @@ export class DispatchedExchange implements Exchange {
     if (this.#abortReason) return abort(this.#abortReason);
     this.mayBeSent = true;
     this.#abortRequest = abort;
+    this.#onSending();
   }
 
   onHeaders(status: number, namesAndValues: Bytes[]): boolean {

@@ -6,6 +6,7 @@ import { queueNames } from "./queues.ts";
 import type { Connected, Session } from "./session.ts";
 import { Slots } from "./slots.ts";
 import { after, now } from "./time.ts";
+import { traceJob } from "./tracing.ts";
 
 /** A promise cannot be killed, so this many handlers beyond `concurrency` may outlive their jobs before the worker gives up. */
 const ABANDONED_SPARE = 16;
@@ -129,7 +130,7 @@ class Pool {
     this.#wake();
     delivery.begin(time);
     try {
-      const kind = Object.prototype.toString.call(await handler(job));
+      const kind = Object.prototype.toString.call(await traceJob(handler, job));
       if (kind.endsWith("Generator]")) throw new TypeError("the handler returned a generator, which the worker does not run");
       delivery.succeed();
     } catch (error) {

@@ -1,7 +1,6 @@
 """The shell for asyncio. Background work runs in tasks."""
 
 import asyncio
-import ssl
 from collections.abc import AsyncGenerator, AsyncIterable, AsyncIterator, Awaitable, Callable, Coroutine, Sequence
 from contextlib import AbstractAsyncContextManager, asynccontextmanager, suppress
 from dataclasses import dataclass
@@ -20,15 +19,16 @@ from . import (
     _schedules,
     _streams,
     _topics,
+    _tracing,
     _transactions,
     _watches,
     _working,
 )
 from ._async_pool import Connection, Pool, wake
-from ._effects import Abandoned, Await, Close, Closing, Effect, Emit, Plan, Promise, Read, Runner, Send, Source, Wait
-from ._errors import ClientClosed
-from ._http import AnyPlan, Authority, Done
+from ._effects import Abandoned, Await, Close, Closing, Emit, Plan, Promise, Read, Runner, Send, Source, Wait
+from ._http import AnyPlan, Done
 from ._session import Session
+from ._trust import Authority, Trust, check_authority
 
 if TYPE_CHECKING:
     from typing_extensions import Self
@@ -63,19 +63,46 @@ class _Signal(asyncio.Event):
             self._sleepers.remove(sleeper)
 
 
+class _Home:
+    """What a client has in one event loop."""
+
+    def __init__(self, loop: asyncio.AbstractEventLoop, trust: Trust) -> None:
+        self.loop = loop
+        self.pools = _network.Pools(Pool, trust)
+        self.batchers: dict[object, Any] = {}
+        # The plans whose last item is with the application. Removing a plan grants the right to resume it.
+        self.suspended: dict[AnyPlan, bool] = {}
+        self.background: set[asyncio.Task[Any]] = set()
+        # Python finalizes the iterator of a loop that was left in a task of its own, which `close` must not overtake.
+        self.cleanups: set[asyncio.Task[Any]] = set()
+        # asyncio tells of a loop's end only by finalizing the generators that have begun in it.
+        self.lifetime = _close_idle_at_end(self.pools)
+        with suppress(StopIteration):
+            self.lifetime.asend(None).send(None)
+
+
+async def _close_idle_at_end(pools: _network.Pools[Pool]) -> AsyncGenerator[None, None]:
+    try:
+        yield
+    finally:
+        if not pools.is_closed:
+            pools.close_idle()
+            # A transport closes its socket in the next turn of the event loop.
+            await asyncio.sleep(0)
+
+
 class _Shell:
     now = staticmethod(_http.now)
     stop_requests = staticmethod(_process.stop_requests)
 
-    def __init__(self, gateways: str | Sequence[str], token: str | None, tls: ssl.SSLContext, timeout: float) -> None:
+    def __init__(self, gateways: str | Sequence[str], token: str | None, trust: Trust, timeout: float) -> None:
         self.session = Session(gateways, token, timeout, self)
-        self._pools = _network.Pools(Pool, tls)
-        self._loop: asyncio.AbstractEventLoop | None = None
-        # The plans whose last item is with the application. Removing a plan grants the right to resume it.
-        self._suspended: dict[AnyPlan, bool] = {}
-        self._background: set[asyncio.Task[Any]] = set()
-        # Python finalizes the iterator of a loop that was left in a task of its own, which `close` must not overtake.
-        self._cleanups: set[asyncio.Task[Any]] = set()
+        self._trust = trust
+        self._homes: dict[asyncio.AbstractEventLoop, _Home] = {}
+        self._is_closed = False
+
+    def batchers(self) -> dict[object, Any]:
+        return (self._homes.get(asyncio.get_running_loop()) or self._home()).batchers
 
     def make_signal(self) -> asyncio.Event:
         return _Signal()
@@ -83,11 +110,11 @@ class _Shell:
     def make_runner(self, handler: object) -> Runner:
         return _runners.Tasks()
 
-    def make_promise(self) -> Promise:
-        return self._usable_loop().create_future()
+    def promise_maker(self) -> Callable[[], Promise]:
+        return asyncio.get_running_loop().create_future
 
     def spawn(self, plan: Plan[None], ended: Callable[[], object] | None = None) -> None:
-        task = _start(self.advance(plan), self._background)
+        task = _start(self.advance(plan), self._home().background)
         if ended:
             task.add_done_callback(lambda _: ended())
 
@@ -102,37 +129,46 @@ class _Shell:
             if isinstance(effect, Emit):
                 return effect
             try:
-                result, error = await self._perform(effect), None
+                result, error = await (effect.promise if isinstance(effect, Await) else self._perform(effect)), None
             except GeneratorExit:
                 raise
             except BaseException as failure:  # noqa: BLE001 (the plan cleans up and raises it again)
                 error = failure
 
     async def items(self, plan: Source[T]) -> AsyncGenerator[T, None]:
-        error = None
+        home, error = self._home(), None
         while isinstance(emitted := await self.advance(plan, error), Emit):
-            self._suspended[plan] = True
+            home.suspended[plan] = True
             try:
                 yield emitted.item
             except GeneratorExit:
-                if self._suspended.pop(plan, False):
-                    await _start(self._abandon(plan, Abandoned()), self._cleanups)
+                if home.suspended.pop(plan, False):
+                    await _start(self._abandon(plan, Abandoned()), home.cleanups)
                 raise
             except BaseException as failure:  # noqa: BLE001 (the plan cleans up and raises it again)
                 error = failure
-            if not self._suspended.pop(plan, False):
+            if not home.suspended.pop(plan, False):
                 raise error or _http.closed()
 
     async def close(self) -> None:
-        while self._suspended:
-            _start(self._abandon(self._suspended.popitem()[0], Closing()), self._cleanups)
+        home = self._home()
+        while home.suspended:
+            _start(self._abandon(home.suspended.popitem()[0], Closing()), home.cleanups)
         try:
-            await asyncio.gather(*self._cleanups)
+            await asyncio.gather(*home.cleanups)
         finally:
-            self._pools.close()
-            for task in self._background:
+            self._is_closed = True
+            for other in self._homes.copy().values():
+                if other is not home and other.loop.is_running():
+                    other.loop.call_soon_threadsafe(other.pools.close)
+                else:
+                    other.pools.close()
+            # The event loop may be finalizing it already.
+            with suppress(RuntimeError):
+                await home.lifetime.aclose()
+            for task in home.background:
                 task.cancel()
-            await asyncio.gather(*self._background, return_exceptions=True)
+            await asyncio.gather(*home.background, return_exceptions=True)
             # A transport closes its socket in the next turn of the event loop.
             await asyncio.sleep(0)
 
@@ -140,27 +176,24 @@ class _Shell:
         with suppress(Abandoned):
             await self.advance(plan, reason)
 
-    def _usable_loop(self) -> asyncio.AbstractEventLoop:
+    def _home(self) -> _Home:
         running = asyncio.get_running_loop()
-        self._loop = self._loop or running
-        if self._pools.is_closed:
-            raise _http.closed()
-        if self._loop is not running:
-            # A connection of the first loop would send the request, and then fail to read the response.
-            raise ClientClosed("the client belongs to another event loop: create one in each `asyncio.run`")
-        return running
+        if home := self._homes.get(running):
+            return home
+        for loop in self._homes.copy():
+            if loop.is_closed() and (ended := self._homes.pop(loop, None)):
+                ended.pools.close()
+        return self._homes.setdefault(running, _Home(running, self._trust))
 
-    def _perform(self, effect: Effect) -> Awaitable[object]:
+    def _perform(self, effect: Send | Read | Close | Wait) -> Awaitable[object]:
         result: Awaitable[object]
-        if isinstance(effect, Await):
-            promise: Awaitable[object] = effect.promise
-            return promise
         if isinstance(effect, Close):
             return _release(*effect.stream)
-        self._usable_loop()
+        if self._is_closed:
+            raise _http.closed()
         match effect:
             case Send():
-                result = self._pools.serving(effect).send(effect)
+                result = self._home().pools.serving(effect).send(effect)
             case Read((_, connection)):
                 result = connection.read()
             case Wait(seconds, signal):
@@ -192,9 +225,16 @@ class _Loops(Generic[T]):
 def _call(
     operation: Callable[Concatenate[Session, P], Plan[T]],
 ) -> Callable[Concatenate["AsyncClient", P], Coroutine[Any, Any, T]]:
+    # A worker makes a span for each job instead.
+    has_span = operation.__name__ != "work"
+
     async def method(self: "AsyncClient", /, *args: P.args, **kwargs: P.kwargs) -> T:
         shell = self._shells.get()
-        result: T = (await shell.advance(operation(shell.session, *args, **kwargs))).result
+        if has_span and (tracer := _tracing.active_tracer()):
+            plan = tracer.trace_call(shell.session, operation, args, kwargs)
+        else:
+            plan = operation(shell.session, *args, **kwargs)
+        result: T = (await shell.advance(plan)).result
         return result
 
     return _http.describe_like(method, operation)
@@ -204,7 +244,7 @@ def _iterator(
     operation: Callable[Concatenate[Session, P], Source[T]],
 ) -> Callable[Concatenate["AsyncClient", P], AsyncGenerator[T, None]]:
     def method(self: "AsyncClient", /, *args: P.args, **kwargs: P.kwargs) -> AsyncGenerator[T, None]:
-        return self._shell.items(operation(self._shell.session, *args, **kwargs))
+        return self._shell.items(operation(_tracing.in_current_span(self._shell.session), *args, **kwargs))
 
     return _http.describe_like(method, operation)
 
@@ -225,13 +265,16 @@ def _context(
 
 
 class AsyncClient:
-    """`Client` for one asyncio event loop, with the same arguments and methods: use `await`, `async for` and `async with`."""
+    """`Client` for asyncio, with the same arguments and methods: use `await`, `async for` and `async with`.
+
+    Each event loop gets connections of its own. A lock or stream stays with the loop in which it began.
+    """
 
     def __init__(
         self, gateways: str | Sequence[str], *, token: str | None = None, ca: Authority = None, timeout: float = 30
     ) -> None:
-        tls = _http.tls_context(ca)
-        self._shells = _process.PerProcess(lambda: _Shell(gateways, token, tls, timeout))
+        authority = check_authority(ca)
+        self._shells = _process.PerProcess(lambda: _Shell(gateways, token, Trust(authority), timeout))
 
     @property
     def _shell(self) -> _Shell:

@@ -1,8 +1,8 @@
 """Connections to one gateway on asyncio's transports."""
 
 import asyncio
+import math
 import socket
-import ssl
 import time
 from collections import OrderedDict
 from collections.abc import Callable
@@ -11,7 +11,8 @@ from typing import cast
 
 from . import _network
 from ._effects import Response, Send
-from ._framing import Endpoint, ResponseReader
+from ._errors import ClientClosed
+from ._framing import ResponseReader
 
 
 def wake(waiter: "asyncio.Future[None] | None") -> None:
@@ -32,16 +33,17 @@ class Connection(asyncio.BufferedProtocol):
         self._failure: OSError | None = None
         self._is_lost = False
         self._timeout = 0.0
-        self._active_at = 0.0
+        self._deadline = math.inf
+        self.active_at = 0.0
         self._unsent = 0
         # One timer serves many requests: it is moved only when it fires, or when it would fire too late.
         self._timer: asyncio.TimerHandle | None = None
         self._timer_due = 0.0
 
-    async def exchange(self, request: bytes, timeout: float, may_stream: bool) -> Response:
+    async def exchange(self, request: bytes, silence: float, deadline: float, may_stream: bool) -> Response:
         if self._failure:
             raise self._failure
-        reader, self._timeout = self._reader, timeout
+        reader, self._timeout, self._deadline = self._reader, silence, deadline
         reader.expect(may_stream)
         self._transport.write(request)
         self._unsent = self._transport.get_write_buffer_size()
@@ -50,6 +52,8 @@ class Connection(asyncio.BufferedProtocol):
         return reader.response(self)
 
     async def read(self) -> bytes:
+        if self._loop is not asyncio.get_running_loop():
+            raise ClientClosed("this stream belongs to another event loop")
         try:
             while not (body := self._reader.take_body()) and not self._reader.is_complete:
                 arrival = self._arrival()
@@ -62,7 +66,7 @@ class Connection(asyncio.BufferedProtocol):
     def is_reusable(self) -> bool:
         if self._failure or not self._reader.is_reusable or (self._unsent and self._transport.get_write_buffer_size()):
             return False
-        return not self._transport.is_closing() and _network.is_alive(self._descriptor, self._active_at)
+        return not self._transport.is_closing() and _network.is_alive(self._descriptor, self.active_at)
 
     def close(self, failure: OSError | None = None) -> None:
         if self._failure:
@@ -79,27 +83,28 @@ class Connection(asyncio.BufferedProtocol):
     def _arrival(self) -> "asyncio.Future[None]":
         if self._failure:
             raise self._failure
-        self._active_at = time.monotonic()
-        if self._timer is None or self._active_at + self._timeout < self._timer_due:
-            self._set_timer(self._timeout)
+        self.active_at = time.monotonic()
+        due = min(self.active_at + self._timeout, self._deadline)
+        if self._timer is None or due < self._timer_due:
+            self._set_timer(due)
         self._waiter = self._loop.create_future()
         return self._waiter
 
-    def _set_timer(self, seconds: float) -> None:
+    def _set_timer(self, due: float) -> None:
         if self._timer:
             self._timer.cancel()
-        self._timer, self._timer_due = self._loop.call_later(seconds, self._close_if_silent), time.monotonic() + seconds
+        self._timer, self._timer_due = self._loop.call_later(due - time.monotonic(), self._close_if_overdue), due
 
-    def _close_if_silent(self) -> None:
+    def _close_if_overdue(self) -> None:
         self._timer = None
         is_awaited = self._waiter is not None and not self._waiter.done()
         if self._reader.is_stream and not is_awaited:
             return
         if self._unsent and (unsent := self._transport.get_write_buffer_size()) < self._unsent:
-            self._unsent, self._active_at = unsent, time.monotonic()
-        left = self._active_at + (self._timeout if is_awaited else _network.IDLE_MAX) - time.monotonic()
-        if left > 0:
-            self._set_timer(left)
+            self._unsent, self.active_at = unsent, time.monotonic()
+        due = min(self.active_at + self._timeout, self._deadline) if is_awaited else self.active_at + _network.IDLE_MAX
+        if due > time.monotonic():
+            self._set_timer(due)
         else:
             self.close(TimeoutError())
 
@@ -113,7 +118,7 @@ class Connection(asyncio.BufferedProtocol):
         return self._buffer
 
     def buffer_updated(self, nbytes: int) -> None:
-        self._active_at = time.monotonic()
+        self.active_at = time.monotonic()
         try:
             self._reader.feed(self._buffer[:nbytes])
         except ConnectionError as error:
@@ -131,36 +136,71 @@ class Connection(asyncio.BufferedProtocol):
         self._on_lost(self)
 
 
+class _Permits:
+    """Replaces asyncio.Semaphore, which searches its waiters and so takes quadratic time for a burst."""
+
+    def __init__(self, count: int) -> None:
+        self._free = count
+        self._waiters: OrderedDict[asyncio.Future[None], None] = OrderedDict()
+
+    def take_if_free(self) -> bool:
+        if not self._free:
+            return False
+        self._free -= 1
+        return True
+
+    async def wait(self, timeout: float) -> bool:
+        """A waiter has a permit once `release` has removed it, even if it was cancelled meanwhile."""
+        loop = asyncio.get_running_loop()
+        waiter: asyncio.Future[None] = loop.create_future()
+        self._waiters[waiter] = None
+        timer = loop.call_later(timeout, wake, waiter)
+        try:
+            await waiter
+            return waiter not in self._waiters
+        except asyncio.CancelledError:
+            if waiter not in self._waiters:
+                self.release()
+            raise
+        finally:
+            timer.cancel()
+            self._waiters.pop(waiter, None)
+
+    def release(self) -> None:
+        if self._waiters:
+            wake(self._waiters.popitem(last=False)[0])
+        else:
+            self._free += 1
+
+
 class Pool:
-    def __init__(self, gateway: str, size: int, tls: ssl.SSLContext, resolver: _network.Resolver) -> None:
-        self._endpoint = Endpoint(gateway)
-        self._tls = tls if self._endpoint.uses_tls else None
-        self._resolver = resolver
+    def __init__(self, peer: _network.Peer, size: int) -> None:
+        self._peer = peer
         # The connections share it, because each parses its bytes as soon as they are read.
         self._buffer = memoryview(bytearray(_network.CHUNK_BYTES))
         self._idle: dict[Connection, None] = {}
         self._busy: set[Connection] = set()
         self._is_closed = False
-        # asyncio.Semaphore searches its waiters, which takes quadratic time for a burst.
-        self._permits = size
-        self._waiters: OrderedDict[asyncio.Future[None], None] = OrderedDict()
+        self._permits = _Permits(size)
+        self._openings = _Permits(_network.OPENINGS_MAX)
 
     async def send(self, send: Send) -> Response:
         """The connection of an open body stays busy until `release`."""
-        deadline = time.monotonic() + send.time_left
-        if self._permits:
-            self._permits -= 1
-        else:
-            await self._wait_for_permit(send.time_left)
+        began = time.monotonic()
+        deadline = began + send.time_left
+        if not (self._permits.take_if_free() or await self._permits.wait(send.time_left)):
+            raise _network.all_busy()
         connection = stream = None
         try:
-            connection = self._reuse() or await self._connect(send.connect_timeout)
+            connection = self._reuse() or await self._open(send, deadline)
             self._busy.add(connection)
-            response = await connection.exchange(self._endpoint.frame(send), _network.read_timeout(send, deadline), send.streams)
+            request, due = self._peer.endpoint.frame(send), _network.response_deadline(send, deadline)
+            response = await connection.exchange(request, send.read_timeout, due, send.streams)
             if response.stream:
                 stream = response.stream = (self, connection)
             return response
         except OSError as error:
+            self._peer.close_idle(began)
             raise _network.disconnection(error, was_sent=connection is not None) from error
         finally:
             if not stream:
@@ -173,33 +213,17 @@ class Pool:
                 self._idle[connection] = None
             else:
                 connection.close()
-        if self._waiters:
-            wake(self._waiters.popitem(last=False)[0])
-        else:
-            self._permits += 1
+        self._permits.release()
 
     def close(self) -> None:
         self._is_closed = True
         for connection in [*self._idle, *self._busy]:
             connection.close()
 
-    async def _wait_for_permit(self, timeout: float) -> None:
-        """A waiter has a permit once `release` has removed it, even if it was cancelled meanwhile."""
-        loop = asyncio.get_running_loop()
-        waiter: asyncio.Future[None] = loop.create_future()
-        self._waiters[waiter] = None
-        timer = loop.call_later(timeout, wake, waiter)
-        try:
-            await waiter
-            if waiter in self._waiters:
-                raise _network.all_busy()
-        except asyncio.CancelledError:
-            if waiter not in self._waiters:
-                self.release(None)
-            raise
-        finally:
-            timer.cancel()
-            self._waiters.pop(waiter, None)
+    def close_idle(self, used_before: float) -> None:
+        for connection in [idle for idle in self._idle if idle.active_at < used_before]:
+            del self._idle[connection]
+            connection.close()
 
     def _reuse(self) -> Connection | None:
         """Takes the connection that was used last, so that those of a burst expire."""
@@ -209,26 +233,35 @@ class Pool:
             connection.close()
         return None
 
-    async def _connect(self, timeout: float) -> Connection:
-        if self._is_closed:
-            raise ConnectionError("the client is closed")
-        _, connection = await asyncio.get_running_loop().create_connection(
-            lambda: Connection(self._buffer, lambda lost: self._idle.pop(lost, None)),
-            sock=await self._open_socket(timeout),
-            ssl=self._tls,
-            server_hostname=self._endpoint.host if self._tls else None,
-            ssl_handshake_timeout=timeout if self._tls else None,
-        )
-        return connection
+    async def _open(self, send: Send, deadline: float) -> Connection:
+        began = time.monotonic()
+        if not (self._openings.take_if_free() or await self._openings.wait(_network.shortened(send.read_timeout, deadline))):
+            raise _network.disconnection(TimeoutError(), was_sent=False)
+        try:
+            if connection := self._reuse():
+                return connection
+            with self._peer.connecting(began) as tls:
+                _, opened = await asyncio.get_running_loop().create_connection(
+                    lambda: Connection(self._buffer, lambda lost: self._idle.pop(lost, None)),
+                    sock=await self._open_socket(_network.shortened(send.connect_timeout, deadline)),
+                    ssl=tls,
+                    server_hostname=self._peer.endpoint.host if tls else None,
+                    ssl_handshake_timeout=_network.shortened(send.connect_timeout, deadline) if tls else None,
+                )
+                return opened
+        finally:
+            self._openings.release()
 
     async def _open_socket(self, timeout: float) -> socket.socket:
-        deadline = time.monotonic() + timeout
-        with self._resolver.lookup(self._endpoint.host) as result:
+        if self._is_closed:
+            raise ConnectionError("the client is closed")
+        endpoint, deadline = self._peer.endpoint, time.monotonic() + timeout
+        with self._peer.resolver.lookup(endpoint.host) as result:
             addresses = result.result() if result.done() else await asyncio.wait_for(asyncio.wrap_future(result), timeout)
         failure: OSError = TimeoutError()
         for address, share in _network.shares(addresses, deadline):
             try:
-                return await _connected(address, self._endpoint.port, share)
+                return await _connected(address, endpoint.port, share)
             except OSError as error:
                 failure = error
         raise failure

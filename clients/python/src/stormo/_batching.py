@@ -1,11 +1,13 @@
 """Decides which concurrent calls share a request, and when it leaves (ADR 56)."""
 
+import bisect
 import threading
 from collections import deque
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
+from operator import attrgetter
 
 from ._effects import Plan, Promise, Runtime, Wait
 from ._errors import ClientClosed
@@ -28,6 +30,7 @@ class Call:
     entry: bytes
     key: str | bytes | None
     deadline: float
+    timeout: float
     # Gets the call's outcome, or None if the call was not sent and continues alone.
     promise: Promise | None = None
     is_queued: bool = False
@@ -64,7 +67,10 @@ class Backlog:
         call.is_queued = True
         self._count += 1
         self._bytes += len(call.entry)
-        self._by_deadline.append(call)
+        if self._by_deadline and call.deadline < self._by_deadline[-1].deadline:
+            bisect.insort(self._by_deadline, call, key=attrgetter("deadline"))
+        else:
+            self._by_deadline.append(call)
         if call.key not in self._followers:
             self._ready.append(call)
             if self._distinct_keys:
@@ -116,6 +122,7 @@ class Batcher:
 
     def __init__(self, runtime: Runtime, send: Callable[[list[Call]], Plan[None]], distinct_keys: bool, margin: float) -> None:
         self._runtime = runtime
+        self._make_promise = runtime.promise_maker()
         self._send = send
         self._margin = margin
         self._backlog = Backlog(distinct_keys)
@@ -131,7 +138,7 @@ class Batcher:
         self._active.add(call)
         if len(self._active) == 1:
             return False
-        call.promise = self._runtime.make_promise()
+        call.promise = self._make_promise()
         with self._mutex:
             self._backlog.add(call)
             if self._gathering is None:
@@ -185,5 +192,6 @@ class Batcher:
             self._requests -= 1
             self._calls_in_flight -= len(batch)
             self._returned.set()
-        for call in batch:
+        # Looking at the promises costs less than settling each call again.
+        for call in [call for call in batch if call.promise and not call.promise.done()]:
             call.settle(None)

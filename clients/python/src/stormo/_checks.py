@@ -27,6 +27,11 @@ def check_seconds(name: str, seconds: float | None, bounds: tuple[float, float])
         raise ValueError(f"{name} must be a number of seconds from {low}{upper}, not {seconds}")
 
 
+def check_timeout(timeout: float) -> None:
+    if not 0 < timeout < math.inf:
+        raise ValueError(f"timeout must be a positive number of seconds, not {timeout}")
+
+
 def check_count(name: str, count: float, highest: int) -> None:
     if count not in range(1, highest + 1):
         raise ValueError(f"{name} must be a whole number from 1 to {highest}, not {count!r}")

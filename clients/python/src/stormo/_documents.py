@@ -33,6 +33,13 @@ def encode(document: object) -> bytes:
     return _ENCODER.encode(document).encode()
 
 
+def encode_value(value: object) -> bytes:
+    """Returns `encode(value_member(value))`, in less time."""
+    if isinstance(value, (bytes, bytearray, memoryview)):
+        return b'{"value_base64":"%b"}' % base64.b64encode(value)
+    return b'{"value":%b}' % _ENCODER.encode(value).encode()
+
+
 def encode_text(text: str) -> bytes:
     return encode_basestring(text).encode()
 
@@ -48,6 +55,8 @@ def exact(argument: T) -> T:
     A subclass, such as an enum, may print, compare and hash as something else. Every argument passes through here before it
     becomes part of a URL or a header, or the key of a cache.
     """
+    if type(argument) is str:
+        return argument
     plain: Any = argument
     if isinstance(plain, str):
         plain = str.__str__(plain)

@@ -47,7 +47,7 @@ class Send:
     read_timeout: float
     # Whether the body of a 200 response stays open for `Read`.
     streams: bool
-    # The seconds until the call's deadline, which bound the wait for a free connection.
+    # The seconds until the call's deadline, which bound everything but the response of a stream.
     time_left: float
     # Streams, long waits, renewals and shared requests have connections of their own.
     has_priority: bool
@@ -124,10 +124,13 @@ class Runtime(Protocol):
     def now(self) -> float:
         """Returns monotonic seconds."""
 
+    def batchers(self) -> dict[object, Any]:
+        """Returns the batchers of the calls that can share a request with the present one: those of its event loop."""
+
     def make_signal(self) -> Signal: ...
 
-    def make_promise(self) -> Promise:
-        """Raises ClientClosed if the shell would perform no effect."""
+    def promise_maker(self) -> Callable[[], Promise]:
+        """Returns the function that makes promises for the present event loop."""
 
     def make_runner(self, handler: object) -> Runner:
         """Raises TypeError for a handler that this shell cannot run."""

@@ -75,7 +75,11 @@ class RecordsLost(StormoError):
 
 
 class ClientClosed(StormoError):
-    """The client was used after `close()` or in a second event loop, or a forked process continued its parent's loop."""
+    """The client was used after `close()`, or a stream or lock was continued in another event loop or a forked process."""
+
+
+class ClosedInDoubt(ClientClosed, OutcomeUnknown):
+    """The client was closed while a write awaited its response."""
 
 
 _REFUSALS: dict[int, type[Refused]] = {401: Denied, 403: Denied, 404: NotFound, 409: Conflict, 412: Conflict}

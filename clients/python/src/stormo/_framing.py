@@ -24,13 +24,17 @@ class Endpoint:
 
     def frame(self, send: Send) -> bytes:
         """Returns a whole request. The core has escaped its target and checked its headers."""
-        head = f"{send.method} {self._prefix}{send.target} HTTP/1.1\r\nHost: {self._authority}\r\n"
+        head = f"{send.method} {self._prefix}{send.target} HTTP/1.1\r\nHost: {self._authority}\r\nAccept-Encoding: identity\r\n"
         for name, value in send.headers.items():
             head += f"{name}: {value}\r\n"
         if send.method == "GET":
             return f"{head}\r\n".encode()
         body = send.body or b""
         return f"{head}Content-Length: {len(body)}\r\n\r\n".encode() + body
+
+
+class _Unrequested(Exception):
+    """A response arrived without a request."""
 
 
 class ResponseReader:
@@ -66,6 +70,10 @@ class ResponseReader:
             self._parser.feed_data(data)
         except (httptools.HttpParserError, httptools.HttpParserUpgrade) as error:
             self.is_reusable = False
+            # The parser wraps whatever is raised while it calls back, such as the exception of a signal handler.
+            cause = error.__context__ if isinstance(error, httptools.HttpParserCallbackError) else None
+            if cause is not None and not isinstance(cause, _Unrequested):
+                raise cause from None
             if not self.is_complete:
                 raise ConnectionError(f"the response is not valid HTTP: {error}") from error
 
@@ -86,7 +94,7 @@ class ResponseReader:
 
     def on_message_begin(self) -> None:
         if self.is_complete:
-            raise ConnectionError("a response arrived without a request")
+            raise _Unrequested
         self._headers = {}
 
     def on_header(self, name: bytes, value: bytes) -> None:

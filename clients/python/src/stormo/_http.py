@@ -1,8 +1,6 @@
 """The parts of the shells that are the same with and without asyncio."""
 
 import inspect
-import os
-import ssl
 import time
 from collections.abc import Callable, Generator
 from dataclasses import dataclass
@@ -13,7 +11,6 @@ from ._effects import Effect, Emit
 from ._errors import ClientClosed
 
 Method = TypeVar("Method", bound=Callable[..., Any])
-Authority: TypeAlias = str | os.PathLike[str] | ssl.SSLContext | None
 AnyPlan: TypeAlias = Generator[Effect | Emit[Any], Any, Any]
 
 
@@ -24,13 +21,6 @@ class Done:
 
 # Returns monotonic seconds. Where the system can, they include suspension, during which leases run out too.
 now: Callable[[], float] = partial(time.clock_gettime, time.CLOCK_BOOTTIME) if hasattr(time, "CLOCK_BOOTTIME") else time.monotonic
-
-
-def tls_context(ca: Authority) -> ssl.SSLContext:
-    try:
-        return ca if isinstance(ca, ssl.SSLContext) else ssl.create_default_context(cafile=ca)
-    except OSError as error:
-        raise ValueError(f"cannot read the certificate authority {ca}: {error}") from error
 
 
 def closed() -> ClientClosed:

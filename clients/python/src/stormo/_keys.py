@@ -9,10 +9,21 @@ from functools import cached_property
 from typing import Any, Literal
 
 from . import _sharing
-from ._documents import Document, decode_value, encode, encode_text, optional_time, present, segment, stored_bytes, value_member
+from ._documents import (
+    Document,
+    decode_value,
+    encode,
+    encode_text,
+    encode_value,
+    optional_time,
+    present,
+    segment,
+    stored_bytes,
+    value_member,
+)
 from ._effects import Plan, Source, Wait
 from ._errors import Conflict, NotFound, StormoError, error_of
-from ._session import IdempotencyKey, Request, Safety, Session, check_header, pause
+from ._session import CONFLICTS_SHARE, IdempotencyKey, Request, Safety, Session, check_header, pause
 
 # This many keys fit into a body of 1 MiB even if each has 512 bytes that all need escapes.
 KEYS_PER_READ = 300
@@ -66,7 +77,8 @@ class WriteResult:
 
 
 def entry_of(document: Document) -> Entry:
-    return Entry(document["key"], stored_bytes(document), document["version"], optional_time(document, "expires_at"))
+    expires_at = optional_time(document, "expires_at") if "expires_at" in document else None
+    return Entry(document["key"], stored_bytes(document), document["version"], expires_at)
 
 
 def _path(key: str) -> str:
@@ -80,8 +92,11 @@ def _condition(if_version: str | None, if_absent: bool = False) -> dict[str, str
     return headers
 
 
-def get(session: Session, key: str, *, consistency: Literal["quorum", "one"] = "quorum") -> Plan[Entry | None]:
+def get(
+    session: Session, key: str, *, consistency: Literal["quorum", "one"] = "quorum", timeout: float | None = None
+) -> Plan[Entry | None]:
     """Returns a key's entry, or None if it does not exist. With `consistency="one"` the entry may be stale."""
+    session = session.limited(timeout)
 
     def alone() -> Request:
         return Request("GET", _path(key), Safety.READ, query={} if consistency == "quorum" else {"consistency": consistency})
@@ -117,24 +132,43 @@ def put(
     if_version: str | None = None,
     if_absent: bool = False,
     idempotency_key: IdempotencyKey = None,
+    timeout: float | None = None,
 ) -> Plan[str]:
     """Stores bytes as they are, or any other value as JSON, and returns the new version.
 
     Without `ttl` the key never expires, even if it had an expiry. Raises Conflict if a condition does not hold.
     """
-    body = encode(value_member(value) if ttl is None else {**value_member(value), "ttl": ttl})
-    return (yield from _write(session, key, body, _condition(if_version, if_absent), idempotency_key))["version"] or SUPERSEDED
+    session = session.limited(timeout)
+    body = encode_value(value) if ttl is None else encode({**value_member(value), "ttl": ttl})
+    condition = _condition(if_version, if_absent) if if_absent or if_version is not None else {}
+    return (yield from _write(session, key, body, condition, idempotency_key))["version"] or SUPERSEDED
 
 
-def delete(session: Session, key: str, *, if_version: str | None = None, idempotency_key: IdempotencyKey = None) -> Plan[None]:
+def delete(
+    session: Session,
+    key: str,
+    *,
+    if_version: str | None = None,
+    idempotency_key: IdempotencyKey = None,
+    timeout: float | None = None,
+) -> Plan[None]:
     """Deletes a key if it exists. Raises Conflict if `if_version` is not its version."""
+    session = session.limited(timeout)
     yield from _write(session, key, None, _condition(if_version), idempotency_key)
 
 
 def compare_and_set(
-    session: Session, key: str, old: object, new: object, *, ttl: float | None = None, idempotency_key: IdempotencyKey = None
+    session: Session,
+    key: str,
+    old: object,
+    new: object,
+    *,
+    ttl: float | None = None,
+    idempotency_key: IdempotencyKey = None,
+    timeout: float | None = None,
 ) -> Plan[bool]:
     """Stores `new` if the key's value equals `old`, and returns whether it did. `old=None` expects no key."""
+    session = session.limited(timeout)
     body = {"key": key, **value_member(old, "old"), **value_member(new, "new"), **present(ttl=ttl)}
     try:
         yield from session.call(Request("POST", "/kv/cas", Safety.KEYED, body, idempotency_key=idempotency_key))
@@ -146,48 +180,64 @@ def compare_and_set(
 
 
 def update(
-    session: Session, key: str, change: Callable[[Any], object], *, default: object = None, ttl: float | None = None
+    session: Session,
+    key: str,
+    change: Callable[[Any], object],
+    *,
+    default: object = None,
+    ttl: float | None = None,
+    timeout: float | None = None,
 ) -> Plan[Any]:
     """Atomically replaces a key's value by `change(value)`, and returns the new value.
 
     `change` gets `default` if the key does not exist. It runs again whenever another client wrote first, so it must
-    have no side effects. Raises Conflict if that goes on for the client's timeout. As with `put`, the key expires only
+    have no side effects. Raises Conflict if that goes on for most of the timeout. As with `put`, the key expires only
     if `ttl` is given.
     """
-    deadline = session.runtime.now() + session.timeout
+    session = session.limited(session.timeout if timeout is None else timeout)
+    deadline = session.runtime.now() + session.timeout * CONFLICTS_SHARE
     for conflicts in itertools.count():
         entry = yield from get(session, key)
-        value = change(entry.value if entry else copy.deepcopy(default))
+        value = session.call_application(change, entry.value if entry else copy.deepcopy(default))
         try:
             yield from put(session, key, value, ttl=ttl, if_version=entry.version if entry else None, if_absent=not entry)
             break
         except Conflict as error:
             if error.code != "precondition_failed" or session.runtime.now() >= deadline:
                 raise
-        yield Wait(pause(conflicts) / 5)
+        yield Wait(min(pause(conflicts) / 5, max(0, deadline - session.runtime.now())))
     return value
 
 
 def increment(
-    session: Session, key: str, by: int = 1, *, ttl: float | None = None, idempotency_key: IdempotencyKey = None
+    session: Session,
+    key: str,
+    by: int = 1,
+    *,
+    ttl: float | None = None,
+    idempotency_key: IdempotencyKey = None,
+    timeout: float | None = None,
 ) -> Plan[int]:
     """Adds to a signed 64-bit integer and returns the sum. A missing key counts as 0, and only then does `ttl` apply."""
+    session = session.limited(timeout)
     body = present(key=key, by=by, ttl=ttl)
     document = yield from session.call(Request("POST", "/kv/increment", Safety.KEYED, body, idempotency_key=idempotency_key))
     return int(document["value"])
 
 
-def touch(session: Session, key: str, ttl: float | None) -> Plan[None]:
+def touch(session: Session, key: str, ttl: float | None, *, timeout: float | None = None) -> Plan[None]:
     """Lets a key expire `ttl` seconds from now, or never. The version changes. Raises NotFound if the key is gone."""
+    session = session.limited(timeout)
     yield from session.call(Request("POST", "/kv/touch", Safety.REPEATABLE, {"key": key, "ttl": ttl}))
 
 
-def delete_prefix(session: Session, prefix: str) -> Plan[int]:
+def delete_prefix(session: Session, prefix: str, *, timeout: float | None = None) -> Plan[int]:
     """Deletes the keys that begin with a non-empty prefix, page by page and not atomically.
 
     Returns their number, which omits the keys of an attempt whose response was lost. After an error, some keys may be
     gone already; call it again.
     """
+    session = session.limited(timeout)
     deleted = 0
     cursor = None
     while True:
@@ -197,13 +247,15 @@ def delete_prefix(session: Session, prefix: str) -> Plan[int]:
             return deleted
 
 
-def scan(session: Session, prefix: str = "") -> Source[Entry]:
+def scan(session: Session, prefix: str = "", *, timeout: float | None = None) -> Source[Entry]:
     """Yields the entries under a prefix in the order of their keys. The pages are not one snapshot."""
+    session = session.limiting_requests(timeout)
     return session.items("/kv", entry_of, prefix=prefix)
 
 
-def get_many(session: Session, keys: Iterable[str]) -> Plan[dict[str, Entry]]:
+def get_many(session: Session, keys: Iterable[str], *, timeout: float | None = None) -> Plan[dict[str, Entry]]:
     """Returns the entries of those keys that exist. The reads are not one snapshot."""
+    session = session.limited(timeout)
     if isinstance(keys, str):
         raise TypeError("expected several keys, found one string")
     entries: dict[str, Entry] = {}
@@ -223,9 +275,10 @@ def get_many(session: Session, keys: Iterable[str]) -> Plan[dict[str, Entry]]:
 
 
 def write_many(
-    session: Session, writes: Iterable[Put | Delete], *, idempotency_key: IdempotencyKey = None
+    session: Session, writes: Iterable[Put | Delete], *, idempotency_key: IdempotencyKey = None, timeout: float | None = None
 ) -> Plan[list[WriteResult]]:
     """Applies up to 1,000 writes of different keys, 1 MiB in all. Each succeeds or fails alone: check every `error`."""
+    session = session.limited(timeout)
     body = {"writes": [_write_document(write) for write in writes]}
     if not body["writes"]:
         return []

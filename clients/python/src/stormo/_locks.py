@@ -197,8 +197,9 @@ def lock(
         raise LockLost(f"the lock {name!r} was lost before the end of its block")
 
 
-def lock_owner(session: Session, name: str) -> Plan[str | None]:
+def lock_owner(session: Session, name: str, *, timeout: float | None = None) -> Plan[str | None]:
     """Returns the owner that holds a lock, or None if it is free."""
+    session = session.limited(timeout)
     owner: str | None = (yield from session.call(Request("GET", "/lock", Safety.READ, query={"name": name})))["owner"]
     return owner
 

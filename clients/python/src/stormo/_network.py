@@ -15,20 +15,25 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
+from functools import partial
 from typing import Generic, Protocol, TypeVar
 
 from ._effects import Disconnected, Send
+from ._framing import Endpoint
+from ._trust import Trust
 
 # The connections to one gateway for ordinary calls. Further calls wait for one, in order and until their deadline.
 CONNECTIONS_MAX = 256
 # The connections for the requests that must not wait behind a burst of calls; see `Send.has_priority`.
 PRIORITY_CONNECTIONS_MAX = 1024
+# The connections that one pool opens at once. A request that has waited for its turn takes an idle connection if it can.
+OPENINGS_MAX = 8
 CHUNK_BYTES = 64 << 10
 # Gateways close idle connections after 60 s.
 IDLE_MAX = 30.0
 # A connection that was active this many seconds ago is reused without asking the system whether it is still open.
 _UNCHECKED_AGE_MAX = 0.001
-_READ_TIMEOUT_MIN = 0.05
+_STEP_MIN = 0.05
 # For this many seconds, a result that came too late for one attempt serves the next, so that a slow resolver still works.
 _LATE_RESULT_AGE_MAX = 30.0
 
@@ -96,9 +101,14 @@ def shares(addresses: list[str], deadline: float) -> Iterator[tuple[str, float]]
             yield address, remaining / (len(addresses) - index)
 
 
-def read_timeout(send: Send, deadline: float) -> float:
-    """Shortens an attempt that waited for its connection. The silence of a stream does not depend on the deadline."""
-    return send.read_timeout if send.streams else min(send.read_timeout, max(_READ_TIMEOUT_MIN, deadline - time.monotonic()))
+def shortened(seconds: float, deadline: float) -> float:
+    """Returns the time for one step of an exchange."""
+    return min(seconds, max(_STEP_MIN, deadline - time.monotonic()))
+
+
+def response_deadline(send: Send, deadline: float) -> float:
+    """A request that got its connection late still gets a moment. Only silence ends a stream."""
+    return math.inf if send.streams else max(deadline, time.monotonic() + _STEP_MIN)
 
 
 def is_alive(descriptor: int, active_at: float) -> bool:
@@ -127,8 +137,39 @@ def all_busy() -> Disconnected:
     return Disconnected("all of this client's connections stayed busy", was_sent=False, is_untrusted=False)
 
 
+class Peer:
+    """What a pool needs to connect to its gateway, and the last failure to do so."""
+
+    def __init__(self, gateway: str, trust: Trust, resolver: Resolver, close_idle: Callable[[float], None]) -> None:
+        self.endpoint = Endpoint(gateway)
+        self.resolver = resolver
+        # Closes the gateway's connections, in both pools, that have been idle since before a time. When one connection fails,
+        # they have probably failed too, and each would cost a retry.
+        self.close_idle = close_idle
+        self._trust = trust
+        self._failure: tuple[float, str, bool] = (-math.inf, "", False)
+
+    @contextmanager
+    def connecting(self, waiting_since: float) -> Iterator[ssl.SSLContext | None]:
+        """The block opens a connection. It does not run if another opening has failed while this one waited for its turn."""
+        failed_at, message, is_untrusted = self._failure
+        if failed_at > waiting_since:
+            raise Disconnected(message, was_sent=False, is_untrusted=is_untrusted)
+        tls = self._trust.context() if self.endpoint.uses_tls else None
+        try:
+            yield tls
+        except OSError as error:
+            failure = disconnection(error, was_sent=False)
+            if tls and failure.is_untrusted and self._trust.reload(tls):
+                failure.is_untrusted = False
+            self._failure = (time.monotonic(), str(failure), failure.is_untrusted)
+            raise failure from error
+
+
 class _Closable(Protocol):
     def close(self) -> None: ...
+
+    def close_idle(self, used_before: float) -> None: ...
 
 
 Pool = TypeVar("Pool", bound=_Closable)
@@ -137,9 +178,9 @@ Pool = TypeVar("Pool", bound=_Closable)
 class Pools(Generic[Pool]):
     """Two pools for each gateway, so that neither a gateway that hangs nor a burst of calls takes all connections."""
 
-    def __init__(self, create: Callable[[str, int, ssl.SSLContext, Resolver], Pool], tls: ssl.SSLContext) -> None:
+    def __init__(self, create: Callable[[Peer, int], Pool], trust: Trust) -> None:
         self._create = create
-        self._tls = tls
+        self._trust = trust
         self._resolver = Resolver()
         self._pools: dict[tuple[str, bool], Pool] = {}
         self.is_closed = False
@@ -148,8 +189,15 @@ class Pools(Generic[Pool]):
         name = (send.gateway, send.has_priority)
         if pool := self._pools.get(name):
             return pool
-        size = PRIORITY_CONNECTIONS_MAX if send.has_priority else CONNECTIONS_MAX
-        return self._pools.setdefault(name, self._create(send.gateway, size, self._tls, self._resolver))
+        peer = Peer(send.gateway, self._trust, self._resolver, partial(self.close_idle, gateway=send.gateway))
+        return self._pools.setdefault(
+            name, self._create(peer, PRIORITY_CONNECTIONS_MAX if send.has_priority else CONNECTIONS_MAX)
+        )
+
+    def close_idle(self, used_before: float = math.inf, gateway: str | None = None) -> None:
+        for (url, _), pool in self._pools.copy().items():
+            if gateway in (None, url):
+                pool.close_idle(used_before)
 
     def close(self) -> None:
         self.is_closed = True

@@ -67,7 +67,11 @@ def _path(queue: str) -> str:
 
 
 def _settings(
-    ack_wait: float | None, attempts: float | None, backoff: Sequence[float] | None, dead_letters: str | None, max_run: float | None
+    ack_wait: float | None,
+    attempts: float | None,
+    backoff: Sequence[float] | None,
+    dead_letters: str | None,
+    max_run: float | None,
 ) -> Document:
     steps = None if backoff is None else list(backoff)
     check_seconds("ack_wait", ack_wait, ACK_WAIT)
@@ -95,6 +99,7 @@ def create_queue(
     dead_letter_topic: str | None = None,
     max_run: float | None = None,
     owns_topic: bool = False,
+    timeout: float | None = None,
 ) -> Plan[None]:
     """Creates a queue on an existing topic. Raises Conflict if the queue exists and differs in `ordered` or a given setting.
 
@@ -102,24 +107,28 @@ def create_queue(
     With `ordered`, the records of one key are handed out one at a time. An attempt fails after `max_run` seconds.
     With `owns_topic`, the queue creates the topic, which keeps only unsettled messages, and `max_attempts` may be `math.inf`.
     """
+    session = session.limited(timeout)
     check_choice("start", start, "earliest", "latest")
     body = _settings(ack_wait, max_attempts, backoff, dead_letter_topic, max_run)
     body |= present(topic=topic, ordered=ordered, owns_topic=owns_topic or None, **{"from": start})
     yield from session.call(Request("PUT", _path(queue), Safety.REPEATABLE, body))
 
 
-def describe_queue(session: Session, queue: str) -> Plan[dict[str, Any]]:
+def describe_queue(session: Session, queue: str, *, timeout: float | None = None) -> Plan[dict[str, Any]]:
     """Returns a queue's settings and its counts: `ready`, `in_flight`, `delayed`, `settled`, `dead` and `dead_open`."""
+    session = session.limited(timeout)
     return session.call(Request("GET", _path(queue), Safety.READ))
 
 
-def delete_queue(session: Session, queue: str) -> Plan[None]:
+def delete_queue(session: Session, queue: str, *, timeout: float | None = None) -> Plan[None]:
     """Deletes a queue. Its dead letters stay, and so does its topic unless the queue owns it."""
+    session = session.limited(timeout)
     yield from session.call(Request("DELETE", _path(queue), Safety.KEYED))
 
 
-def purge_queue(session: Session, queue: str) -> Plan[None]:
+def purge_queue(session: Session, queue: str, *, timeout: float | None = None) -> Plan[None]:
     """Drops all ready, in-flight and delayed messages, and the scheduled ones if the queue owns its topic."""
+    session = session.limited(timeout)
     yield from session.call(Request("POST", f"{_path(queue)}/purge", Safety.KEYED))
 
 
@@ -133,17 +142,22 @@ def alter_queue(
     dead_letter_topic: str | None = None,
     max_run: float | None = None,
     paused: bool | None = None,
+    timeout: float | None = None,
 ) -> Plan[dict[str, Any]]:
     """Changes the given settings and returns the queue, whose progress stays. `max_run=math.inf` removes that limit.
 
     A paused queue hands out nothing, but its running jobs can be extended and settled.
     """
+    session = session.limited(timeout)
     body = _settings(ack_wait, max_attempts, backoff, dead_letter_topic, max_run) | present(paused=paused)
     return session.call(Request("PATCH", _path(queue), Safety.REPEATABLE, body))
 
 
-def peek(session: Session, queue: str, state: Literal["in_flight", "delayed", "dead"]) -> Source[PeekedMessage]:
+def peek(
+    session: Session, queue: str, state: Literal["in_flight", "delayed", "dead"], *, timeout: float | None = None
+) -> Source[PeekedMessage]:
     """Yields the messages in one state without taking them."""
+    session = session.limiting_requests(timeout)
     check_choice("state", state, "in_flight", "delayed", "dead")
     return session.items(f"{_path(queue)}/messages", _peeked, state=state)
 
@@ -162,13 +176,15 @@ def _peeked(item: Document) -> PeekedMessage:
     )
 
 
-def redrive(session: Session, queue: str, ids: Iterable[str] | None = None) -> Plan[int]:
+def redrive(session: Session, queue: str, ids: Iterable[str] | None = None, *, timeout: float | None = None) -> Plan[int]:
     """Returns the dead letters with these ids, or all that exist now, to this queue only. The result is their number."""
+    session = session.limited(timeout)
     return _close_letters(session, f"{_path(queue)}/redrive", ids)
 
 
-def discard(session: Session, queue: str, ids: Iterable[str] | None = None) -> Plan[int]:
+def discard(session: Session, queue: str, ids: Iterable[str] | None = None, *, timeout: float | None = None) -> Plan[int]:
     """Drops the dead letters with these ids, or all that exist now. The result is their number."""
+    session = session.limited(timeout)
     return _close_letters(session, f"{_path(queue)}/discard", ids)
 
 
@@ -224,12 +240,19 @@ def send_receipts(
 
 
 def receive(
-    session: Session, queue: str | Sequence[str], *, limit: int = 1, wait: float = 0, ack_wait: float | None = None
+    session: Session,
+    queue: str | Sequence[str],
+    *,
+    limit: int = 1,
+    wait: float = 0,
+    ack_wait: float | None = None,
+    timeout: float | None = None,
 ) -> Plan[list[Message]]:
     """Takes up to `limit` messages, waiting up to `wait` seconds for the first. The caller extends and settles them.
 
     Given several queues, it takes from the first that has a message.
     """
+    session = session.limited(timeout)
     names = queue_names(queue)
     check_count("limit", limit, BATCH_MAX)
     check_seconds("wait", wait, RECEIVE_WAIT)
@@ -238,30 +261,45 @@ def receive(
     return [Message(**message_fields(item, names[0])) for item in document["messages"]]
 
 
-def ack(session: Session, queue: str, messages: Iterable[Message]) -> Plan[list[Message]]:
+def ack(session: Session, queue: str, messages: Iterable[Message], *, timeout: float | None = None) -> Plan[list[Message]]:
     """Durably acknowledges messages. Returns the stale ones, which another worker may have by now."""
+    session = session.limited(timeout)
     return send_receipts(session, queue, "ack", messages)
 
 
 def nack(
-    session: Session, queue: str, messages: Iterable[Message], *, delay: float | None = None, reason: object = None
+    session: Session,
+    queue: str,
+    messages: Iterable[Message],
+    *,
+    delay: float | None = None,
+    reason: object = None,
+    timeout: float | None = None,
 ) -> Plan[list[Message]]:
     """Has messages delivered again after `delay` seconds, or after the queue's backoff. Returns the stale ones."""
+    session = session.limited(timeout)
     check_seconds("delay", delay, RETRY_DELAY)
     return send_receipts(session, queue, "nack", messages, delay_sec=delay, reason=reason_text(reason))
 
 
-def extend(session: Session, queue: str, messages: Iterable[Message], *, ack_wait: float | None = None) -> Plan[list[Message]]:
+def extend(
+    session: Session, queue: str, messages: Iterable[Message], *, ack_wait: float | None = None, timeout: float | None = None
+) -> Plan[list[Message]]:
     """Moves the messages' deadline to `ack_wait` seconds from now. Returns the stale ones."""
+    session = session.limited(timeout)
     check_seconds("ack_wait", ack_wait, ACK_WAIT)
     return send_receipts(session, queue, "extend", messages, ack_wait_sec=ack_wait)
 
 
-def release(session: Session, queue: str, messages: Iterable[Message]) -> Plan[list[Message]]:
+def release(session: Session, queue: str, messages: Iterable[Message], *, timeout: float | None = None) -> Plan[list[Message]]:
     """Returns messages that were not begun, without counting their attempt. Returns the stale ones."""
+    session = session.limited(timeout)
     return send_receipts(session, queue, "release", messages)
 
 
-def reject(session: Session, queue: str, messages: Iterable[Message], reason: object) -> Plan[list[Message]]:
+def reject(
+    session: Session, queue: str, messages: Iterable[Message], reason: object, *, timeout: float | None = None
+) -> Plan[list[Message]]:
     """Sends messages to the dead-letter topic. Returns the stale ones."""
+    session = session.limited(timeout)
     return send_receipts(session, queue, "reject", messages, reason=reason_text(reason))

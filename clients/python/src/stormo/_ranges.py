@@ -12,12 +12,15 @@ from ._topics import Record, describe_topic, record_fields, topic_path
 END_OF_TIME = "9999-01-01T00:00:00Z"
 
 
-def read_range(session: Session, topic: str, *, since: datetime | None = None, until: datetime | None = None) -> Source[Record]:
+def read_range(
+    session: Session, topic: str, *, since: datetime | None = None, until: datetime | None = None, timeout: float | None = None
+) -> Source[Record]:
     """Yields the records that were appended from `since` to just before `until`, one partition after the other, and ends.
 
     By default it begins at the oldest record. It leaves out the records that are appended after the first iteration.
     Raises Refused with the code `offset_gone` if retention overtakes it.
     """
+    session = session.limiting_requests(timeout)
     first, last = time_text("since", since), time_text("until", until)
     if since and until and since > until:
         raise ValueError(f"since ({first}) is after until ({last})")

@@ -76,16 +76,24 @@ def publish_later(
     key: str | bytes | None = None,
     headers: Headers | None = None,
     idempotency_key: IdempotencyKey = None,
+    timeout: float | None = None,
 ) -> Plan[Scheduled]:
     """Stores a record that is appended once, after `delay` seconds or `at` a time. It replaces a waiting record of the same `id`."""
+    session = session.limited(timeout)
     records = [DelayedRecord(value, delay=delay, at=at, id=id, key=key, headers=headers)]
     return (yield from publish_many_later(session, topic, records, idempotency_key=idempotency_key))[0]
 
 
 def publish_many_later(
-    session: Session, topic: str, records: Iterable[DelayedRecord], *, idempotency_key: IdempotencyKey = None
+    session: Session,
+    topic: str,
+    records: Iterable[DelayedRecord],
+    *,
+    idempotency_key: IdempotencyKey = None,
+    timeout: float | None = None,
 ) -> Plan[list[Scheduled]]:
     """Stores records of up to 1 MiB in all, each with its own time."""
+    session = session.limited(timeout)
     body = {"records": [_delayed_document(record) for record in records]}
     if not body["records"]:
         return []
@@ -100,16 +108,18 @@ def _delayed_document(record: DelayedRecord) -> Document:
     return content | timing_members(record.delay, record.at, record.id)
 
 
-def scheduled(session: Session, topic: str) -> Source[ScheduledRecord]:
+def scheduled(session: Session, topic: str, *, timeout: float | None = None) -> Source[ScheduledRecord]:
     """Yields a topic's waiting records, the earliest first."""
+    session = session.limiting_requests(timeout)
     return session.items(
         f"{topic_path(topic)}/scheduled",
         lambda item: ScheduledRecord(item["id"], parse_time(item["deliver_at"]), **content_fields(item)),
     )
 
 
-def cancel_scheduled(session: Session, topic: str, id: str) -> Plan[bool]:
+def cancel_scheduled(session: Session, topic: str, id: str, *, timeout: float | None = None) -> Plan[bool]:
     """Cancels a waiting record. Returns False if none has this id, as after the record was appended."""
+    session = session.limited(timeout)
     try:
         yield from session.call(Request("DELETE", f"{topic_path(topic)}/scheduled/{segment(id)}", Safety.KEYED))
     except NotFound as error:
@@ -136,27 +146,32 @@ def put_schedule(
     missed: Literal["one", "skip", "all"] | None = None,
     key: str | bytes | None = None,
     headers: Headers | None = None,
+    timeout: float | None = None,
 ) -> Plan[dict[str, Any]]:
     """Creates or replaces a schedule, which publishes the record at each time of a five-field cron expression, and returns it.
 
     `time_zone` is UTC by default. `missed` says how many of the times that passed during an outage are published afterwards.
     """
+    session = session.limited(timeout)
     check_choice("missed", missed, "one", "skip", "all")
     record = record_document(NewRecord(value, key=key, headers=headers))
     body = present(topic=topic, cron=cron, time_zone=time_zone, missed=missed, record=record)
     return session.call(Request("PUT", _path(name), Safety.REPEATABLE, body))
 
 
-def describe_schedule(session: Session, name: str) -> Plan[dict[str, Any]]:
+def describe_schedule(session: Session, name: str, *, timeout: float | None = None) -> Plan[dict[str, Any]]:
     """Returns a schedule's settings and its `next` five times, as the gateway describes them."""
+    session = session.limited(timeout)
     return session.call(Request("GET", _path(name), Safety.READ))
 
 
-def delete_schedule(session: Session, name: str) -> Plan[None]:
+def delete_schedule(session: Session, name: str, *, timeout: float | None = None) -> Plan[None]:
     """Deletes a schedule. The records that it has published stay."""
+    session = session.limited(timeout)
     yield from session.call(Request("DELETE", _path(name), Safety.KEYED))
 
 
-def schedules(session: Session) -> Source[dict[str, Any]]:
+def schedules(session: Session, *, timeout: float | None = None) -> Source[dict[str, Any]]:
     """Yields the schedules by name."""
+    session = session.limiting_requests(timeout)
     return session.items("/schedules", dict)

@@ -1,19 +1,22 @@
 """Decides which gateway gets a request, when it is repeated, and what its failure means."""
 
+import copy
 import enum
 import logging
+import math
 import os
 import random
 import re
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Literal, TypeAlias, TypeVar
 from urllib.parse import quote, urlencode, urlsplit
 
 from ._batching import Batcher
+from ._checks import check_number, check_timeout
 from ._documents import Document, encode, exact, parse, with_decoded_values
 from ._effects import Disconnected, Emit, Plan, Response, Runtime, Send, Source, Wait
-from ._errors import Denied, OutcomeUnknown, Refused, StormoError, Unavailable, error_of
+from ._errors import ClientClosed, ClosedInDoubt, Denied, OutcomeUnknown, Refused, StormoError, Unavailable, error_of
 from ._write_ids import WriteIds, refuses_parameter
 
 T = TypeVar("T")
@@ -35,6 +38,8 @@ SILENCE_MAX = 25.0
 CLEANUP_MAX = 5.0
 # A repetition usually settles a 504. A gateway that says so this often cannot find out.
 UNKNOWN_RESPONSES_MAX = 3
+# A call that repeats itself after conflicts begins no round after this share of its timeout, so that the last one can end.
+CONFLICTS_SHARE = 0.75
 FOREIGN_BODY_SHOWN_MAX = 200
 PAGE_MAX = 1000
 # A client has a batcher for each topic that it publishes to. Beyond this number it begins with new ones.
@@ -89,6 +94,13 @@ class Unsettled:
     outage: tuple[int, Response | Disconnected] | None = None
 
 
+@dataclass(slots=True)
+class _Reach:
+    # The index of the gateway that is tried first.
+    preferred: int = 0
+    has_connected: bool = False
+
+
 def pause(failures: int) -> float:
     """Returns an exponential backoff with jitter."""
     return min(PAUSE_MAX, PAUSE_MIN * 2.0 ** min(failures, 16)) * random.uniform(0.5, 1)
@@ -102,30 +114,84 @@ def check_header(name: str, value: str) -> str:
 
 
 class Session:
-    """The state that all requests of a client share. Threads may use it at once: each field is replaced atomically."""
+    """The state that all requests of a client share. Threads may use it at once: each field is replaced atomically.
+
+    A call with its own timeout or trace works on a shallow copy.
+    """
 
     def __init__(self, gateways: str | Sequence[str], token: str | None, timeout: float, runtime: Runtime) -> None:
         addresses = [gateways] if isinstance(gateways, str) else gateways
         self._gateways = [_base_url(exact(address)) for address in addresses]
         if not self._gateways:
             raise ValueError("expected at least one gateway, such as 'http://127.0.0.1:8080'")
-        if not 0 < timeout < float("inf"):
-            raise ValueError(f"timeout must be a positive number of seconds, not {timeout}")
+        check_timeout(timeout)
         self._headers = {} if token is None else {"Authorization": f"Bearer {check_header('token', token)}"}
         self._json_headers = {**self._headers, "Content-Type": "application/json"}
-        self._batchers: dict[object, Batcher] = {}
-        self._preferred = 0
-        self._has_connected = False
+        self._reach = _Reach()
+        # When all requests of the call must have ended.
+        self._end = math.inf
         self.timeout = timeout
+        self.traceparent: str | None = None
         self.runtime = runtime
         self.write_ids = WriteIds()
+        # The session that belongs to no call.
+        self.root = self
 
-    def batcher(self, route: T, create: Callable[["Session", T], Batcher]) -> Batcher:
-        if batcher := self._batchers.get(route):
+    @property
+    def preferred(self) -> int:
+        return self._reach.preferred
+
+    @property
+    def has_one_gateway(self) -> bool:
+        return len(self._gateways) == 1
+
+    def limiting_requests(self, timeout: float | None) -> "Session":
+        """Returns a session in which each request has `timeout` seconds."""
+        if timeout is None:
+            return self
+        check_number("timeout", timeout)
+        check_timeout(timeout)
+        session = copy.copy(self)
+        session.timeout = timeout
+        return session
+
+    def limited(self, timeout: float | None) -> "Session":
+        """Returns a session whose requests all end within `timeout` seconds from now."""
+        if timeout is None:
+            return self
+        session = self.limiting_requests(timeout)
+        session._end = self.runtime.now() + timeout
+        return session
+
+    def traced(self, traceparent: str) -> "Session":
+        session = copy.copy(self)
+        session.traceparent = traceparent
+        session._headers = {**self._headers, "traceparent": traceparent}
+        session._json_headers = {**self._json_headers, "traceparent": traceparent}
+        return session
+
+    def call_application(self, function: Callable[..., T], *arguments: object) -> T:
+        """The function's time does not count toward the timeout of a `limited` session."""
+        began = self.runtime.now()
+        result = function(*arguments)
+        self._end += self.runtime.now() - began
+        return result
+
+    def time_left(self, now: float) -> float:
+        """Returns the seconds for a request that begins now."""
+        if now + self.timeout <= self._end:
+            return self.timeout
+        if now >= self._end:
+            raise Unavailable(f"the call has used up its timeout of {self.timeout:g} s")
+        return self._end - now
+
+    def batcher(self, name: T, create: Callable[["Session", T], Batcher]) -> Batcher:
+        batchers: dict[object, Batcher] = self.runtime.batchers()
+        if batcher := batchers.get(name):
             return batcher
-        if len(self._batchers) >= BATCHERS_MAX:
-            self._batchers = {}
-        return self._batchers.setdefault(route, create(self, route))
+        if len(batchers) >= BATCHERS_MAX:
+            batchers.clear()
+        return batchers.setdefault(name, create(self.root, name))
 
     def call(self, request: Request) -> Plan[Document]:
         return (yield from self.send(request)).document
@@ -153,52 +219,76 @@ class Session:
 
         now = self.runtime.now
         timeout = self.timeout if request.timeout is None else request.timeout
-        deadline = now() + timeout + request.wait if deadline is None else deadline
-        index, attempts = self._preferred, None
+        if deadline is None:
+            deadline = now() + request.wait + (self.time_left(now()) if request.timeout is None else timeout)
+        index, attempts, wait = self._reach.preferred, None, request.wait
         if earlier:
-            attempts = _Attempts(self._gateways, index, request, key, deadline)
+            attempts = Attempts(self._gateways, index, request, key, deadline)
             attempts.resume(earlier)
             if earlier.outage:
-                self._record(attempts, request, *earlier.outage, earlier.problem)
+                self._record(attempts, *earlier.outage, earlier.problem)
         while True:
-            if attempts:
-                index, delay = attempts.choose(now())
-                if delay > 0:
-                    yield Wait(delay)
-            gateway, left = self._gateways[index], max(PAUSE_MIN, deadline - now())
-            patience = _patience(timeout, left)
-            connect, read = min(CONNECT_MAX, patience), SILENCE_MAX if request.streams else patience + request.wait
             outcome: Response | Disconnected
             try:
+                if attempts:
+                    index = yield from self._await_turn(attempts)
+                    # The body of a keyed request must not change, so only a read's wait can shrink to what is left of it.
+                    if wait and request.safety is Safety.READ:
+                        wait = max(0, deadline - timeout - now())
+                        target, body = _with_wait(request, wait)
+                gateway, left = self._gateways[index], deadline - now()
+                patience = _patience(timeout, left)
+                connect, read = min(CONNECT_MAX, patience), SILENCE_MAX if request.streams else patience + wait
+                left = max(left, patience + wait)
                 response: Response = yield Send(
-                    request.method,
-                    gateway,
-                    target,
-                    headers,
-                    body,
-                    connect,
-                    read,
-                    request.streams,
-                    left + request.wait,
-                    has_priority,
+                    request.method, gateway, target, headers, body, connect, read, request.streams, left, has_priority
                 )
             except Disconnected as failure:
                 outcome, document = failure, Document()
+            except ClientClosed as closed:
+                raise attempts.after_closing(closed) if attempts else closed from None
             else:
                 document, is_success = _interpret(response, request.streams, request.may_be_null)
                 self._observe(response, document, is_success)
                 if is_success:
-                    self._preferred = index
+                    self._reach.preferred = index
                     return Reply(document, response.stream, gateway)
                 outcome = response
-            attempts = attempts or _Attempts(self._gateways, index, request, key, deadline)
-            self._record(attempts, request, index, outcome, document)
+            attempts = attempts or Attempts(self._gateways, index, request, key, deadline)
+            self._record(attempts, index, outcome, document)
             self._avoid(index)
 
-    def attempt(self, target: str, body: bytes | None, seconds: float, has_priority: bool) -> Plan[Document | Unsettled]:
-        """Sends one POST, or a GET if there is no body, to the last gateway that worked, and never repeats it."""
-        index, patience = self._preferred, _patience(self.timeout, seconds)
+    def _await_turn(self, attempts: "Attempts") -> Plan[int]:
+        index, delay = attempts.choose(self.runtime.now())
+        if delay > 0:
+            yield Wait(delay)
+        return index
+
+    def harmless_attempts(self, path: str, deadline: float) -> "Attempts":
+        """Returns the argument for `await_next_gateway`, for a POST whose failed attempts have changed nothing."""
+        return Attempts(self._gateways, self.preferred, Request("POST", path, Safety.READ), None, deadline)
+
+    def await_next_gateway(
+        self, attempts: "Attempts", outage: tuple[int, Response | Disconnected], problem: Document
+    ) -> Plan[int]:
+        """Applies the rules of `send` to a failure of `attempt`. Returns the gateway's index, or raises the final error."""
+        self._record(attempts, *outage, problem)
+        self._avoid(outage[0])
+        return (yield from self._await_turn(attempts))
+
+    def attempt(
+        self,
+        index: int,
+        target: str,
+        body: bytes | None,
+        seconds: float,
+        has_priority: bool,
+        more: Mapping[str, str] | None = None,
+    ) -> Plan[Document | Unsettled]:
+        """Sends one POST, or a GET if there is no body, to the gateway of this index, and never repeats it."""
+        patience = _patience(self.timeout, seconds)
         method, headers = ("GET", self._headers) if body is None else ("POST", self._json_headers)
+        headers = {**headers, **more} if more else headers
         connect, left = min(CONNECT_MAX, patience), max(patience, seconds)
         try:
             response: Response = yield Send(
@@ -218,33 +308,32 @@ class Session:
         return Unsettled(isinstance(error, OutcomeUnknown), problem=document, outage=(index, response))
 
     def _observe(self, response: Response, document: Document, is_success: bool) -> None:
-        if is_success or _is_problem(document) or response.time:
-            self._has_connected = True
+        if is_success or is_problem(document) or response.time:
+            self._reach.has_connected = True
             if response.stream is None:
                 self.write_ids.observe(response.time, self.runtime.now())
 
     def _avoid(self, index: int) -> None:
-        if self._preferred == index:
-            self._preferred = (index + 1) % len(self._gateways)
+        if self._reach.preferred == index:
+            self._reach.preferred = (index + 1) % len(self._gateways)
 
     def _error_of(self, status: int, problem: Document) -> StormoError:
         error = error_of(status, problem)
         # Once the address has proved right, another server's response means that a proxy has lost its gateways.
-        is_foreign = self._has_connected and not _is_problem(problem) and not _is_invalid(error)
+        is_foreign = self._reach.has_connected and not is_problem(problem) and not _is_invalid(error)
         if isinstance(error, Refused) and (is_foreign or refuses_parameter(problem, "retry")):
             return (OutcomeUnknown if status < 300 else Unavailable)(str(error), error.problem)
         return error
 
-    def _record(
-        self, attempts: "_Attempts", request: Request, index: int, outcome: Response | Disconnected, problem: Document
-    ) -> None:
+    def _record(self, attempts: "Attempts", index: int, outcome: Response | Disconnected, problem: Document) -> None:
         if isinstance(outcome, Disconnected):
             attempts.record_disconnection(index, outcome, self.runtime.now())
             return
         error = self._error_of(outcome.status, problem)
         if isinstance(error, Refused):
-            advice = " (this client has no token: pass token=)" if outcome.status == 401 and not self._headers else ""
-            error.args = (f"{request.method} {request.path}: {error}{advice}",)
+            has_token = "Authorization" in self._headers
+            advice = " (this client has no token: pass token=)" if outcome.status == 401 and not has_token else ""
+            error.args = (f"{attempts.what}: {error}{advice}",)
         attempts.record_problem(index, outcome, error, self.runtime.now())
 
     def outlast(self, what: str, attempt: Callable[[], Plan[T]], until: float = float("inf")) -> Plan[T]:
@@ -252,19 +341,22 @@ class Session:
         while True:
             try:
                 return (yield from attempt())
+            except ClientClosed:
+                raise
             except (Unavailable, OutcomeUnknown) as error:
                 delay = max(PAUSE_MAX, error.retry_after)
-                if not self._has_connected or self.runtime.now() + delay >= until:
+                if not self._reach.has_connected or self.runtime.now() + delay >= until:
                     raise
                 log.warning("%s waits for the cluster: %s", what, error)
             yield Wait(delay)
 
 
-class _Attempts:
+class Attempts:
     """The failed attempts of one request. Its methods raise the request's error once a further attempt is pointless."""
 
     def __init__(self, gateways: list[str], first: int, request: Request, key: str | None, deadline: float) -> None:
         self.deadline = deadline
+        self.what = f"{request.method} {request.path}"
         self._gateways = gateways
         self._request = request
         self._key = key
@@ -335,13 +427,20 @@ class _Attempts:
     def _is_unknown(self) -> bool:
         return self._may_have_applied and self._request.safety is not Safety.READ
 
+    def after_closing(self, closed: ClientClosed) -> ClientClosed:
+        """Closing the client does not settle a write that was sent."""
+        if not self._is_unknown:
+            return closed
+        error = ClosedInDoubt(f"{self.what} may or may not have taken effect ({closed})", self._problem)
+        error.idempotency_key = self._key
+        return error
+
     def _failure(self) -> StormoError:
-        what = f"{self._request.method} {self._request.path}"
         reasons = "; ".join(f"{self._gateways[index]}: {reason}" for index, reason in self._reasons.items())
         reasons = reasons or str(self._problem.get("detail", "no response"))
-        error: StormoError = Unavailable(f"{what} failed ({reasons})", self._problem)
+        error: StormoError = Unavailable(f"{self.what} failed ({reasons})", self._problem)
         if self._is_unknown:
-            error = OutcomeUnknown(f"{what} may or may not have taken effect ({reasons})", self._problem)
+            error = OutcomeUnknown(f"{self.what} may or may not have taken effect ({reasons})", self._problem)
             error.idempotency_key = self._key
         error.retry_after = self._retry_after
         return error
@@ -369,12 +468,20 @@ def _target(request: Request) -> str:
     return f"{request.path}?{urlencode(given, quote_via=quote)}" if given else request.path
 
 
+def _with_wait(request: Request, wait: float) -> tuple[str, bytes | None]:
+    """Returns the target and the body of a request whose `wait_ms` is replaced."""
+    member = {"wait_ms": math.ceil(wait * 1000)}
+    if isinstance(request.body, dict):
+        return _target(request), encode(request.body | member)
+    return _target(replace(request, query={**request.query, **member})), request.body
+
+
 def _is_invalid(error: StormoError) -> bool:
     """Whether the request itself is refused, so that every attempt gets this error, from a gateway or from a proxy."""
     return error.status in (400, 413, 414, 422, 431) and error.code != "idempotency_key_reused"
 
 
-def _is_problem(document: Document) -> bool:
+def is_problem(document: Document) -> bool:
     return isinstance(document.get("code"), str)
 
 

@@ -1,23 +1,35 @@
 """The cheap first attempt of gets, puts, deletes and publishes, which concurrent calls share (ADRs 55 and 56).
 
-That attempt is made once. A call that it does not settle continues alone on its own route, so errors and retries are each call's own.
+A request that fails as a whole is repeated as a whole, so that a slow gateway gets no more work than a fast one. A call that is
+refused, or whose outcome no gateway remembers, continues alone on its own route.
 """
 
+import copy
+import math
 from collections import Counter
 from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import replace
 from functools import lru_cache, partial
 from typing import Any, NamedTuple, TypeAlias
 
 from ._batching import BATCH_BYTES_MAX, Batcher, Call
 from ._documents import Document, exact, segment
-from ._effects import Await, Plan
-from ._errors import StormoError
-from ._session import ATTEMPT_MAX, BATCHERS_MAX, CONNECT_MAX, IdempotencyKey, Request, Safety, Session, Unsettled
+from ._effects import Await, Disconnected, Plan, Response, Wait
+from ._errors import ClientClosed, StormoError
+from ._session import ATTEMPT_MAX, BATCHERS_MAX, IdempotencyKey, Request, Safety, Session, Unsettled, is_problem, pause
 from ._write_ids import is_write_id, refuses_parameter
 
-# The calls of a shared read continue alone after this many seconds, so that a slow key does not hold up the others.
-SHARED_READ_MAX = 1.0
+# After this many seconds, the gateway answers a shared read without its slow keys.
+KEY_WAIT_MAX = 1.0
+# The seconds for which a client with other gateways asks one for a lost response.
+RECALL_MAX = 2.0
+# Behind a balancer, the next request may reach the gateway that remembers.
+RECALL_MISSES_MAX = 3
+# How often refused entries are sent again at once. Nodes that pace their writers refuse every write id, so writes then go alone.
+PROMPT_REPEATS_MAX = 2
+# The refusals that no other kind of request would escape at the same gateway.
+OUTAGE_CODES = ("no_quorum", "unreachable", "shutting_down", "no_nodes")
 DEADLINE_MARGIN_MAX = 1.0
 # Unlike the route of one key, that of many takes no body over 1 MiB.
 KEY_ENTRY_BYTES_MAX = 1_000_000
@@ -57,14 +69,20 @@ def _records_route(topic: str, has_write_id: bool) -> Route:
     return Route(f"/topics/{segment(topic)}/records", b"records", has_write_id)
 
 
-def append_record(session: Session, topic: str, key: bytes | None, entry: bytes, given: IdempotencyKey) -> Plan[Document]:
-    """Returns either the record's place, or a response whose `offsets` has it."""
+def append_record(
+    session: Session, topic: str, key: bytes | None, entry: bytes, traced: bytes, given: IdempotencyKey
+) -> Plan[Document]:
+    """Returns either the record's place, or a response whose `offsets` has it.
+
+    `traced` is the entry with the call's trace. A request with a key must not carry it, because the caller may repeat that
+    request in another span, and its body would differ.
+    """
     route = _records_route(exact(topic), given is None)
 
     def alone() -> Request:
         return Request("POST", route.path, Safety.KEYED, route.body([entry]), idempotency_key=given)
 
-    return _perform(session, route, entry, key, alone) if given is None or given is False else _send_alone(session, alone())
+    return _perform(session, route, traced, key, alone) if given is None or given is False else _send_alone(session, alone())
 
 
 def append_records(session: Session, path: str, body: bytes, given: IdempotencyKey) -> Plan[Document]:
@@ -72,10 +90,9 @@ def append_records(session: Session, path: str, body: bytes, given: IdempotencyK
     request, now = Request("POST", path, Safety.KEYED, body, idempotency_key=given), session.runtime.now()
     if given is not None or not (write_id := session.write_ids.make(now)):
         return (yield from _send_alone(session, request))
-    outcome = yield from _attempt(session, path, body, write_id, session.timeout, has_priority=False)
-    return (
-        (yield from session.send(request, outcome, now + session.timeout)).document if isinstance(outcome, Unsettled) else outcome
-    )
+    deadline = now + session.time_left(now)
+    outcome = yield from _attempt(session, session.preferred, path, body, write_id, deadline, has_priority=False)
+    return (yield from session.send(request, outcome, deadline)).document if isinstance(outcome, Unsettled) else outcome
 
 
 def _send_alone(session: Session, request: Request) -> Plan[Document]:
@@ -90,69 +107,153 @@ def _perform(
     now = session.runtime.now()
     if route.has_write_id and session.write_ids.are_unsupported(now):
         return (yield from session.call(alone()))
-    call = Call(entry, key, now + session.timeout)
-    batcher = session.batcher(route, _make_batcher)
-    outcome: Outcome | None = None
+    seconds = session.time_left(now)
+    call = Call(entry, key, now + seconds, session.timeout)
+    # A request ends at the earliest deadline of its calls, so only timeouts within a factor of two share one.
+    batcher = session.batcher((route, math.frexp(seconds)[1]), _make_batcher)
+    outcome: Outcome | StormoError | None = None
     try:
         is_small = len(entry) <= BATCH_BYTES_MAX
         if is_small and batcher.enter(call):
             outcome = yield Await(call.promise)
         elif route.has_write_id and (write_id := session.write_ids.make(now)):
-            whole = yield from _attempt(
-                session, route.path, route.body([entry]), write_id, session.timeout, has_priority=is_small
-            )
+            body = route.body([entry])
+            whole = yield from _attempt(session, session.preferred, route.path, body, write_id, call.deadline, is_small)
             (outcome,) = _split(route, [call], whole, write_id)
         if isinstance(outcome, dict):
             return outcome
+        if isinstance(outcome, StormoError):
+            raise outcome
         return (yield from session.send(alone(), outcome, call.deadline)).document
     finally:
         batcher.leave(call)
 
 
-def _make_batcher(session: Session, route: Route) -> Batcher:
-    margin = min(DEADLINE_MARGIN_MAX, session.timeout / 4)
+def _make_batcher(session: Session, name: tuple[Route, int]) -> Batcher:
+    route, exponent = name
+    margin = min(DEADLINE_MARGIN_MAX, math.ldexp(0.5, exponent) / 4)
     return Batcher(session.runtime, partial(_send_batch, session, route), route.member == _WRITES.member, margin)
 
 
 def _attempt(
-    session: Session, path: str, body: bytes, write_id: str | None, seconds: float, *, has_priority: bool = True
+    session: Session, gateway: int, path: str, body: bytes, write_id: str | None, deadline: float, has_priority: bool
 ) -> Plan[Outcome]:
-    outcome = yield from session.attempt(f"{path}?first={write_id}" if write_id else path, body, seconds, has_priority)
-    if isinstance(outcome, Unsettled):
-        if refuses_parameter(outcome.problem, "first"):
-            session.write_ids.forget(session.runtime.now())
-        if outcome.may_have_applied:
-            return replace(outcome, retry_id=write_id)
+    """Makes the first attempt at a write, and asks the same gateway for its response if that is lost."""
+    target = f"{path}?first={write_id}" if write_id else path
+    outcome = yield from session.attempt(gateway, target, body, deadline - session.runtime.now(), has_priority)
+    if not isinstance(outcome, Unsettled) or not write_id:
+        return outcome
+    if refuses_parameter(outcome.problem, "first"):
+        session.write_ids.forget(session.runtime.now())
+    if not outcome.may_have_applied:
         # A gateway also refuses an id that was too long on its way, which is no reason to wait.
-        if write_id and outcome.problem.get("status") == 503:
-            return replace(outcome, outage=None)
-    return outcome
+        return replace(outcome, outage=None) if outcome.problem.get("code") == "unavailable" else outcome
+    if not is_problem(outcome.problem):
+        with suppress(ClientClosed):
+            if remembered := (yield from _recall(session, gateway, f"{path}?recall={write_id}", body, deadline, has_priority)):
+                return remembered
+    return replace(outcome, retry_id=write_id)
+
+
+def _recall(
+    session: Session, gateway: int, target: str, body: bytes, deadline: float, has_priority: bool
+) -> Plan[Document | None]:
+    """Returns None if the gateway is gone, has never seen the write id, or is older than 0.5.0."""
+    now, misses, failures = session.runtime.now, 0, 0
+    until = deadline if session.has_one_gateway else now() + min(RECALL_MAX, (deadline - now()) / 3)
+    while now() < until and misses < RECALL_MISSES_MAX:
+        outcome = yield from session.attempt(gateway, target, body, until - now(), has_priority)
+        if not isinstance(outcome, Unsettled):
+            return outcome
+        if outcome.outage is None:
+            misses += 1 if outcome.problem.get("code") == "result_not_found" else RECALL_MISSES_MAX
+        elif is_problem(outcome.problem) or not (outcome.may_have_applied or session.has_one_gateway):
+            break
+        else:
+            yield Wait(max(0, min(pause(failures), until - now())))
+            failures += 1
+    return None
 
 
 def _send_batch(session: Session, route: Route, calls: list[Call]) -> Plan[None]:
+    deadline, timeout = min([call.deadline for call in calls]), min([call.timeout for call in calls])
+    session = session if timeout == session.timeout else session.limiting_requests(timeout)
+    # `_write` removes cancelled calls from the list, which belongs to the batcher.
+    calls, gateway, attempts, prompt_repeats = list(calls), session.preferred, None, 0
+    while True:
+        if route is _READS:
+            outcomes = yield from _read(session, gateway, calls, deadline, skips_slow_keys=not prompt_repeats)
+        else:
+            outcomes = yield from _write(session, gateway, route, calls, deadline)
+        if not (failed := _settle_final(route, calls, outcomes, prompt_repeats)):
+            return
+        failure = next((one for one in failed.values() if _is_outage(one)), None)
+        if failure is None and prompt_repeats < PROMPT_REPEATS_MAX:
+            prompt_repeats += 1
+        else:
+            failure = failure or next(iter(failed.values()))
+            attempts = attempts or session.harmless_attempts(route.path, deadline)
+            outage = failure.outage or (gateway, Response(failure.problem["status"], None, b""))
+            try:
+                gateway = yield from session.await_next_gateway(attempts, outage, failure.problem)
+            except StormoError as error:
+                for call, own in failed.items():
+                    has_time_left = call.deadline - deadline > call.timeout / 10
+                    call.settle(own if has_time_left else copy.copy(error))
+                return
+        if not (calls := [call for call in failed if call.is_awaited]):
+            return
+
+
+def _is_outage(failure: Unsettled) -> bool:
+    return failure.outage is not None or failure.problem.get("code") in OUTAGE_CODES
+
+
+def _settle_final(route: Route, calls: list[Call], outcomes: list[Outcome], prompt_repeats: int) -> dict[Call, Unsettled]:
+    """Returns the calls that are to share a further request, and gives the others their outcomes."""
+    failed = {}
+    for call, outcome in zip(calls, outcomes, strict=True):
+        if isinstance(outcome, Unsettled) and len(calls) > 1 and (route is _READS or not outcome.may_have_applied):
+            may_pass = outcome.problem.get("status", 0) >= 500 and (route is _READS or prompt_repeats < PROMPT_REPEATS_MAX)
+            if may_pass or _is_outage(outcome):
+                failed[call] = outcome
+                continue
+        call.settle(outcome)
+    return failed
+
+
+def _read(session: Session, gateway: int, calls: list[Call], deadline: float, skips_slow_keys: bool) -> Plan[list[Outcome]]:
+    wait_ms = math.ceil(min(KEY_WAIT_MAX, session.timeout / 4) * 1000)
+    headers = {"Stormo-Key-Wait-Ms": str(wait_ms)} if skips_slow_keys else None
+    body, seconds = _READS.body([call.entry for call in calls]), deadline - session.runtime.now()
+    return _split(_READS, calls, (yield from session.attempt(gateway, _READS.path, body, seconds, True, headers)), None)
+
+
+def _write(session: Session, gateway: int, route: Route, calls: list[Call], deadline: float) -> Plan[list[Outcome]]:
     now, write_id = session.runtime.now, None
-    deadline = min([call.deadline for call in calls])
     if route.has_write_id:
         if session.write_ids.is_outdated(now()):
-            yield from session.attempt("/health", None, min(CONNECT_MAX, (deadline - now()) / 2), has_priority=True)
-            calls = [call for call in calls if call.is_awaited]
+            health = yield from session.attempt(gateway, "/health", None, deadline - now(), True)
+            is_silent = isinstance(health, Unsettled) and health.outage and isinstance(health.outage[1], Disconnected)
+            if isinstance(health, Unsettled) and is_silent:
+                return [replace(health, may_have_applied=False)] * len(calls)
+            calls[:] = [call for call in calls if call.is_awaited]
         if not calls or not (write_id := session.write_ids.make(now())):
-            return
-    body = route.body([call.entry for call in calls])
-    # This outcome stands if the plan is cancelled.
-    whole: Outcome = Unsettled(may_have_applied=True)
+            return [Unsettled(may_have_applied=False)] * len(calls)
     try:
-        seconds = min(deadline - now(), SHARED_READ_MAX if route is _READS else ATTEMPT_MAX)
-        whole = yield from _attempt(session, route.path, body, write_id, seconds)
+        whole = yield from _attempt(
+            session, gateway, route.path, route.body([call.entry for call in calls]), write_id, deadline, True
+        )
         if isinstance(whole, Unsettled) and whole.retry_id and route.member == b"records" and len(calls) > 1:
             whole = yield from _retry_records(session, route, calls, whole, min(ATTEMPT_MAX, (deadline - now()) / 2))
-    except GeneratorExit:
-        # Garbage collection ends the plan only after its event loop, where no call waits any more.
-        calls = []
+    # Garbage collection ends the plan only after its event loop, where no call waits any more. A closed client has sent nothing.
+    except (GeneratorExit, ClientClosed):
         raise
-    finally:
-        for call, outcome in zip(calls, _split(route, calls, whole, write_id), strict=True):
+    except BaseException:
+        for call, outcome in zip(calls, _split(route, calls, Unsettled(may_have_applied=True), write_id), strict=True):
             call.settle(outcome)
+        raise
+    return _split(route, calls, whole, write_id)
 
 
 def _retry_records(session: Session, route: Route, calls: list[Call], first: Unsettled, seconds: float) -> Plan[Outcome]:

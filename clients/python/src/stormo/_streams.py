@@ -35,8 +35,9 @@ class StreamTicket:
     expires_at: datetime
 
 
-def stream_ticket(session: Session, path: str, *, ttl: float | None = None) -> Plan[StreamTicket]:
+def stream_ticket(session: Session, path: str, *, ttl: float | None = None, timeout: float | None = None) -> Plan[StreamTicket]:
     """Lets a browser open one stream, such as `/watch?prefix=a/`, with this client's rights: for `ttl` seconds, or an hour."""
+    session = session.limited(timeout)
     reply = yield from session.send(Request("POST", "/stream-tickets", Safety.READ, present(path=path, ttl_sec=ttl)))
     return StreamTicket(reply.gateway + reply.document["url"], reply.document["url"], parse_time(reply.document["expires_at"]))
 

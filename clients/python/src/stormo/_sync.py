@@ -1,7 +1,6 @@
 """The shell that blocks. Background work runs in daemon threads."""
 
 import os
-import ssl
 import threading
 from collections.abc import Callable, Generator, Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager, suppress
@@ -21,16 +20,18 @@ from . import (
     _schedules,
     _streams,
     _topics,
+    _tracing,
     _transactions,
     _watches,
     _working,
 )
-from ._effects import Abandoned, Await, Close, Closing, Effect, Emit, Plan, Promise, Read, Runner, Send, Source, Wait
+from ._effects import Abandoned, Await, Close, Closing, Emit, Plan, Promise, Read, Runner, Send, Source, Wait
 from ._errors import ClientClosed
-from ._http import AnyPlan, Authority, Done
+from ._http import AnyPlan, Done
 from ._session import Session
 from ._sync_pool import Pool
 from ._threads import Background, BlockingPromise
+from ._trust import Authority, Trust, check_authority
 
 if TYPE_CHECKING:
     from typing_extensions import Self
@@ -43,13 +44,17 @@ class _Shell:
     now = staticmethod(_http.now)
     stop_requests = staticmethod(_process.stop_requests)
 
-    def __init__(self, gateways: str | Sequence[str], token: str | None, tls: ssl.SSLContext, timeout: float) -> None:
+    def __init__(self, gateways: str | Sequence[str], token: str | None, trust: Trust, timeout: float) -> None:
         self.session = Session(gateways, token, timeout, self)
-        self._pools = _network.Pools(Pool, tls)
+        self._pools = _network.Pools(Pool, trust)
+        self._batchers: dict[object, Any] = {}
         self._background = Background()
         self._pid = os.getpid()
         # The plans whose last item is with the application. Removing a plan grants the right to resume it.
         self._suspended: dict[AnyPlan, bool] = {}
+
+    def batchers(self) -> dict[object, Any]:
+        return self._batchers
 
     def make_signal(self) -> threading.Event:
         return threading.Event()
@@ -57,9 +62,8 @@ class _Shell:
     def make_runner(self, handler: object) -> Runner:
         return _runners.Threads(handler)
 
-    def make_promise(self) -> Promise:
-        self._check_usable()
-        return BlockingPromise()
+    def promise_maker(self) -> Callable[[], Promise]:
+        return BlockingPromise
 
     def spawn(self, plan: Plan[None], ended: Callable[[], object] | None = None) -> None:
         self._background.start(lambda: self.advance(plan), ended or (lambda: None))
@@ -75,7 +79,7 @@ class _Shell:
             if isinstance(effect, Emit):
                 return effect
             try:
-                result, error = self._perform(effect), None
+                result, error = effect.promise.result() if isinstance(effect, Await) else self._perform(effect), None
             except BaseException as failure:  # noqa: BLE001 (the plan cleans up and raises it again)
                 error = failure
 
@@ -113,16 +117,14 @@ class _Shell:
             # A child that leaves its parent's blocks would release the parent's locks and jobs.
             raise ClientClosed("this lock, stream or loop belongs to the parent process: begin it after the fork")
 
-    def _perform(self, effect: Effect) -> object:
-        if isinstance(effect, Await):
-            return effect.promise.result()
+    def _perform(self, effect: Send | Read | Close | Wait) -> object:
         if isinstance(effect, Close):
             pool, connection = effect.stream
             return pool.release(connection)
         self._check_usable()
+        if isinstance(effect, Send):
+            return self._pools.serving(effect).send(effect)
         match effect:
-            case Send():
-                return self._pools.serving(effect).send(effect)
             case Read((_, connection)):
                 return connection.read()
             case Wait(seconds, signal):
@@ -141,9 +143,16 @@ class _Loops(Generic[T]):
 
 
 def _call(operation: Callable[Concatenate[Session, P], Plan[T]]) -> Callable[Concatenate["Client", P], T]:
+    # A worker makes a span for each job instead.
+    has_span = operation.__name__ != "work"
+
     def method(self: "Client", /, *args: P.args, **kwargs: P.kwargs) -> T:
         shell = self._shells.get()
-        result: T = shell.advance(operation(shell.session, *args, **kwargs)).result
+        if has_span and (tracer := _tracing.active_tracer()):
+            plan = tracer.trace_call(shell.session, operation, args, kwargs)
+        else:
+            plan = operation(shell.session, *args, **kwargs)
+        result: T = shell.advance(plan).result
         return result
 
     return _http.describe_like(method, operation)
@@ -153,7 +162,7 @@ def _iterator(
     operation: Callable[Concatenate[Session, P], Source[T]],
 ) -> Callable[Concatenate["Client", P], Generator[T, None, None]]:
     def method(self: "Client", /, *args: P.args, **kwargs: P.kwargs) -> Generator[T, None, None]:
-        return self._shell.items(operation(self._shell.session, *args, **kwargs))
+        return self._shell.items(operation(_tracing.in_current_span(self._shell.session), *args, **kwargs))
 
     return _http.describe_like(method, operation)
 
@@ -175,14 +184,15 @@ class Client:
     """A client of one cluster. Threads may share it, and a forked process opens connections of its own.
 
     `gateways` is one URL or several, in the order of preference. `ca` is the file of a private certificate authority,
-    or an SSL context; the default is the system's authorities. `timeout` bounds each call with its retries, in seconds.
+    or an SSL context; the default is the system's authorities. `timeout` bounds each call with its retries, in seconds,
+    unless the call has a `timeout` of its own.
     """
 
     def __init__(
         self, gateways: str | Sequence[str], *, token: str | None = None, ca: Authority = None, timeout: float = 30
     ) -> None:
-        tls = _http.tls_context(ca)
-        self._shells = _process.PerProcess(lambda: _Shell(gateways, token, tls, timeout))
+        authority = check_authority(ca)
+        self._shells = _process.PerProcess(lambda: _Shell(gateways, token, Trust(authority), timeout))
 
     @property
     def _shell(self) -> _Shell:

@@ -1,5 +1,6 @@
 """Blocking connections to one gateway."""
 
+import math
 import queue
 import socket
 import ssl
@@ -9,7 +10,10 @@ from contextlib import suppress
 
 from . import _network
 from ._effects import Response, Send
-from ._framing import Endpoint, ResponseReader
+from ._framing import ResponseReader
+
+# A socket's own timeout never comes more than this many seconds early.
+_TIMER_SLACK = 0.02
 
 
 class Connection:
@@ -18,23 +22,39 @@ class Connection:
     def __init__(self, connected: socket.socket) -> None:
         self._socket = connected
         self._reader = ResponseReader()
+        self._timeout = self._expires_at = 0.0
         self.used_at = 0.0
 
-    def exchange(self, request: bytes, timeout: float, may_stream: bool) -> Response:
-        if timeout != self._socket.gettimeout():
-            self._socket.settimeout(timeout)
+    def exchange(self, request: bytes, silence: float, deadline: float, may_stream: bool) -> Response:
         reader, rest = self._reader, memoryview(request)
         reader.expect(may_stream)
         try:
             while rest:
+                self._limit_wait(silence, deadline)
                 rest = rest[self._socket.send(rest[: _network.CHUNK_BYTES]) :]
         except (ConnectionError, ssl.SSLError):
             # A gateway may refuse a large body and close before it has read all of it. Its response says why.
             pass
         while not (reader.is_complete or reader.is_stream):
+            self._limit_wait(silence, deadline)
             reader.feed(self._socket.recv(_network.CHUNK_BYTES))
         self.used_at = time.monotonic()
         return reader.response(self)
+
+    def _limit_wait(self, silence: float, deadline: float) -> None:
+        now = time.monotonic()
+        seconds = silence if now + silence <= deadline else deadline - now
+        self._expires_at = now + seconds
+        if seconds <= 0:
+            raise TimeoutError
+        if seconds != self._timeout:
+            self._socket.settimeout(seconds)
+            self._timeout = seconds
+
+    def has_failed_with(self, error: OSError) -> bool:
+        """False for the TimeoutError of an application's signal handler, which must end the call."""
+        is_early = time.monotonic() < self._expires_at - _TIMER_SLACK
+        return not (isinstance(error, TimeoutError) and error.errno is None and is_early)
 
     def read(self) -> bytes:
         try:
@@ -56,36 +76,44 @@ class Connection:
         self._socket.close()
 
 
+def _permits(count: int) -> "queue.SimpleQueue[None]":
+    permits: queue.SimpleQueue[None] = queue.SimpleQueue()
+    for _ in range(count):
+        permits.put(None)
+    return permits
+
+
 class Pool:
     """Threads share a pool without a lock, because a finalizer may close a stream at any point: each step is atomic."""
 
-    def __init__(self, gateway: str, size: int, tls: ssl.SSLContext, resolver: _network.Resolver) -> None:
-        self._endpoint = Endpoint(gateway)
-        self._tls = tls
-        self._resolver = resolver
+    def __init__(self, peer: _network.Peer, size: int) -> None:
+        self._peer = peer
         self._idle: deque[Connection] = deque()
         self._busy: set[Connection] = set()
         self._is_closed = False
-        self._permits: queue.SimpleQueue[None] = queue.SimpleQueue()
-        for _ in range(size):
-            self._permits.put(None)
+        self._permits = _permits(size)
+        self._openings = _permits(_network.OPENINGS_MAX)
 
     def send(self, send: Send) -> Response:
         """The connection of an open body stays busy until `release`."""
-        request, deadline = self._endpoint.frame(send), time.monotonic() + send.time_left
+        request, began = self._peer.endpoint.frame(send), time.monotonic()
+        deadline = began + send.time_left
         try:
             self._permits.get(timeout=send.time_left)
         except queue.Empty:
             raise _network.all_busy() from None
         connection = stream = None
         try:
-            connection = self._reuse() or self._connect(send.connect_timeout)
+            connection = self._reuse() or self._open(send, deadline)
             self._busy.add(connection)
-            response = connection.exchange(request, _network.read_timeout(send, deadline), send.streams)
+            response = connection.exchange(request, send.read_timeout, _network.response_deadline(send, deadline), send.streams)
             if response.stream:
                 stream = response.stream = (self, connection)
             return response
         except OSError as error:
+            if connection and not connection.has_failed_with(error):
+                raise
+            self._peer.close_idle(began)
             raise _network.disconnection(error, was_sent=connection is not None) from error
         finally:
             if not stream:
@@ -104,36 +132,53 @@ class Pool:
         self._is_closed = True
         for connection in self._busy.copy():
             connection.interrupt()
+        self.close_idle(math.inf)
+
+    def close_idle(self, used_before: float) -> None:
         with suppress(IndexError):
-            while True:
-                self._idle.pop().close()
+            while self._idle[0].used_at < used_before:
+                self._idle.popleft().close()
 
     def _reuse(self) -> Connection | None:
         """Takes the connection that was used last, so that those of a burst expire."""
         try:
-            while time.monotonic() - self._idle[0].used_at > _network.IDLE_MAX:
-                self._idle.popleft().close()
+            if self._idle[0].used_at < (expired := time.monotonic() - _network.IDLE_MAX):
+                self.close_idle(expired)
             while not (connection := self._idle.pop()).is_reusable():
                 connection.close()
         except IndexError:
             return None
         return connection
 
-    def _connect(self, timeout: float) -> Connection:
+    def _open(self, send: Send, deadline: float) -> Connection:
+        began = time.monotonic()
+        try:
+            self._openings.get(timeout=_network.shortened(send.read_timeout, deadline))
+        except queue.Empty:
+            raise _network.disconnection(TimeoutError(), was_sent=False) from None
+        try:
+            if connection := self._reuse():
+                return connection
+            with self._peer.connecting(began) as tls:
+                connected = self._open_socket(_network.shortened(send.connect_timeout, deadline))
+                connected.settimeout(_network.shortened(send.connect_timeout, deadline))
+                return Connection(tls.wrap_socket(connected, server_hostname=self._peer.endpoint.host) if tls else connected)
+        finally:
+            self._openings.put(None)
+
+    def _open_socket(self, timeout: float) -> socket.socket:
         if self._is_closed:
             raise ConnectionError("the client is closed")
-        host = self._endpoint.host
-        deadline = time.monotonic() + timeout
-        with self._resolver.lookup(host) as result:
+        endpoint, deadline = self._peer.endpoint, time.monotonic() + timeout
+        with self._peer.resolver.lookup(endpoint.host) as result:
             addresses = result.result(timeout)
         failure: OSError = TimeoutError()
         for address, share in _network.shares(addresses, deadline):
             try:
-                connected = socket.create_connection((address, self._endpoint.port), share)
+                connected = socket.create_connection((address, endpoint.port), share)
             except OSError as error:
                 failure = error
                 continue
             connected.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-            connected.settimeout(timeout)
-            return Connection(self._tls.wrap_socket(connected, server_hostname=host) if self._endpoint.uses_tls else connected)
+            return connected
         raise failure

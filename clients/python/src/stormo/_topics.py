@@ -9,10 +9,12 @@ from functools import cached_property
 from typing import Any, Literal, TypeAlias
 
 from . import _sharing
+from ._batching import BATCH_BYTES_MAX
 from ._documents import (
     Document,
     decode_value,
     encode,
+    encode_value,
     parse_time,
     present,
     segment,
@@ -27,6 +29,10 @@ from ._session import IdempotencyKey, Request, Safety, Session
 from ._streams import ServerEvent, subscribe
 
 Headers: TypeAlias = Mapping[str, str | bytes | Sequence[str | bytes]]
+
+HEADERS_MAX = 64
+# A larger record shares no request, and the gateway adds its trace if that fits.
+TRACED_BYTES_MAX = BATCH_BYTES_MAX
 
 
 @dataclass(frozen=True)
@@ -128,11 +134,13 @@ def create_topic(
     retention: float | None = None,
     retention_bytes: int | None = None,
     cleanup: Literal["delete", "compact"] | None = None,
+    timeout: float | None = None,
 ) -> Plan[None]:
     """Creates a topic, or changes the given settings of an existing one. Needs the admin role.
 
     A new topic has 8 partitions and keeps records for seven days. `retention` is in seconds; 0 keeps records forever.
     """
+    session = session.limited(timeout)
     body = present(
         partitions=partitions,
         replication_factor=replication_factor,
@@ -144,13 +152,15 @@ def create_topic(
     yield from session.call(Request("PUT", topic_path(topic), Safety.REPEATABLE, body))
 
 
-def describe_topic(session: Session, topic: str) -> Plan[dict[str, Any]]:
+def describe_topic(session: Session, topic: str, *, timeout: float | None = None) -> Plan[dict[str, Any]]:
     """Returns a topic's configuration and partitions, as the gateway describes them."""
+    session = session.limited(timeout)
     return session.call(Request("GET", topic_path(topic), Safety.READ))
 
 
-def delete_topic(session: Session, topic: str) -> Plan[None]:
+def delete_topic(session: Session, topic: str, *, timeout: float | None = None) -> Plan[None]:
     """Deletes a topic with all its records. Needs the admin role."""
+    session = session.limited(timeout)
     yield from session.call(Request("DELETE", topic_path(topic), Safety.KEYED))
 
 
@@ -162,13 +172,27 @@ def publish(
     key: str | bytes | None = None,
     headers: Headers | None = None,
     idempotency_key: IdempotencyKey = None,
+    timeout: float | None = None,
 ) -> Plan[Published]:
     """Durably appends one record to an existing topic. Records of one key go to one partition, in order."""
+    session = session.limited(timeout)
     is_plain = key is None and headers is None
-    entry = encode(value_member(value) if is_plain else record_document(NewRecord(value, key=key, headers=headers)))
-    document = yield from _sharing.append_record(session, topic, None if is_plain else _key_bytes(key), entry, idempotency_key)
+    entry = encode_value(value) if is_plain else encode(record_document(NewRecord(value, key=key, headers=headers)))
+    traced = entry
+    if session.traceparent and session.traceparent.endswith("1") and len(entry) <= TRACED_BYTES_MAX:
+        traced = encode(_with_trace(record_document(NewRecord(value, key=key, headers=headers)), session.traceparent))
+    key_bytes = None if is_plain else _key_bytes(key)
+    document = yield from _sharing.append_record(session, topic, key_bytes, entry, traced, idempotency_key)
     place = document["offsets"][0] if "offsets" in document else document
     return Published(place["partition"], place["offset"])
+
+
+def _with_trace(record: Document, traceparent: str) -> Document:
+    """Follows the gateway's rule: a record keeps a trace of its own, and room for one more header."""
+    headers = {**record.get("headers", {}), **record.get("headers_base64", {})}
+    if "traceparent" not in headers and sum(map(len, headers.values())) + 1 < HEADERS_MAX:
+        record.setdefault("headers", {})["traceparent"] = traceparent
+    return record
 
 
 def _key_bytes(key: object) -> bytes | None:
@@ -179,9 +203,15 @@ def _key_bytes(key: object) -> bytes | None:
 
 
 def publish_many(
-    session: Session, topic: str, records: Iterable[NewRecord], *, idempotency_key: IdempotencyKey = None
+    session: Session,
+    topic: str,
+    records: Iterable[NewRecord],
+    *,
+    idempotency_key: IdempotencyKey = None,
+    timeout: float | None = None,
 ) -> Plan[list[Published]]:
     """Durably appends records of up to 1 MiB in all. After OutcomeUnknown, some of them may be stored and others not."""
+    session = session.limited(timeout)
     records = list(records)
     if any(getattr(record, "delay", None) or getattr(record, "at", None) for record in records):
         raise TypeError("publish_many would append a delayed record now: use publish_many_later")
@@ -201,11 +231,13 @@ def read(
     time: datetime | None = None,
     limit: int = 100,
     wait: float = 0,
+    timeout: float | None = None,
 ) -> Plan[Page]:
     """Returns records of a partition from `offset`, from `time`, or from its first record.
 
     Waits up to `wait` (30 s at most) for one.
     """
+    session = session.limited(timeout)
     if time is not None and (offset is not None or not isinstance(time, datetime) or time.utcoffset() is None):
         raise ValueError(f"time must be a datetime with a time zone, and cannot be combined with offset; found {time!r}")
     moment = time and time.isoformat(timespec="milliseconds")

@@ -14,7 +14,7 @@ from ._keys import Delete, Entry, Put, entry_of
 from ._locks import Lock
 from ._queues import Message
 from ._schedules import timing_members
-from ._session import IdempotencyKey, Request, Safety, Session, pause
+from ._session import CONFLICTS_SHARE, IdempotencyKey, Request, Safety, Session, pause
 from ._topics import Headers, NewRecord, record_document
 
 
@@ -122,6 +122,7 @@ def transact(
     acks: Iterable[Message] = (),
     cancels: Iterable[Cancel] = (),
     idempotency_key: IdempotencyKey = None,
+    timeout: float | None = None,
 ) -> Plan[Committed]:
     """Writes keys, publishes or cancels records, and acknowledges messages: all of that, or nothing.
 
@@ -131,6 +132,7 @@ def transact(
 
     A worker never acknowledges a job in `acks`. Unless a transaction commits or the body rejects it, it is delivered again.
     """
+    session = session.limited(timeout)
     writes, acks = list(writes), list(acks)
 
     def commit() -> Plan[Document]:
@@ -157,18 +159,21 @@ def transact(
     )
 
 
-def transact_with(session: Session, keys: Iterable[str], decide: Callable[..., Changes | None]) -> Plan[Committed]:
+def transact_with(
+    session: Session, keys: Iterable[str], decide: Callable[..., Changes | None], *, timeout: float | None = None
+) -> Plan[Committed]:
     """Reads keys at one moment, and commits the `Changes` that `decide` returns unless one of the keys has changed meanwhile.
 
     `decide` is a plain function with one argument per key: its `Entry`, or None. It may return None to change nothing. It
     runs again whenever another client wrote first, so it must have no side effects. Raises Conflict if that goes on for
-    the client's timeout, or if the changes themselves are refused. The result's `reads` are the last arguments of `decide`.
+    most of the timeout, or if the changes themselves are refused. The result's `reads` are the last arguments of `decide`.
     """
+    session = session.limited(session.timeout if timeout is None else timeout)
     keys = _key_list(keys)
-    deadline = session.runtime.now() + session.timeout
+    deadline = session.runtime.now() + session.timeout * CONFLICTS_SHARE
     for conflicts in itertools.count():
         seen = yield from transact(session, reads=keys)
-        if (changes := decide(*seen.reads)) is None:
+        if (changes := session.call_application(decide, *seen.reads)) is None:
             return seen
         if not isinstance(changes, Changes):
             raise TypeError(f"the function must return stormo.Changes or None, not {type(changes).__name__}")
@@ -184,7 +189,7 @@ def transact_with(session: Session, keys: Iterable[str], decide: Callable[..., C
             is_outdated = any(failure["entry"] in guards for failure in refusal.problem.get("failures", []))
             if not is_outdated or session.runtime.now() >= deadline:
                 raise
-        yield Wait(pause(conflicts) / 5)
+        yield Wait(min(pause(conflicts) / 5, max(0, deadline - session.runtime.now())))
     return Committed(seen.reads, result.writes, result.pending)
 
 
@@ -238,4 +243,6 @@ def _publish_document(record: Publish) -> Document:
     if not isinstance(record, Publish):
         raise TypeError(f"a transaction's record must be Publish, not {type(record).__name__}")
     content = record_document(NewRecord(record.value, key=record.key, headers=record.headers))
-    return content | timing_members(record.delay, record.at, record.id) | present(topic=record.topic, version_of=record.version_of)
+    return (
+        content | timing_members(record.delay, record.at, record.id) | present(topic=record.topic, version_of=record.version_of)
+    )

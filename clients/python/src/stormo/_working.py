@@ -14,6 +14,7 @@ from ._process import SIGNAL_COPIES
 from ._queues import BATCH_MAX, queue_names
 from ._session import CLEANUP_MAX, PAUSE_MAX, Session, log
 from ._slots import Slots
+from ._tracing import active_tracer
 
 # A stopping worker awaits its last receive, whose messages would otherwise look as if they had killed it. So the wait is short.
 RECEIVE_WAIT = 2.0
@@ -123,7 +124,8 @@ class _Worker:
         if job.alone:
             log.warning("queue %s: job %s runs alone, because earlier workers have died with it", job.queue, job.id)
         job._progress.begin(now)
-        return self._handler(job)
+        tracer = active_tracer()
+        return tracer.trace_job(self._handler, job) if tracer else self._handler(job)
 
     def _end_run(self, job: Job, failure: BaseException | None) -> None:
         if job.receipt not in self._running or self._running[job.receipt][0] is not job:
