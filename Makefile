@@ -246,6 +246,8 @@ PYTHON_PACKAGES := schemathesis==4.32.5 openapi-python-client==0.29.1 httpx==0.2
   pymavlink==2.4.50 pyserial==3.5 shapely==2.2.0 mavsdk==4.1.0 deno==2.9.8
 # SQS clients. The older boto3 speaks the Query protocol, and has a folder of its own.
 PYTHON_PACKAGES += boto3==1.45.10 botocore==1.45.10 awscli==1.46.3 celery==5.7.0 kombu==5.7.0 pycurl==7.49.1
+# Celery's monitor, and the client of the result backend that a benchmark compares with.
+PYTHON_PACKAGES += flower==2.2.0 redis==8.2.1
 QUERY_CLIENT := boto3==1.26.27 botocore==1.29.27 s3transfer==0.6.2 urllib3==1.26.20
 http-clients:
 	.build/python/bin/schemathesis --version > /dev/null 2>&1 || { rm -rf .build/python && python3 -m venv .build/python; }

@@ -101,7 +101,7 @@ def snippets(page, language):
 
 
 def test_every_page_of_the_guide_is_run():
-    assert {page.name for page in GUIDE.glob("*.md")} - {"README.md", "swift.md", "sqs.md"} == set(STATUSES)
+    assert {page.name for page in GUIDE.glob("*.md")} - {"README.md", "swift.md", "sqs.md", "celery.md"} == set(STATUSES)
 
 
 @pytest.fixture(scope="module")
