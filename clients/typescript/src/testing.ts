@@ -81,8 +81,10 @@ class Processes {
     const ended = new Promise((resolve) => child.on("error", resolve).on("exit", resolve)).then((how) => end = how ?? "a signal");
     this.#children.push({ child, ended });
     // A cluster that a test forgets must not keep the process alive. It ends with that process.
-    child.unref();
-    child.stdin?.unref?.();
+    if (child.pid) {
+      child.unref();
+      child.stdin.unref?.();
+    }
     const tail = () => fs.readFileSync(log, "utf8").slice(-LOG_SHOWN_MAX);
     for (const deadline = now() + START_MAX; !await isReady(); await sleep(POLL_INTERVAL)) {
       if (end instanceof Error) {
