@@ -243,7 +243,7 @@ test-tools: test-packages
 
 # The process tests' Python environment: an OpenAPI tester, a client generator, and the tools that build and test the client packages.
 PYTHON_PACKAGES := schemathesis==4.32.5 openapi-python-client==0.29.1 httpx==0.28.1 httptools==0.9.0 pytest==9.2.0 flit_core==4.2.0 \
-  pymavlink==2.4.50 pyserial==3.5 shapely==2.2.0 mavsdk==4.1.0 deno==2.9.8
+  pymavlink==2.4.50 pyserial==3.5 shapely==2.2.0 mavsdk==4.1.0 deno==2.9.8 opentelemetry-sdk==1.46.2
 # SQS clients. The older boto3 speaks the Query protocol, and has a folder of its own.
 PYTHON_PACKAGES += boto3==1.45.10 botocore==1.45.10 awscli==1.46.3 celery==5.7.0 kombu==5.7.0 pycurl==7.49.1
 # Celery's monitor, and the client of the result backend that a benchmark compares with.
