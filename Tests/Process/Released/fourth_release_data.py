@@ -190,6 +190,26 @@ def read_batched(gateway, keys):
     return readings
 
 
+def expect_lead_of_backup(expected, stored, is_salvaged):
+    """A backup does not record the lead, so the deadlines of queues end that much later, as do a salvage's expiries
+    (docs/operations/backup.md). The test pins the amount."""
+
+    def postpone(items, field):
+        for item in items:
+            if field in item:
+                moved = datetime.fromisoformat(item[field]) + timedelta(seconds=LEAD_SECONDS)
+                item[field] = moved.isoformat(timespec="milliseconds")
+
+    views = expected["applications"]
+    postpone(views["/queues/shelved/messages?state=delayed&limit=5"]["items"], "deliver_at")
+    expected["queues"]["paused"] |= {"ready": 0, "delayed": 1}
+    # The end of the listing names the topic's id, and append times that lie ahead become the time of the restore.
+    letters = views["/queues/letters/messages?state=dead"]
+    del letters["until"], letters["items"][0]["dead_at"]
+    if is_salvaged:
+        postpone([*expected["keys"].values(), *stored["batched"].values()], "expires_at")
+
+
 def expect_readings_as_keys(gateway, read_keys, expected, stored):
     """Waits for the migration, and replaces the batches among the expected keys by their readings, which expire with them."""
     eventually("no batch is left", lambda: not any(":batch:" in key for key in read_keys(gateway)))

@@ -208,6 +208,9 @@ def main(way, binary, fixture):
         gateway = programs.start_gateway(seeds, ADMIN_TOKEN, STORMO_GATEWAY_SQS="true")
         gateway.get("/ready")
         expected = stored["snapshot"]
+        has_lost_lead = "fourth" in stored and way != "open"
+        if has_lost_lead:
+            fourth_release_data.expect_lead_of_backup(expected, stored["fourth"], is_salvaged=way == "salvage")
         if "fourth" in stored:
             fourth_release_data.expect_readings_as_keys(gateway, read_keys, expected, stored["fourth"])
         found = snapshot(programs, gateway, seeds, stored["accounts"], expected["applications"])
@@ -222,7 +225,7 @@ def main(way, binary, fixture):
         assert status == (409 if way == "open" else 200), f"acquiring the stored lock answers {status}"
         require_work_goes_on(programs, gateway, seeds, expected)
         if "third" in stored:
-            third_release_data.require_work_goes_on(programs, gateway, seeds, stored["third"], is_restored=way != "open")
+            third_release_data.require_work_goes_on(programs, gateway, seeds, stored["third"], is_restored=way != "open", is_copy_due=not has_lost_lead)
         if "fourth" in stored:
             fourth_release_data.require_work_goes_on(gateway, stored["fourth"], is_restored=way != "open")
         if "later" in stored:

@@ -167,7 +167,7 @@ def require_timers_go_on(gateway, stored):
     assert [schedule["name"] for schedule in gateway.get("/schedules")["items"]] == ["tick"]
 
 
-def require_queues_go_on(gateway):
+def require_queues_go_on(gateway, is_copy_due):
     def finish_next(queue):
         [message] = receive(gateway, queue, 1)
         gateway.call("POST", "/txn", {"acks": [{"queue": queue, "receipt": message["receipt"]}]})
@@ -175,7 +175,10 @@ def require_queues_go_on(gateway):
 
     assert not gateway.call("POST", "/queues/paused/receive", {})["messages"], "the paused queue delivers"
     gateway.call("PATCH", "/queues/paused", {"paused": False})
-    assert finish_next("paused") == ("copied", 2)
+    if is_copy_due:
+        assert finish_next("paused") == ("copied", 2)
+    else:
+        assert [item["value"] for item in gateway.get("/queues/paused/messages?state=delayed")["items"]] == ["copied"]
 
     assert finish_next("letters") == ("redriven", 1)
     assert gateway.call("POST", "/queues/letters/redrive", {})["count"] == 1
@@ -201,10 +204,10 @@ def require_applications_go_on(gateway, stored):
     eventually("the new wind replaces the stored one", lambda: gateway.get("/fleet/wind")["from"] == 90)
 
 
-def require_work_goes_on(programs, gateway, seeds, stored, is_restored):
+def require_work_goes_on(programs, gateway, seeds, stored, is_restored, is_copy_due):
     require_transactions_go_on(gateway, stored, is_restored)
     require_timers_go_on(gateway, stored)
-    require_queues_go_on(gateway)
+    require_queues_go_on(gateway, is_copy_due)
     require_applications_go_on(gateway, stored)
     gateway.call("PUT", "/kv/separate/overwritten", {"value": 1})
     programs.output("node", "compact", "--seeds", seeds)
