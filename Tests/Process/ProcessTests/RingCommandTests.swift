@@ -39,7 +39,7 @@ extension ProcessTests {
                 try await cluster.waitUntilReady(client)
                 try await cluster.expect("topic create made --partitions 1")
                 try await cluster.expect("queue create owned --owns-topic")
-                try await cluster.expect("topic publish implicit first")
+                try await client.publish("implicit", [Record(key: nil, value: [1], timestampMs: 1)])
                 #expect(try await client.topics().map(\.configuration.replicationFactor) == [5, 5, 5])
                 for index in 3..<5 { try await cluster[index].killNow() }
                 try await eventually("the others can remove both", cluster.running) {
