@@ -7,9 +7,9 @@ import WireTransport
 @Suite struct HandshakeMachineTests {
     typealias Terms = HandshakeMachine.Terms
 
-    // Both bodies carry `ProtocolFeatures.known`, here 0x1FD97: a new feature changes the codes.
-    static let connectorMAC = "5abdec84f4977cbe0ca6702c0a248693471d603496cd724a442fdd7a38966f4d"
-    static let listenerMAC = "c0480c5725333062a36631f319df0203320b8df0ebc447554a4780a283b64213"
+    // Both bodies carry `ProtocolFeatures.known`, here 0x3FD97: a new feature changes the codes.
+    static let connectorMAC = "43fdda9619f42b6e22d470ac0080cfd8c03844222aa1c6866e021aa50a8cc4e6"
+    static let listenerMAC = "92d275ff65cfc83f41dcbff05f7ebd677ac1dbe3409dedb4d12d2b95f8c92d07"
 
     func terms(_ name: String, id: UInt64, incarnation: UInt64, nonce: UInt8) -> Terms {
         Terms(
