@@ -25,12 +25,16 @@ struct BackupSchedule: Sendable {
     private let times: CronExpression
     private let retention: BackupRetention?
     private let copy: CopyCommand?
+    private let format: OutputOptions
     private let intervalMs: UInt64
     /// The time of day of this process's last backup, which the cluster may have failed to store.
     private var savedMs: UInt64 = 0
 
-    init(client: StormoClient, save: BackupSave, times: CronExpression, retention: BackupRetention?, copy: CopyCommand?)
-    {
+    init(
+        client: StormoClient, save: BackupSave, times: CronExpression, retention: BackupRetention?, copy: CopyCommand?,
+        format: OutputOptions
+    ) {
+        self.format = format
         (self.client, self.save, self.times, self.retention, self.copy) = (client, save, times, retention, copy)
         let nowMs = client.timeOfDayMs
         let next = Array(
@@ -92,11 +96,13 @@ struct BackupSchedule: Sendable {
         defer { close(claim) }
         let (entry, report) = try await save.run(in: client, verifies: true)
         savedMs = client.timeOfDayMs
-        Console.line("\(entry.path): \(report.summary); \(Text.size(bytes: report.writtenBytes ?? 0)) of it are new")
+        format.print(
+            report,
+            lines: ["\(entry.path): \(report.summary); \(Text.size(bytes: report.writtenBytes ?? 0)) of it are new"])
         do {
             for old in retention?.surplus(of: try save.folder.entries().whole, verified: entry) ?? [] {
                 try save.folder.remove(old)
-                Console.line("\(old.path) is pruned")
+                if format.output == .table { Console.line("\(old.path) is pruned") }
             }
         } catch { Console.warning("old backups were not pruned: \(error)") }
         return entry
@@ -107,7 +113,7 @@ struct BackupSchedule: Sendable {
         guard let copy else { return }
         do {
             try await copy.run(on: entry.path)
-            Console.line("\(entry.path) is copied")
+            if format.output == .table { Console.line("\(entry.path) is copied") }
             try? await BackupStatus.record(.copied, of: entry.name, in: client)
         } catch {
             try Task.checkCancellation()

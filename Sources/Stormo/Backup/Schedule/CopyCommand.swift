@@ -19,13 +19,17 @@ struct CopyCommand: Sendable {
     private static let graceMs: UInt64 = 5_000
 
     let text: String
+    /// Whether its output goes to standard error, because a program reads the standard output.
+    let printsToErrors: Bool
 
     /// Runs it with the folder as `$1`. The time limit and a cancellation stop its whole process group.
     func run(on folder: String) async throws {
         let environment = sequence(first: environ) { $0 + 1 }.prefix { $0.pointee != nil }
             .compactMap { $0.pointee.map { String(cString: $0) } }
         let group = try ChildProcess.start(
-            "/bin/sh", arguments: ["sh", "-c", text, "sh", Files.absolute(folder)], environment: environment,
+            "/bin/sh",
+            arguments: ["sh", "-c", (printsToErrors ? "exec >&2; " : "") + text, "sh", Files.absolute(folder)],
+            environment: environment,
             input: nil,
             output: .inherited)
         guard let exit = await Self.wait(for: group, ms: Self.runMsMax) else {

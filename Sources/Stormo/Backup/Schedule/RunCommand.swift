@@ -24,8 +24,14 @@ extension BackupCommand {
             help: ArgumentHelp("A shell command to run after each backup. $1 is the new folder.", valueName: "command"))
         var then: String?
         @OptionGroup var flags: ClientFlags
+        @OptionGroup var format: OutputOptions
 
-        func validate() throws { _ = try times() }
+        func validate() throws {
+            _ = try times()
+            if format.output == .json {
+                throw ValidationError("a list without an end is no JSON document: give -o jsonl")
+            }
+        }
 
         private func times() throws -> CronExpression {
             do { return try CronExpression(cron) } catch { throw ValidationError("--cron: \(error.detail)") }
@@ -35,9 +41,12 @@ extension BackupCommand {
             let session = try ClientSession(flags, name: "backup")
             try Files.makeDurableDirectory(directory)
             let save = BackupSave(folder: BackupFolder(path: directory), cluster: session.configuration.clusterName)
-            let copy = then.flatMap { $0.isEmpty ? nil : CopyCommand(text: $0) }
-            try await session.runUntilInterrupt { [keep, times = try times()] client in
-                var schedule = BackupSchedule(client: client, save: save, times: times, retention: keep, copy: copy)
+            let copy = then.flatMap {
+                $0.isEmpty ? nil : CopyCommand(text: $0, printsToErrors: format.output != .table)
+            }
+            try await session.runUntilInterrupt { [keep, format, times = try times()] client in
+                var schedule = BackupSchedule(
+                    client: client, save: save, times: times, retention: keep, copy: copy, format: format)
                 try await schedule.run()
             }
         }
