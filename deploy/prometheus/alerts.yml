@@ -153,11 +153,11 @@ groups:
         expr: max(stormo_node_clock_leap_seconds) > 0
         labels: {severity: critical}
         annotations:
-          summary: The clocks of most hosts have leapt, and the cluster will follow them.
+          summary: The clocks of most hosts have leapt ahead, and dated timers will follow them.
           action: Set them right at once, or run `stormo clock confirm` if they are.
 
       - alert: StormoClockDiffers
-        expr: max by (node) (stormo_node_clock_correction_seconds + stormo_node_clock_lead_seconds) > 0.5
+        expr: max by (node) (stormo_node_clock_correction_seconds) > 0.5
         for: 5m
         labels: {severity: warning}
         annotations:

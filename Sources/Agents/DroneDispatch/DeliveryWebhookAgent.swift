@@ -55,7 +55,7 @@ private struct DeliveryWebhooks: Service {
 
     private func relay(to url: WebhookURL) async throws {
         let (topic, group) = (FleetNames.deliveryEvents, "delivery-webhook-" + TopicRelay.receiverID(of: url.text))
-        let startMs = SystemClock.wallMs - Self.lookBackMs
+        let startMs = ApplicationClock.nowMs - Self.lookBackMs
         try await untilReachable(pausesMs: 100...5_000, logger) { () async throws(ClientError) in
             try await client.ensureFleetTopics()
             try await client.ensureTopic(Self.deadLetterTopic, TopicConfiguration(partitions: 1))

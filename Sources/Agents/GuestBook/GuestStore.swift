@@ -12,7 +12,7 @@ enum GuestStore {
     /// Appends a visit to the topic, and creates the topic if necessary.
     static func publishVisit(of name: String, to cluster: some ApplicationCluster) async throws(ClientError) {
         let visit = Record(
-            key: Array(name.utf8), value: StoredJSON.encode(["name": name]), timestampMs: SystemClock.wallMs)
+            key: Array(name.utf8), value: StoredJSON.encode(["name": name]), timestampMs: ApplicationClock.nowMs)
         try await cluster.ensureTopic(visits, TopicConfiguration())
         try await cluster.publish(visits, [visit])
     }

@@ -96,7 +96,7 @@ package struct WatchStream: Sendable {
         guard parts.count == 2, parts[0] == prefixTag else { return nil }
         let place = parts[1].split(separator: Self.lastSeparator)
         guard let position = place.first.flatMap({ WatchPosition($0) }),
-            context.client.timeOfDayMs(ofClusterMs: position.time.milliseconds) <= context.client.timeOfDayMs
+            position.time.milliseconds.less(context.client.leads.leadMs) <= context.client.timeOfDayMs
                 + Self.aheadMs
         else { return nil }
         return (position, place.dropFirst().first.flatMap { Ballot($0) })

@@ -9,7 +9,7 @@ package struct CoreLimits: Sendable {
     package var bootstrapExpect = 1
     /// How far two clocks may be apart, in milliseconds; a frame from further ahead is refused.
     package var clockDriftMaxMs: UInt64 = 500
-    /// How long a leap of most hosts' clocks must last before the cluster follows it, in milliseconds.
+    /// How long a leap of most hosts' clocks must last before dated timers follow it, in milliseconds.
     package var clockLeapWaitMs: UInt64 = 600_000
     /// A request sent longer ago than this, in milliseconds, is refused, whatever it asks: it may have been overtaken
     /// by everything since.

@@ -58,8 +58,8 @@ package enum Mutation: String, CaseIterable, Sendable {
     case noRefusalByAge
     /// Only a majority moves the cluster's time, also at a start.
     case minorityMovesTime, loneNodeSetsTime, loneFloorMovesTime, startIgnoresRunningNodes
-    /// The time follows the hosts at a bounded rate, and a leap once it has lasted.
-    case slewIsUnbounded, leapFollowedAtOnce, leapNeverFollowed, timeOfDayStaysAhead
+    /// The time follows the hosts at a bounded rate, and no leap. The time of day follows a leap, and dated timers once it has lasted.
+    case slewIsUnbounded, leapFollowedAtOnce, leapNeverFollowed, timeOfDayStaysAhead, leapStepsTime, startForgetsLead
     /// The nodes have one time, which never goes back.
     case nodesDriftApart, timeForgetsFloor
     /// A new owner takes its copy from replicas that do not know the joint epoch yet.
@@ -245,7 +245,8 @@ package enum Mutation: String, CaseIterable, Sendable {
     /// The rules of the cluster's time.
     package static let ofClocks: [Mutation] = [
         .minorityMovesTime, .loneNodeSetsTime, .loneFloorMovesTime, .startIgnoresRunningNodes, .slewIsUnbounded,
-        .leapFollowedAtOnce, .leapNeverFollowed, .timeOfDayStaysAhead, .nodesDriftApart, .timeForgetsFloor,
+        .leapFollowedAtOnce, .leapStepsTime, .startForgetsLead, .leapNeverFollowed, .timeOfDayStaysAhead,
+        .nodesDriftApart, .timeForgetsFloor,
     ]
 
     #if MUTANTS

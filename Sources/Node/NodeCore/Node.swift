@@ -271,7 +271,7 @@ package struct Node {
             serve(message, header, from: context.identity.id, on: .own)
         case .wake(let id): coordinator.wake(id, &context)
         case .slotStored(let key, let attempt): transactions.record(slot: key, plannedBy: attempt, context)
-        case .timerStored(let key): timers.record(stored: key, context)
+        case .timerStored(let key, let part): timers.record(stored: key, in: part, context)
         case .serve(let key): coordinator.serve(key, &context)
         case .pauseEnded(let sequence): advance(toDurable: sequence)
         case .resumeScans: coordinator.resumeScans(&context)

@@ -80,7 +80,7 @@ struct NodeContext {
     var wallMs: UInt64 { time.wallMs }
 
     /// The time by which timers fire, in milliseconds since 1970. Unlike the cluster's time, it follows clocks that are set back.
-    var timeOfDayMs: UInt64 { time.wallMs - min(time.wallMs, time.leadMs) }
+    var timeOfDayMs: UInt64 { time.wallMs.less(time.settledLeadMs) }
 
     /// The next input comes at this time. Stamps from before the cluster's time was known are void: no ballot has used them.
     mutating func advance(to time: NodeTime) {
@@ -189,8 +189,8 @@ struct NodeContext {
         guard key.isSystem else { return }
         if TransactionSlot.isOne(key) {
             post(.slotStored(key, plannedBy: TransactionSlot.planner(in: state)))
-        } else if key.bytes.starts(with: TimerKey.prefix), case .value? = state.accepted?.cell.content {
-            post(.timerStored(key))
+        } else if key.bytes.starts(with: TimerKey.prefix), let cell = state.accepted?.cell, case .value = cell.content {
+            post(.timerStored(key, TimerLane.Part(of: key, cell, underLeadMs: time.settledLeadMs)))
         } else if let version = state.accepted?.cell.version {
             signals.record(version, of: key)
         }

@@ -20,14 +20,14 @@ package struct NodeTime: Sendable, Hashable {
     package var wallMs: UInt64
     /// Milliseconds by a clock that only goes forward; for deadlines.
     package var monotonicMs: UInt64
-    /// How far the cluster's time is ahead of the time of day.
-    package var leadMs: UInt64
+    /// How far the cluster's time is ahead of the time of day by which dated timers fire.
+    package var settledLeadMs: Int64
     package var standing: Standing
 
-    package init(wallMs: UInt64, monotonicMs: UInt64, leadMs: UInt64 = 0, standing: Standing = .agreed) {
+    package init(wallMs: UInt64, monotonicMs: UInt64, settledLeadMs: Int64 = 0, standing: Standing = .agreed) {
         self.wallMs = wallMs
         self.monotonicMs = monotonicMs
-        self.leadMs = leadMs
+        self.settledLeadMs = settledLeadMs
         self.standing = standing
     }
 }

@@ -1,4 +1,5 @@
 import NodeCore
+import Wire
 
 /// What the operator hears of a node's clock: a line when something changes, not at every millisecond of it.
 struct ClockNotes {
@@ -20,7 +21,7 @@ struct ClockNotes {
         if let (aheadMs, waitMs) = clock.pendingLeap {
             return change(
                 to: .leap, .error,
-                "the clocks of most hosts are \(Self.distance(aheadMs)) the cluster's time, which follows them in "
+                "the clocks of most hosts have leapt ahead by \(Self.seconds(aheadMs.magnitude)), and dated timers follow them in "
                     + "\(Self.seconds(waitMs)): set them right (NTP), or run 'stormo clock confirm' if they are")
         }
         if let aheadMs = clock.hostErrorMs {
@@ -29,12 +30,12 @@ struct ClockNotes {
                 "the clock of \(name)'s host is \(Self.distance(aheadMs)) the cluster's time, which \(name) uses; "
                     + "set it right (NTP)")
         }
-        guard clock.leadMs > 0 else {
+        guard clock.leads.leadMs != 0 else {
             return change(to: .right, .info, "the clock of \(name)'s host agrees with the cluster's time again")
         }
         return change(
             to: .lead, .warning,
-            "the clocks were \(Self.seconds(clock.leadMs)) ahead: times of day follow them back, and versions stay ahead"
+            "the time of day has followed the clocks, so versions are \(Self.distance(clock.leads.leadMs)) it"
         )
     }
 

@@ -22,7 +22,7 @@ struct NodeClock {
         agreed = AgreedTime(stored: storage.fact(.agreedTime))
         cluster = ClusterClock(
             of: core.identity.id, limits: core.limits, floorMs: max(core.earlierTimeMs, agreed.storedMs ?? 0),
-            isFloorAgreed: agreed.storedMs != nil, at: Self.host)
+            isFloorAgreed: agreed.storedMs != nil, leads: agreed.leads, at: Self.host)
         if let ring = core.ring { follow(ring) }
     }
 
@@ -32,7 +32,7 @@ struct NodeClock {
     }
 
     var standing: NodeTime.Standing { cluster.standing }
-    var reading: ClockReading { cluster.reading(at: Self.host) }
+    var reading: TimeReading { cluster.reading(at: Self.host) }
     var statistics: [NodeStatistics.Item] {
         let roundTrip = roundTrips.typicalMs(atMs: SystemClock.monotonicMs).map { Statistic.peerRoundTrip.item($0) }
         return cluster.statistics + [roundTrip].compactMap(\.self)
@@ -56,7 +56,7 @@ struct NodeClock {
         nextReviewMs = nowMs + Self.reviewIntervalMs
         cluster.review(at: Self.host)
         let time = now()
-        if storage.readOnlyReason == nil, let fact = agreed.renew(at: time) {
+        if storage.readOnlyReason == nil, let fact = agreed.renew(at: time, leads: cluster.leads) {
             _ = storage.apply(.fact(.agreedTime, fact))
         }
         return notes.next(cluster, of: name)
@@ -76,21 +76,19 @@ struct NodeClock {
     mutating func beginRequest(on connection: Connection) -> (message: Message, id: RequestID)? {
         guard sentMs[ObjectIdentifier(connection)] == nil else { return nil }
         sentMs[ObjectIdentifier(connection)] = SystemClock.monotonicMs
-        return (connection.features.contains(.fourthRelease) ? .clockRequest : .peersRequest, Self.requestID)
+        return (connection.features.timeRequest ?? .peersRequest, Self.requestID)
     }
 
     /// Returns false if the frame is not a response to `beginRequest`.
     mutating func receive(_ frame: Frame, on connection: Connection) -> Bool {
-        let reading: ClockReading
-        switch frame.message {
-        case .clockReading(let body): reading = body
-        case .peers(let report):
+        var found = TimeReading(frame.message)
+        if case .peers(let report) = frame.message {
             let timeMs = frame.header.time.milliseconds
-            reading = ClockReading(
-                hostMs: report.clockMs, timeMs: timeMs, decidedMs: 0, decidedLeadMs: 0, floorMs: timeMs,
-                isFloorAgreed: false)
-        default: return false
+            found = TimeReading(
+                hostMs: report.clockMs, timeMs: timeMs, decidedMs: 0, floorMs: timeMs, isFloorAgreed: false,
+                leads: LeadHistory())
         }
+        guard let reading = found else { return false }
         guard let sentMs = sentMs.removeValue(forKey: ObjectIdentifier(connection)) else { return true }
         let receivedMs = SystemClock.monotonicMs
         cluster.record(reading, of: connection.peer.id, sentMs: sentMs, receivedMs: receivedMs)

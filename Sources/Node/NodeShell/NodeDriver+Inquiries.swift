@@ -11,10 +11,13 @@ extension NodeDriver {
         let request = frame.header.requestID
         switch frame.message {
         case .peersRequest: connection.send(.peers(peerReport), requestID: request, answer: true)
-        case .clockRequest: connection.send(.clockReading(clock.reading), requestID: request, answer: true)
+        case .timeRequest: connection.send(.timeReading(clock.reading), requestID: request, answer: true)
+        case .clockRequest:
+            connection.send(.clockReading(ClockReading(clock.reading)), requestID: request, answer: true)
         case .confirmClocks:
             clock.confirm()
-            connection.send(observer.audited(.clockReading(clock.reading)), requestID: request, answer: true)
+            connection.send(
+                observer.audited(.clockReading(ClockReading(clock.reading))), requestID: request, answer: true)
         case .featuresRequest:
             let report = census.report(of: transport.identity, connections: channels.values)
             connection.send(.featureReport(report), requestID: request, answer: true)

@@ -16,7 +16,7 @@ package struct ClusterTimeHealth {
         if let leapMs = reports(.clockLeap).map(\.ms).max() {
             let waitMs = reports(.clockLeapWait).map(\.ms).min() ?? 0
             add(
-                "the clocks of most hosts have leapt by \(Self.text(leapMs)), and the cluster follows them in \(Self.text(waitMs))",
+                "the clocks of most hosts have leapt by \(Self.text(leapMs)), and schedules and records with a date wait for them for another \(Self.text(waitMs))",
                 fix: "set them right (NTP) before then, or run 'stormo clock confirm' if they are right")
         }
         for (name, _) in reports(.clockUnknown) {
@@ -31,8 +31,11 @@ package struct ClusterTimeHealth {
         }
         if let leadMs = reports(.clockLead).map(\.ms).max() {
             notes.append(
-                "the clocks were ahead, so versions are \(Self.text(leadMs)) ahead of the time of day: put the schedules again, or those "
-                    + "from then pause for that long; restoring a backup into a new cluster ends the difference")
+                "the clocks were ahead, so versions are \(Self.text(leadMs)) ahead of the time of day: a schedule from that time "
+                    + "pauses until it is put again, or, if it has fired, until it is deleted and put")
+        }
+        if let lagMs = reports(.clockLag).map(\.ms).max() {
+            notes.append("the clocks were behind, so versions are \(Self.text(lagMs)) behind the time of day")
         }
     }
 

@@ -63,6 +63,12 @@ struct BackupManifest: Codable, Sendable, Hashable {
         var offset: UInt64
     }
 
+    /// A period of the cluster's `LeadHistory`.
+    struct Period: Codable, Sendable, Hashable {
+        var fromMs: UInt64
+        var dayMs: UInt64
+    }
+
     /// Number of this format; a higher one is refused.
     static let format = 1
     private static let title = "stormo-backup"
@@ -79,6 +85,20 @@ struct BackupManifest: Codable, Sendable, Hashable {
     var keys: [Part]
     var topics: [Topic]
     var positions: [Position]
+    /// Nil if the cluster's time was always the time of day, or an earlier release has saved it.
+    private var periods: [Period]?
+
+    /// What turns the append times and the ends of delays in it into times of day.
+    var leads: LeadHistory {
+        get {
+            LeadHistory(
+                changedMs: 0, settlesMs: 0, periods: (periods ?? []).map { .init(fromMs: $0.fromMs, dayMs: $0.dayMs) })
+        }
+        set {
+            periods =
+                newValue.periods.isEmpty ? nil : newValue.periods.map { Period(fromMs: $0.fromMs, dayMs: $0.dayMs) }
+        }
+    }
 
     /// Every file of it.
     var parts: [Part] { keys + topics.flatMap { $0.partitions.flatMap { $0.parts.map(\.part) } } }

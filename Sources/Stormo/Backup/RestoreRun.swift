@@ -3,7 +3,6 @@ import Gateway
 import QueueCore
 import StormoClient
 import Wire
-import WireTransport
 
 /// Brings a backup into an empty cluster, of any number of nodes. Offsets stay as they were, so that whatever remembers a place
 /// in a topic goes on there.
@@ -38,7 +37,8 @@ struct RestoreRun: Sendable {
             let log = TopicRestore(client: client, entry: entry, saved: topic, name: topic.name, progress: progress)
             try await log.appendRecords(to: try await log.create())
         }
-        for part in entry.manifest.keys { try await restore(keys: part) }
+        let delays = try SavedDelays(in: entry, for: client)
+        for part in entry.manifest.keys { try await restore(try entry.keys(part).flatMap(delays.restored)) }
         let firstOffsets = entry.manifest.topics.map { ($0.name, $0.partitions.map(\.firstOffset)) }
         try await QueueBackup.attachRestoredQueues(in: client, firstOffsets: Dictionary(firstOffsets) { $1 })
         for position in entry.manifest.positions {
@@ -73,8 +73,7 @@ struct RestoreRun: Sendable {
         return false
     }
 
-    private func restore(keys part: BackupManifest.Part) async throws {
-        let items = try entry.keys(part)
+    private func restore(_ items: [KeyPart.Item]) async throws {
         if items.contains(where: { $0.key.starts(with: TimerKey.prefix) }) { try await client.require(.timers) }
         try await withThrowingTaskGroup(of: Void.self) { group in
             for (index, item) in items.enumerated() {
@@ -91,7 +90,7 @@ struct RestoreRun: Sendable {
         // Releases before 0.5.0 gave the copies of messages an expiry, which an unsettled one must outlast.
         let attachment = QueueAttachment.Address(key)?.attachment
         if let expiryMs = item.expiryMs, attachment == nil || attachment?.expiryMs != nil {
-            let nowMs = SystemClock.wallMs
+            let nowMs = client.timeOfDayMs
             // The shortest time to live is a second.
             guard expiryMs >= nowMs + 1_000 else { return }
             ttlMs = expiryMs - nowMs

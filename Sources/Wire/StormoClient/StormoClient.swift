@@ -209,7 +209,9 @@ public final class StormoClient: Sendable {
     /// Where something is in one partition: its first record, its end, a time, or so many records before the end.
     public func find(_ topic: String, partition: UInt32, _ query: OffsetQuery) async throws(ClientError) -> OffsetAnswer
     {
-        try await router.find(topic, partition: partition, query)
+        var found = try await router.find(topic, partition: partition, query)
+        found.appendedMs = timeOfDayMs(ofClusterMs: found.appendedMs)
+        return found
     }
 
     // MARK: The cluster

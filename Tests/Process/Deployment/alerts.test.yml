@@ -42,7 +42,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical}
             exp_annotations:
-              summary: The clocks of most hosts have leapt, and the cluster will follow them.
+              summary: The clocks of most hosts have leapt ahead, and dated timers will follow them.
               action: Set them right at once, or run `stormo clock confirm` if they are.
 
   - name: a backup is overdue after two intervals

@@ -121,6 +121,14 @@ struct FrameVector: Decodable {
                     ClockReading(hostMs: 1, timeMs: 6, decidedMs: 5, decidedLeadMs: 4, floorMs: 3, isFloorAgreed: true))
             ),
             ("confirmClocks", .confirmClocks),
+            ("timeRequest", .timeRequest),
+            (
+                "timeReading",
+                .timeReading(
+                    TimeReading(
+                        hostMs: 1, timeMs: 6, decidedMs: 5, floorMs: 3, isFloorAgreed: true,
+                        leads: .init(changedMs: 5, settlesMs: 9, periods: [.init(fromMs: 5, dayMs: 7)])))
+            ),
             ("peersRequest", .peersRequest),
             (
                 "peers",

@@ -283,7 +283,7 @@ final class FakeNode: ConnectionDelegate {
 
     func connection(_ connection: Connection, received frame: Frame) {
         // These nodes have no common time, as those of earlier releases.
-        if frame.message == .clockRequest { return }
+        if frame.message == .timeRequest { return }
         store.state.withLock { $0.latest = max($0.latest, frame.header.time) }
         let script = state.withLock { state in
             if frame.message != .clusterRequest { state.received.append(frame.message) }

@@ -114,7 +114,11 @@ enum Samples {
                     versions: [.init(key: key512, version: ballot)])),
             .deleteIncarnation(DeleteIncarnation(name: "t", id: TopicID(.max))),
             .spaceReport(SpaceReport(isReadOnly: true, outcomePercent: 90)),
-            .diskProbed(DiskProbed(round: 7, syncMs: 2)), .clockRequest, .confirmClocks,
+            .diskProbed(DiskProbed(round: 7, syncMs: 2)), .clockRequest, .confirmClocks, .timeRequest,
+            .timeReading(
+                TimeReading(
+                    hostMs: 1, timeMs: 6, decidedMs: 5, floorMs: 3, isFloorAgreed: true,
+                    leads: .init(changedMs: 5, settlesMs: 9, periods: [.init(fromMs: 5, dayMs: 7)]))),
             .clockReading(
                 ClockReading(hostMs: 1, timeMs: 6, decidedMs: 5, decidedLeadMs: 4, floorMs: 3, isFloorAgreed: true)),
             .featureReport(

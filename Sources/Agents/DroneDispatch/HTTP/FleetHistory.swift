@@ -32,7 +32,7 @@ final class FleetHistory: Sendable {
                 throw FleetStoreError.notFound("topic:\(FleetNames.fleetHistory)")
             }
             let spanMs = FleetTimeline.spanMs + FleetHistoryRecord.cityEveryMs
-            let since = UInt64(max(0, Int64(SystemClock.wallMs) - spanMs))
+            let since = UInt64(max(0, Int64(ApplicationClock.nowMs) - spanMs))
             var positions: [UInt32: Offset] = [:]
             for partition in 0..<topic.configuration.partitions {
                 positions[partition] = try await client.find(topic.name, partition: partition, .time(since))

@@ -52,13 +52,13 @@ final class FleetStatistics: Sendable {
 
     /// The deliveries' statistics; nil before they have been read.
     func deliveries() -> ServiceLevels.Summary? {
-        state.withLock { $0.levels?.summary(nowMs: Int64(SystemClock.wallMs)) }
+        state.withLock { $0.levels?.summary(nowMs: Int64(ApplicationClock.nowMs)) }
     }
 
     /// The last hour by minutes, and what somebody should look at; nil before the deliveries have been read.
     func details() -> (minutes: [ServiceLevels.Minute], alerts: [ServiceLevels.Alert])? {
         state.withLock { state in
-            state.levels.map { ($0.lastHour, $0.alerts(nowMs: Int64(SystemClock.wallMs))) }
+            state.levels.map { ($0.lastHour, $0.alerts(nowMs: Int64(ApplicationClock.nowMs))) }
         }
     }
 
@@ -115,7 +115,7 @@ final class FleetStatistics: Sendable {
 
     private func readQuiet() async {
         await every(ms: Self.quietPauseMs) {
-            let quietSinceMs = Int64(SystemClock.wallMs) - Self.quietMs
+            let quietSinceMs = Int64(ApplicationClock.nowMs) - Self.quietMs
             let quiet = state.withLock { $0.levels?.quiet(sinceMs: quietSinceMs, most: Self.quietAtOnceMax) } ?? []
             for id in quiet {
                 let found: Delivery?
@@ -123,7 +123,7 @@ final class FleetStatistics: Sendable {
                     guard case .damaged = error else { break }
                     found = nil
                 }
-                state.withLock { $0.levels?.refresh(id, found, nowMs: Int64(SystemClock.wallMs)) }
+                state.withLock { $0.levels?.refresh(id, found, nowMs: Int64(ApplicationClock.nowMs)) }
             }
         }
     }
@@ -134,7 +134,7 @@ final class FleetStatistics: Sendable {
                 from: ends.positions, start: .earliest
             ) {
                 [self] records, _ in
-                let now = Int64(SystemClock.wallMs)
+                let now = Int64(ApplicationClock.nowMs)
                 for record in records {
                     guard case .delivery(let delivery, _)? = try? FleetEvent(record.record, topic: topic) else {
                         continue

@@ -91,7 +91,7 @@ struct HistoryRoutes {
 
     private func trail(_ call: Call) async throws -> Response {
         let minutes = try call.query.integer("minutes", in: 1...60) ?? 60
-        let since = Int64(SystemClock.wallMs) - Int64(minutes) * 60_000
+        let since = Int64(ApplicationClock.nowMs) - Int64(minutes) * 60_000
         let id = call.parameter("id")
         var places = history.look { $0.trail(of: id, sinceMs: since) }
         if let limit = try call.query.integer("limit", in: 1...10_000) { places = Array(places.suffix(limit)) }

@@ -103,7 +103,7 @@ package final class FleetStore<Cluster: ApplicationCluster>: Sendable {
     package init(
         cluster: Cluster, publisher: String, logger: Logger, rules: FleetSettings = FleetSettings(),
         settings: FleetStoreSettings = FleetStoreSettings(), defaultCity: City = .rome,
-        nowMs: @escaping @Sendable () -> Int64 = { Int64(SystemClock.wallMs) },
+        nowMs: @escaping @Sendable () -> Int64 = { Int64(ApplicationClock.nowMs) },
         random: @escaping @Sendable () -> SplitMix64 = { SplitMix64(seed: .random(in: 0 ... .max)) }
     ) {
         self.cluster = cluster

@@ -1,13 +1,11 @@
+import ApplicationKit
 package import EnergyGuardRules
-import FoundationEssentials
 import Wire
 
 /// Times as the energy documents have them: milliseconds since 1970 inside, RFC 3339 outside.
 package enum EnergyTime {
-    /// This host's clock, ms since 1970.
-    package static func nowMs() -> Int64 {
-        Int64((Date().timeIntervalSince1970 * 1_000).rounded(.down))
-    }
+    /// The applications' time of day, ms since 1970.
+    package static func nowMs() -> Int64 { Int64(ApplicationClock.nowMs) }
 
     /// RFC 3339 in UTC with milliseconds.
     package static func text(_ milliseconds: Int64) -> String {

@@ -1,31 +1,34 @@
-import Wire
+package import Wire
 
 /// Keeps `NodeFact.agreedTime`. Its presence tells the next run that the ballot ceiling is a time of the whole cluster.
+///
+/// Version 1 has a time. Version 2 adds the `LeadHistory`, and is written only if there is one.
 package struct AgreedTime: Sendable {
-    /// Under a lead the hosts' clocks cannot restore the time, so it is stored this often. Otherwise an idle node writes nothing.
+    /// Under a positive lead the hosts' clocks cannot restore the time, so it is stored this often. Otherwise an idle node writes nothing.
     private static let intervalMs: UInt64 = 10_000
-    private static let version: UInt8 = 1
 
     /// Nil in a directory of an earlier release.
     package private(set) var storedMs: UInt64?
+    package private(set) var leads = LeadHistory()
 
     /// A fact of an unknown version counts as absent.
     package init(stored bytes: [UInt8]?) {
-        storedMs = bytes?.withUnsafeBytes { bytes -> UInt64? in
-            var reader = ByteReader(bytes)
-            guard (try? reader.integer("version") as UInt8) == Self.version else { return nil }
-            return try? reader.integer("agreed time")
+        guard let bytes, let version = bytes.first, (1...2).contains(version) else { return }
+        let found = try? ByteReader.read(bytes, version: version, of: "the agreed time") { reader throws(WireError) in
+            (try reader.integer("time") as UInt64, version == 1 ? LeadHistory() : try LeadHistory(from: &reader))
         }
+        if let found { (storedMs, leads) = found }
     }
 
     /// Returns the fact's next value when one is due.
-    package mutating func renew(at time: NodeTime) -> [UInt8]? {
-        guard time.standing == .agreed, storedMs.map({ time.leadMs > 0 && time.wallMs >= $0 + Self.intervalMs }) ?? true
-        else { return nil }
-        storedMs = time.wallMs
-        var writer = ByteWriter(capacity: 9)
-        writer.integer(Self.version)
+    package mutating func renew(at time: NodeTime, leads: LeadHistory) -> [UInt8]? {
+        let isStale = storedMs.map { leads.leadMs > 0 && time.wallMs >= $0 + Self.intervalMs } ?? true
+        guard time.standing == .agreed, isStale || leads != self.leads else { return nil }
+        (storedMs, self.leads) = (time.wallMs, leads)
+        var writer = ByteWriter()
+        writer.integer(UInt8(leads == LeadHistory() ? 1 : 2))
         writer.integer(time.wallMs)
+        if leads != LeadHistory() { leads.encode(into: &writer) }
         return writer.bytes
     }
 }

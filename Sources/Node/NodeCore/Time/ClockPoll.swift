@@ -3,7 +3,7 @@ import Wire
 /// One node's clocks, as a round trip has measured them.
 struct ClockSample {
     let node: NodeID
-    let reading: ClockReading
+    let reading: TimeReading
     let receivedMs: UInt64
     let host: ClockBounds
     /// Nil while the node does not know the cluster's time.
@@ -12,7 +12,7 @@ struct ClockSample {
     /// A node of an earlier release reports the time of its last step, which may be an idle tick ago.
     private static let staleMsMax: Int64 = 500
 
-    init(_ reading: ClockReading, of node: NodeID, sentMs: UInt64, receivedMs: UInt64) {
+    init(_ reading: TimeReading, of node: NodeID, sentMs: UInt64, receivedMs: UInt64) {
         (self.node, self.reading, self.receivedMs) = (node, reading, receivedMs)
         host = ClockBounds(reading.hostMs, sentMs: sentMs, receivedMs: receivedMs)
         time = reading.timeMs.map { ClockBounds($0, sentMs: sentMs, receivedMs: receivedMs) }
@@ -21,17 +21,19 @@ struct ClockSample {
 
     /// Nil for a node that has just started, or runs an earlier release.
     var decision: ClockDecision? {
-        reading.decidedMs == 0 ? nil : ClockDecision(timeMs: reading.decidedMs, leadMs: reading.decidedLeadMs)
+        reading.decidedMs == 0 ? nil : ClockDecision(timeMs: reading.decidedMs, leads: reading.leads)
     }
 }
 
-/// A step of the cluster's time or of its time of day. Any node may take one for a majority, and all adopt the latest.
+/// A start of the cluster's time, or a change of its time of day. Any node may take one for a majority, and all adopt the latest.
 struct ClockDecision: Comparable {
-    /// The cluster's time right after the step.
+    /// The cluster's time then.
     let timeMs: UInt64
-    let leadMs: UInt64
+    let leads: LeadHistory
 
-    static func < (a: Self, b: Self) -> Bool { (a.timeMs, a.leadMs) < (b.timeMs, b.leadMs) }
+    static func < (a: Self, b: Self) -> Bool {
+        (a.timeMs, a.leads.changedMs, a.leads.leadMs) < (b.timeMs, b.leads.changedMs, b.leads.leadMs)
+    }
 }
 
 /// What a majority of the ring's members vouches for. Every result holds whatever the clocks of a minority show.

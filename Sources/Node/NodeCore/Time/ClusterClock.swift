@@ -20,8 +20,8 @@ package struct HostClocks: Sendable {
 
 /// A node's copy of the cluster's time and of its time of day (ADR 50).
 ///
-/// The cluster's time advances with the monotonic clock, never goes back, and is moved only for a majority. Ballots, expiries and
-/// retention use it. The time of day, which timers use, is behind it by a *lead* after the hosts' clocks were ahead.
+/// The cluster's time advances with the monotonic clock and does not follow a leap of the hosts' clocks, so it measures durations. The
+/// time of day is that time less a signed *lead*, which follows most hosts within seconds.
 package struct ClusterClock: Sendable {
     /// A slower round trip proves too little.
     static let roundTripMsMax: UInt64 = 1_000
@@ -30,6 +30,8 @@ package struct ClusterClock: Sendable {
     private static let gatheringMs: UInt64 = 2_000
     /// How long a starting node sends clients elsewhere before it admits that it finds no majority.
     private static let searchMs: UInt64 = 5_000
+    /// How long a leap must show before the time of day follows it. Samples from before another node's decision are replaced by then.
+    private static let leapMsSeen: UInt64 = 2_000
     /// The time follows the hosts' clocks by one millisecond in so many.
     private static let slewDivisor: UInt64 = 100
 
@@ -38,13 +40,18 @@ package struct ClusterClock: Sendable {
     private let leapMsMin: Int64
     /// How far nodes may be apart before they close the gap.
     private let spreadMsMax: Int64
+    /// How long a new lead is on probation.
+    private let leapWaitMs: UInt64
     private let floorMs: UInt64
     private let isFloorAgreed: Bool
 
     private var members: [NodeID] = []
     private var replicaSets: [[NodeID]] = []
     private var samples: [ClockSample] = []
-    private var leaps: LeapWatch
+    /// Since when most hosts' clocks are far from the time of day, by the monotonic clock.
+    private var leapSinceMs: UInt64?
+    /// The offset up to which the host's suspensions prove that time has passed.
+    private var sleptToMs = Int64.min
     /// The host's clocks at the last review.
     private var host: HostClocks
     private var searchEndMs = UInt64.max
@@ -56,32 +63,36 @@ package struct ClusterClock: Sendable {
     private var offsetMs: Int64
     private var latestMs: UInt64 = 0
     private var aheadOfNodesMs: Int64 = 0
-    /// How far the cluster's time is ahead of the time of day.
-    package private(set) var leadMs: UInt64 = 0
+    /// Those of the earlier run until the node knows the time.
+    package private(set) var leads: LeadHistory
     package private(set) var standing = NodeTime.Standing.awaited
 
     /// An earlier run has reached `floorMs`. It is agreed if that run had its time from a majority.
-    package init(of node: NodeID, limits: CoreLimits, floorMs: UInt64, isFloorAgreed: Bool, at host: HostClocks) {
+    package init(
+        of node: NodeID, limits: CoreLimits, floorMs: UInt64, isFloorAgreed: Bool, leads: LeadHistory = LeadHistory(),
+        at host: HostClocks
+    ) {
         (own, self.host, offsetMs) = (node, host, host.offsetMs)
+        self.leads = Mutation.startForgetsLead.isOn ? LeadHistory() : leads
         (self.floorMs, self.isFloorAgreed) = (Mutation.timeForgetsFloor.isOn ? 0 : floorMs, isFloorAgreed)
         leapMsMin = Int64(max(limits.clockDriftMaxMs, 500))
         spreadMsMax = Int64(min(limits.clockDriftMaxMs, 500) / 10)
-        leaps = LeapWatch(waitMs: limits.clockLeapWaitMs)
+        leapWaitMs = limits.clockLeapWaitMs
     }
 
     /// Returns the time for a step of the node. Until it is known, it is the host's and commits to nothing.
     package mutating func time(atMs monotonicMs: UInt64) -> NodeTime {
         let timeMs = timeMs(atMs: monotonicMs)
         if standing.isKnown { latestMs = timeMs }
-        return NodeTime(wallMs: timeMs, monotonicMs: monotonicMs, leadMs: leadMs, standing: standing)
+        let leadMs = Mutation.leapFollowedAtOnce.isOn ? leads.leadMs : leads.settledLeadMs(atMs: timeMs)
+        return NodeTime(wallMs: timeMs, monotonicMs: monotonicMs, settledLeadMs: leadMs, standing: standing)
     }
 
-    /// Returns the response to a `clockRequest`.
-    package func reading(at host: HostClocks) -> ClockReading {
-        ClockReading(
+    /// Returns the response to a `timeRequest`.
+    package func reading(at host: HostClocks) -> TimeReading {
+        TimeReading(
             hostMs: host.wallMs, timeMs: decision == nil ? nil : timeMs(atMs: host.monotonicMs),
-            decidedMs: decision?.timeMs ?? 0, decidedLeadMs: decision?.leadMs ?? 0, floorMs: floorMs,
-            isFloorAgreed: isFloorAgreed)
+            decidedMs: decision?.timeMs ?? 0, floorMs: floorMs, isFloorAgreed: isFloorAgreed, leads: leads)
     }
 
     /// How often the other nodes are asked for their readings.
@@ -94,7 +105,7 @@ package struct ClusterClock: Sendable {
     }
 
     /// Keeps another node's reading for the next reviews.
-    package mutating func record(_ reading: ClockReading, of node: NodeID, sentMs: UInt64, receivedMs: UInt64) {
+    package mutating func record(_ reading: TimeReading, of node: NodeID, sentMs: UInt64, receivedMs: UInt64) {
         guard receivedMs - sentMs <= Self.roundTripMsMax else { return }
         samples.removeAll { $0.node == node }
         samples.append(ClockSample(reading, of: node, sentMs: sentMs, receivedMs: receivedMs))
@@ -107,7 +118,7 @@ package struct ClusterClock: Sendable {
         if decision == nil {
             start(isConfirmed: isConfirmed)
         } else if case let sleptMs = Int64(host.suspendedMs) - Int64(previous.suspendedMs), sleptMs > leapMsMin {
-            leaps.expect(upTo: dayMs + sleptMs, nowMs: host.monotonicMs)
+            sleptToMs = max(sleptToMs, offsetMs) + sleptMs
         }
         guard let known = decision else {
             standing = gatheringEndMs == nil && host.monotonicMs >= searchEndMs ? .unavailable : .awaited
@@ -118,8 +129,6 @@ package struct ClusterClock: Sendable {
         if closeGapToNodes(under: latest, sinceMs: previous.monotonicMs) {
             passFloors()
             followHosts(sinceMs: previous.monotonicMs, isConfirmed: isConfirmed)
-        } else {
-            leaps.reset()
         }
         standing = floorMs > nowMs + UInt64(leapMsMin) ? .behindOwnFloor : .agreed
     }
@@ -131,7 +140,7 @@ package struct ClusterClock: Sendable {
     private var nowMs: UInt64 { timeMs(atMs: host.monotonicMs) }
 
     /// The time of day, as an offset to the monotonic clock.
-    private var dayMs: Int64 { offsetMs - Int64(leadMs) }
+    private var dayMs: Int64 { offsetMs - leads.leadMs }
 
     private var poll: ClockPoll {
         let mine = ClockSample(reading(at: host), of: own, sentMs: host.monotonicMs, receivedMs: host.monotonicMs)
@@ -166,17 +175,24 @@ package struct ClusterClock: Sendable {
         gatheringEndMs = endMs
         let isComplete = isConfirmed || host.monotonicMs >= endMs || poll.samples.count == max(members.count, 1)
         if let newest, let running {
-            let guessMs = host.offsetMs + Int64(clamping: samples.map(\.reading.leadMs).max() ?? 0)
+            let guessMs = host.offsetMs + newest.leads.leadMs
             guard isComplete || abs(running.nearest(to: guessMs) - guessMs) <= leapMsMin else { return }
             offsetMs = running.nearest(to: guessMs)
             adopt(newest)
-        } else if isComplete, let reached = poll.hostsReached, let notPassed = poll.hostsNotPassed {
+        } else if isComplete, let reached = poll.hostsReached {
             // Of clocks that disagree the earlier one wins, because a late time deletes nothing.
-            offsetMs = reached.nearest(to: host.offsetMs)
-            decide(dayMs: offsetMs, atLeastMs: poll.floorMs(beyond: nowMs + UInt64(leapMsMin)) ?? 0)
-            leaps.expect(upTo: notPassed.upper, nowMs: host.monotonicMs)
+            resume(dayMs: reached.nearest(to: host.offsetMs), after: poll)
         }
         if decision != nil, floorMs <= nowMs + UInt64(leapMsMin) { latestMs = floorMs }
+    }
+
+    /// Counts the time for which the cluster was off. Under a positive lead the hosts may boot ahead each time, so that time counts only
+    /// beyond the lead.
+    private mutating func resume(dayMs: Int64, after poll: ClockPoll) {
+        leads = samples.map(\.reading.leads).reduce(leads) { $1.changedMs > $0.changedMs ? $1 : $0 }
+        let earlierMs = leads.settlesMs > floorMs ? leads.previousLeadMs : 0
+        offsetMs = dayMs + min(0, leads.leadMs, earlierMs)
+        decide(dayMs: dayMs, atLeastMs: poll.floorMs(beyond: nowMs + UInt64(leapMsMin)) ?? 0, trustsOutage: true)
     }
 
     // MARK: Running
@@ -188,7 +204,7 @@ package struct ClusterClock: Sendable {
         guard let nodes = poll.nodesReached(under: decision), let hosts = poll.hostsReached else { return false }
         if Mutation.nodesDriftApart.isOn { return true }
         // One node's monotonic clock suffices as far as most hosts' clocks bear it out: the other nodes were suspended.
-        let borneOutMs = hosts.lower + Int64(leadMs)
+        let borneOutMs = hosts.lower + leads.leadMs
         let targetMs = max(nodes.lower, min(borneOutMs, poll.samples.compactMap(\.time?.lower).max() ?? .min))
         if targetMs > offsetMs + spreadMsMax {
             offsetMs = targetMs
@@ -208,35 +224,41 @@ package struct ClusterClock: Sendable {
         let poll = poll
         guard let reached = poll.hostsReached, let notPassed = poll.hostsNotPassed else { return }
         let gapMs = ClockBounds(lower: reached.lower, upper: notPassed.upper).nearest(to: dayMs) - dayMs
-        guard abs(gapMs) > leapMsMin else {
+        if abs(gapMs) <= leapMsMin {
             let slewMs = Int64(host.monotonicMs / Self.slewDivisor - sinceMs / Self.slewDivisor)
             offsetMs += Mutation.slewIsUnbounded.isOn ? gapMs : min(max(gapMs, -slewMs), slewMs)
-            return leaps.reset()
+            leapSinceMs = nil
+        } else if isConfirmed || host.monotonicMs >= (leapSinceMs ?? host.monotonicMs) + Self.leapMsSeen {
+            let targetMs = (gapMs > 0 ? reached : notPassed).nearest(to: host.offsetMs)
+            let passedMs = min(targetMs + leads.leadMs, Mutation.leapStepsTime.isOn ? .max : sleptToMs)
+            offsetMs = max(offsetMs, passedMs)
+            if !Mutation.leapNeverFollowed.isOn { decide(dayMs: targetMs, atLeastMs: 0) }
+        } else {
+            leapSinceMs = leapSinceMs ?? host.monotonicMs
         }
-        let targetMs = (gapMs > 0 ? reached : notPassed).nearest(to: host.offsetMs)
-        let ageMs = nowMs - min(nowMs, decision?.timeMs ?? 0)
-        if leaps.record(leapTo: targetMs, from: dayMs, ageMs: ageMs, nowMs: host.monotonicMs) || isConfirmed {
-            decide(dayMs: targetMs, atLeastMs: 0)
+        if isConfirmed, leads.unsettledMs(atMs: nowMs) > 0 {
+            var settled = leads
+            settled.settle(atMs: nowMs)
+            adopt(ClockDecision(timeMs: nextDecisionMs, leads: settled))
         }
     }
 
-    /// Sets the time of day. The cluster's time follows only forward, and the rest becomes the lead.
-    private mutating func decide(dayMs: Int64, atLeastMs: UInt64) {
-        let timeOfDayMs = UInt64(clamping: Int64(host.monotonicMs) + dayMs)
-        let timeMs = max(nowMs, timeOfDayMs, atLeastMs, (decision?.timeMs ?? 0) + 1)
-        let hasLead = timeMs - timeOfDayMs > leapMsMin && !Mutation.timeOfDayStaysAhead.isOn
-        adopt(ClockDecision(timeMs: timeMs, leadMs: hasLead ? timeMs - timeOfDayMs : 0))
+    private var nextDecisionMs: UInt64 { max(nowMs, (decision?.timeMs ?? 0) + 1) }
+
+    /// Sets the time of day. With `trustsOutage`, dated timers follow at once as far as it has only used up a positive lead.
+    private mutating func decide(dayMs: Int64, atLeastMs: UInt64, trustsOutage: Bool = false) {
+        let timeMs = max(nextDecisionMs, atLeastMs)
+        let leadMs = Mutation.timeOfDayStaysAhead.isOn ? 0 : Int64(timeMs) - Int64(host.monotonicMs) - dayMs
+        var next = leads
+        next.set(leadMs: leadMs, atMs: timeMs, waitMs: leapWaitMs, errorMs: leapMsMin)
+        if trustsOutage, next.leadMs >= 0, next.unsettledMs(atMs: timeMs) > 0 { next.settle(atMs: timeMs) }
+        adopt(ClockDecision(timeMs: timeMs, leads: next))
     }
 
     private mutating func adopt(_ new: ClockDecision) {
-        if new != decision {
-            // Clocks that have leapt back may return.
-            if decision != nil { leaps.expect(upTo: dayMs, nowMs: host.monotonicMs) }
-            leaps.reset()
-            offsetMs = max(offsetMs, Int64(clamping: new.timeMs) - Int64(host.monotonicMs))
-            decision = new
-        }
-        leadMs = ClockReading.leadMs(new.leadMs, decidedMs: new.timeMs, atMs: nowMs)
+        guard new != decision else { return }
+        offsetMs = max(offsetMs, Int64(clamping: new.timeMs) - Int64(host.monotonicMs))
+        (decision, leads, leapSinceMs) = (new, new.leads, nil)
     }
 
     // MARK: For operators
@@ -244,17 +266,19 @@ package struct ClusterClock: Sendable {
     /// How far the host's clock is ahead of the time of day; nil if they agree.
     package var hostErrorMs: Int64? { abs(host.offsetMs - dayMs) > leapMsMin ? host.offsetMs - dayMs : nil }
 
-    /// How far most hosts' clocks have leapt ahead, and how long the cluster still waits.
+    /// How far most hosts' clocks have leapt ahead, and how long dated timers still wait.
     package var pendingLeap: (aheadMs: Int64, waitMs: UInt64)? {
-        leaps.pending.map { ($0.dayMs - dayMs, $0.dueMs - min($0.dueMs, host.monotonicMs)) }
+        let aheadMs = standing.isKnown ? leads.unsettledMs(atMs: nowMs) : 0
+        return aheadMs > 0 ? (aheadMs, leads.settlesMs - nowMs) : nil
     }
 
     package var statistics: [NodeStatistics.Item] {
         let aloneMs = standing == .behindOwnFloor ? Int64(floorMs) - Int64(nowMs) : aheadOfNodesMs
         return [
             Statistic.clockCorrection.item(abs(host.offsetMs - dayMs)),
-            Statistic.clockLeap.item(abs(pendingLeap?.aheadMs ?? 0)),
-            Statistic.clockLeapWait.item(pendingLeap?.waitMs ?? 0), Statistic.clockLead.item(leadMs),
+            Statistic.clockLeap.item(pendingLeap?.aheadMs ?? 0),
+            Statistic.clockLeapWait.item(pendingLeap?.waitMs ?? 0), Statistic.clockLead.item(max(0, leads.leadMs)),
+            Statistic.clockLag.item(max(0, -leads.leadMs)),
             Statistic.clockUnknown.item(standing == .unavailable ? 1 : 0),
             Statistic.clockAheadAlone.item(aloneMs > leapMsMin ? aloneMs : 0),
         ]

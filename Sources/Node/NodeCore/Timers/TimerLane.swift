@@ -38,6 +38,31 @@ struct DueTimer {
 /// The replicas of a timer have an order, and the first one fires it. Another one takes over when its oldest timer does not change, since
 /// the first may have missed the write. Lateness alone is no reason, or all replicas would compete for a backlog.
 struct TimerLane {
+    /// The timers that it fires. While the cluster's time differs from the time of day, delays and dates each need a position.
+    enum Part {
+        case all, dates, delays
+
+        static func parts(underLeadMs leadMs: Int64) -> [Part] { leadMs == 0 ? [.all] : [.dates, .delays] }
+
+        init(of key: Key, _ cell: Cell, underLeadMs leadMs: Int64) {
+            if leadMs == 0 {
+                self = .all
+            } else if case .record(_, _, let waiting)? = DueTimer(key, cell)?.content,
+                waiting.isDelay(underLeadMs: leadMs)
+            {
+                self = TimerMutation.delayFollowsDate.isOn ? .dates : .delays
+            } else {
+                self = .dates
+            }
+        }
+
+        /// What the mover calls this part of the lane with a prefix.
+        func name(in prefix: Key) -> Key { self == .delays ? Key(prefix.bytes + [UInt8(ascii: "+")]) : prefix }
+
+        /// The time that its timers wait for.
+        func nowMs(_ context: NodeContext) -> UInt64 { self == .delays ? context.wallMs : context.timeOfDayMs }
+    }
+
     private struct Entry {
         let key: Key
         let accepted: AcceptedCell
@@ -59,10 +84,11 @@ struct TimerLane {
         }
     }
 
-    private let prefix: Key
+    let prefix: Key
+    private let part: Part
     /// No key up to this one needs firing, so each tombstone is read once.
     private var position: [UInt8]
-    /// No timer is due before this time of day; nil if the lane has none.
+    /// No timer is due before this time; nil if the lane has none.
     private var dueMs: UInt64?
     /// By the monotonic clock.
     private var pausedUntilMs: UInt64 = 0
@@ -76,13 +102,19 @@ struct TimerLane {
     /// Grows while takeovers only meet a slow node's work, which they would slow further.
     private var extraPatienceMs: UInt64 = 0
     /// The time of the oldest due timer at the last read.
-    private(set) var oldestDueMs: UInt64?
+    private var oldestDueMs: UInt64?
     /// Why the last round failed.
     private(set) var failure: ErrorMessage?
 
-    init(_ prefix: Key) { (self.prefix, position) = (prefix, prefix.bytes + [.max]) }
+    init(_ prefix: Key, _ part: Part) { (self.prefix, self.part, position) = (prefix, part, prefix.bytes + [.max]) }
 
     var isEmpty: Bool { dueMs == nil }
+
+    /// How late the oldest due timer of the last read is.
+    func overdueMs(_ context: NodeContext) -> UInt64 {
+        let nowMs = part.nowMs(context)
+        return nowMs - min(nowMs, oldestDueMs ?? nowMs)
+    }
 
     /// This replica has no delayed record of the lane with an earlier time.
     var earliestRecordMs: UInt64? { prefix.bytes.starts(with: TimerKey.recordPrefix) ? dueMs : nil }
@@ -95,9 +127,9 @@ struct TimerLane {
         position = keyDueMs == nil ? [] : key.bytes.dropLast()
     }
 
-    /// Milliseconds until the next read. The cluster's clock may jump, so this is at most an idle tick.
+    /// Milliseconds until the next read. The time of day may jump, so this is at most an idle tick.
     func waitMs(_ context: NodeContext) -> UInt64 {
-        let untilDue = max(dueMs ?? 0, Self.horizonMs(context)) - Self.horizonMs(context)
+        let untilDue = max(dueMs ?? 0, horizonMs(context)) - horizonMs(context)
         return min(max(untilDue, max(pausedUntilMs, context.nowMs) - context.nowMs), context.limits.idleTickMs)
     }
 
@@ -117,12 +149,15 @@ struct TimerLane {
         for item in page.items {
             guard let accepted = item.state.accepted else { continue }
             let timeMs = Self.dueMs(of: item.key, accepted.cell)
-            guard timeMs <= Self.horizonMs(context) else {
+            guard timeMs <= horizonMs(context) else {
                 laterMs = timeMs
                 break
             }
             pageKeys += 2
-            if accepted.cell.content != .tombstone, let rank = rank(for: item.key, context) {
+            if accepted.cell.content != .tombstone,
+                Part(of: item.key, accepted.cell, underLeadMs: context.time.settledLeadMs) == part,
+                let rank = rank(for: item.key, context)
+            {
                 if entries.isEmpty, DueTimer(item.key, accepted.cell) == nil {
                     unreadable.append(item.key)
                 } else {
@@ -136,7 +171,7 @@ struct TimerLane {
         oldestDueMs = entries.first?.dueMs
         dueMs = oldestDueMs ?? (isCut ? TimerKey.dueMs(of: Key(position)) ?? 0 : laterMs)
         if entries.isEmpty { (failure, failures) = (nil, 0) }
-        if (oldestDueMs ?? context.timeOfDayMs) + limits.patienceMs > context.timeOfDayMs { extraPatienceMs = 0 }
+        if overdueMs(context) < limits.patienceMs { extraPatienceMs = 0 }
         let chosen = choose(among: entries, context)
         let countMax = max(1, limits.roundTimersMax >> halvings)
         hasBacklog = isCut || chosen.count > countMax
@@ -177,7 +212,7 @@ struct TimerLane {
         }
         let idle = entries.filter { $0.accepted.cell.intent == nil }
         let oldest = idle.first { $0.patienceMs > 0 }
-        func isLate(_ entry: Entry) -> Bool { entry.dueMs + entry.patienceMs <= context.timeOfDayMs }
+        func isLate(_ entry: Entry) -> Bool { entry.dueMs + entry.patienceMs <= part.nowMs(context) }
         let isStalled = free.exceedsPatience(oldest, plusMs: extraPatienceMs, nowMs: context.nowMs)
         isTakingOver = (isStalled || isTakingOver) && oldest.map(isLate) == true && !TimerMutation.noTimerTakeover.isOn
         return idle.filter { $0.patienceMs == 0 || isTakingOver && isLate($0) }
@@ -195,8 +230,8 @@ struct TimerLane {
         return UInt64(nodes.count { weight($0) < weight(own) && context.peers.isAvailable($0) })
     }
 
-    private static func horizonMs(_ context: NodeContext) -> UInt64 {
-        context.timeOfDayMs + (TimerMutation.timerFiresEarly.isOn ? 100 : 0)
+    private func horizonMs(_ context: NodeContext) -> UInt64 {
+        part.nowMs(context) + (TimerMutation.timerFiresEarly.isOn ? 100 : 0)
     }
 
     private static func dueMs(of key: Key, _ cell: Cell) -> UInt64 {

@@ -11,6 +11,8 @@ struct TimerMover {
     private static let warningMs: UInt64 = 10_000
 
     private var lanes: [Key: TimerLane] = [:]
+    /// The sign of the lead for which the lanes are divided into parts.
+    private var leadSign: Int64 = 0
     private var rounds: [Key: TimerRound] = [:]
     /// Lanes that wait for their read. Each gets one page before any gets another.
     private var ready: Deque<Key> = []
@@ -34,16 +36,19 @@ struct TimerMover {
         if limits.searchesStore, !TimerMutation.noTimerSearch.isOn { searchedTo = [] }
     }
 
-    mutating func record(stored key: Key, _ context: NodeContext) {
-        let name = Key(TimerKey.lane(of: key))
+    mutating func record(stored key: Key, in part: TimerLane.Part, _ context: NodeContext) {
+        divideLanes(context)
+        let prefix = Key(TimerKey.lane(of: key))
+        let name = part.name(in: prefix)
         if TimerMutation.laneNeverRewinds.isOn, lanes[name] != nil { return }
-        lanes[name, default: TimerLane(name)].rewind(to: key)
+        lanes[name, default: TimerLane(prefix, part)].rewind(to: key)
         planReview(of: name, context)
     }
 
     /// Reads pages and starts rounds until it has to wait.
     mutating func advance(_ context: inout NodeContext) {
         guard context.nowMs >= nextTickMs, context.ring != nil else { return }
+        divideLanes(context)
         let limits = context.limits.timers
         for _ in 0..<limits.pagesPerStep {
             guard search(&context) else { break }
@@ -70,7 +75,7 @@ struct TimerMover {
         if round.hadConflict { counters.conflicts += 1 }
         if let failure = round.failure {
             counters.failures += 1
-            if let dueMs = lanes[name]?.oldestDueMs, dueMs + Self.warningMs < context.timeOfDayMs,
+            if lanes[name]?.overdueMs(context) ?? 0 > Self.warningMs,
                 warned.insert(name).inserted
             {
                 context.note(.warning, "scheduled records for topic '\(round.topicName)' wait: \(failure.detail)")
@@ -81,14 +86,28 @@ struct TimerMover {
     }
 
     func statistics(_ context: NodeContext) -> [NodeStatistics.Item] {
-        let oldestMs = lanes.values.compactMap(\.oldestDueMs).reduce(context.timeOfDayMs, min)
-        let orphans = lanes.values.count { $0.failure?.code == .unknownTopic }
-        let earliestMs = lanes.values.compactMap(\.earliestRecordMs).reduce(context.timeOfDayMs, min)
+        let orphans = Set(lanes.values.filter { $0.failure?.code == .unknownTopic }.map(\.prefix)).count
+        let earliestMs = lanes.values.compactMap(\.earliestRecordMs).reduce(
+            min(context.wallMs, context.timeOfDayMs), min)
         return counters.items + [
             .init(name: "timer_position_ms", value: searchedTo == nil ? earliestMs : 0),
-            .init(name: "timer_overdue_ms", value: context.timeOfDayMs - oldestMs),
+            .init(name: "timer_overdue_ms", value: lanes.values.map { $0.overdueMs(context) }.max() ?? 0),
             .init(name: "timer_lanes_without_topic", value: UInt64(orphans)),
         ]
+    }
+
+    /// Reads every lane again once its timers belong to other parts.
+    private mutating func divideLanes(_ context: NodeContext) {
+        guard leadSign != context.time.settledLeadMs.signum() else { return }
+        leadSign = context.time.settledLeadMs.signum()
+        for prefix in Set(exchange(&lanes, with: [:]).values.map(\.prefix)) { open(prefix, context) }
+    }
+
+    private mutating func open(_ prefix: Key, _ context: NodeContext) {
+        for part in TimerLane.Part.parts(underLeadMs: context.time.settledLeadMs)
+        where part != .delays || prefix.bytes.starts(with: TimerKey.recordPrefix) {
+            record(stored: prefix, in: part, context)
+        }
     }
 
     private mutating func planReview(of name: Key, _ context: NodeContext) {
@@ -117,7 +136,7 @@ struct TimerMover {
             return false
         }
         let lane = page.items.first.map { TimerKey.lane(of: $0.key) }
-        if let lane { record(stored: Key(lane), context) }
+        if let lane { open(Key(lane), context) }
         searchedTo = lane.map { $0 + [.max] }
         return true
     }

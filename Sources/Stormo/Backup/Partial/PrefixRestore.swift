@@ -64,7 +64,7 @@ struct PrefixRestore: Sendable {
     }
 
     private func restore(_ item: KeyPart.Item) async throws -> PartialRestoreReport.Keys.Outcome {
-        let nowMs = SystemClock.wallMs
+        let nowMs = client.timeOfDayMs
         let ttlMs = item.expiryMs.map { min($0 - min($0, nowMs), WireLimits.ttlMsRange.upperBound) }
         if let ttlMs, ttlMs < WireLimits.ttlMsRange.lowerBound { return .expired }
         let key = target(of: item)

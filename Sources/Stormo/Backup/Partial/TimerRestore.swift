@@ -29,7 +29,7 @@ struct TimerRestore: Sendable {
         for part in topic.entry.manifest.keys {
             let items = try items(in: part)
             if !items.isEmpty { parts.append(part) }
-            for key in items.compactMap({ TimerKey($0.key) }) {
+            for key in items.compactMap({ TimerKey(Key($0.key)) }) {
                 if case .schedule(let name) = key { schedules.append(name) } else { recordCount += 1 }
             }
         }
@@ -50,31 +50,39 @@ struct TimerRestore: Sendable {
         try await BackupRetry.run { try await client.put(pause, TimerPause(topic: target.id).encoded) }
         let fromMs = isLive ? client.timeOfDayMs + Self.marginMs : 0
         if kept == nil { try await restoreLog(target) }
+        let saved = try SavedDelays(in: topic.entry, for: client)
+        let delays = isLive ? saved.unshifted : saved
         for part in parts {
-            _ = try await pipelined(try items(in: part).filter { $0.dueMs >= fromMs }, inFlightMax: Self.keysMax) {
+            let waiting = try items(in: part).filter {
+                try SavedDelays.record(namedBy: $0).map(delays.dueMs) ?? .max >= fromMs
+            }
+            _ = try await pipelined(try waiting.flatMap(delays.restored), inFlightMax: Self.keysMax) {
                 item in
-                _ = try await BackupRetry.run { try await client.compareAndSet(item.key, item.value, if: .absent) }
+                _ = try await BackupRetry.run {
+                    try await client.compareAndSet(renamed(Key(item.key)), item.value, if: .absent)
+                }
                 topic.progress.add(keys: 1, bytes: item.value.count)
             }
         }
         return target.id
     }
 
-    /// The topic's keys in a file, under their names in the cluster.
-    private func items(in part: BackupManifest.Part) throws -> [(key: Key, value: [UInt8], dueMs: UInt64)] {
-        let pointers = TimerID(topic: topic.saved.name, "").pointer.bytes
-        return try topic.entry.keys(part).compactMap { item in
-            if item.key.starts(with: pointers) {
-                let id = TimerID(topic: topic.name, String(decoding: item.key.dropFirst(pointers.count), as: UTF8.self))
-                return (id.pointer, item.value, TimerKey.dueMs(of: try id.key(pointedTo: item.value)) ?? 0)
-            }
+    /// The topic's keys in a file.
+    private func items(in part: BackupManifest.Part) throws -> [KeyPart.Item] {
+        try topic.entry.keys(part).filter { item in
             switch TimerKey(Key(item.key)) {
-            case .record(topic.saved.name, let dueMs, let id)?:
-                return (TimerID(topic: topic.name, id).key(dueMs: dueMs), item.value, dueMs)
-            case .schedule? where topic.name == topic.saved.name:
-                return try StoredSchedule(item.value).topic == topic.name ? (Key(item.key), item.value, .max) : nil
-            default: return nil
+            case .record(let name, _, _)?: name == topic.saved.name
+            case .schedule?: try topic.name == topic.saved.name && StoredSchedule(item.value).topic == topic.name
+            case nil: TimerID(pointer: Key(item.key))?.topic == topic.saved.name
             }
         }
+    }
+
+    /// A saved key under the topic's name in the cluster.
+    private func renamed(_ key: Key) -> Key {
+        if case .record(_, let dueMs, let id)? = TimerKey(key) {
+            return TimerID(topic: topic.name, id).key(dueMs: dueMs)
+        }
+        return TimerID(pointer: key).map { TimerID(topic: topic.name, $0.text).pointer } ?? key
     }
 }

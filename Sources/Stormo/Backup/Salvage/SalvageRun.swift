@@ -99,8 +99,11 @@ struct SalvageRun {
         var manifest = BackupManifest(
             cluster: survivors[0].identity.clusterName, version: ProgramVersion.text, startedMs: SystemClock.wallMs)
         warnOfNodes()
+        let histories = survivors.map { AgreedTime(stored: $0.store.fact(.agreedTime)).leads }
+        manifest.leads = histories.max { $0.changedMs < $1.changedMs } ?? LeadHistory()
         let found = SurvivingTopics(&keys, logs: survivors.flatMap(\.logs.values))
-        manifest.keys = try writeKeys(liveAtMs: manifest.startedMs, topics: Set(found.topics.map(\.id)))
+        manifest.keys = try writeKeys(
+            liveAtMs: manifest.startedMs, leadMs: manifest.leads.leadMs, topics: Set(found.topics.map(\.id)))
         for warning in found.warnings { report.warn(warning) }
         var topics: [TopicID: BackupManifest.Topic] = [:]
         for topic in found.topics { topics[topic.id] = try write(topic, configurations: found.partitions) }
@@ -135,11 +138,15 @@ struct SalvageRun {
         for warning in keys.coverage.warnings { report.warn(warning) }
     }
 
-    private mutating func writeKeys(liveAtMs nowMs: UInt64, topics: Set<TopicID>) throws -> [BackupManifest.Part] {
+    private mutating func writeKeys(liveAtMs nowMs: UInt64, leadMs: Int64, topics: Set<TopicID>) throws
+        -> [BackupManifest.Part]
+    {
         var parts = KeyParts(writer: writer, progress: progress)
         var count = 0
         for prefix in [Key.accounts.bytes] + KeyParts.systemPrefixes + [[]] {
-            try keys.forEach(prefix: prefix) { [onProgress] key, cell in
+            try keys.forEach(prefix: prefix) { [onProgress] key, stored in
+                var cell = stored
+                cell.expiryMs = cell.expiryMs?.less(leadMs)
                 guard prefix != Key.accounts.bytes || key == .accounts, cell.value(atMs: nowMs) != nil,
                     let value = VersionedValue(cell)
                 else { return }

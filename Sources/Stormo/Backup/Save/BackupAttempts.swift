@@ -6,7 +6,7 @@ import StormoClient
 /// Saves a cut of the cluster, and starts again when too many of its pins are lost.
 struct BackupAttempts: Sendable {
     struct Outcome: Sendable {
-        let manifest: BackupManifest
+        var manifest: BackupManifest
         /// Set if the backup is not a cut.
         var warning: String?
     }

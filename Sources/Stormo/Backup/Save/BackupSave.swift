@@ -16,13 +16,14 @@ struct BackupSave: Sendable {
         let previous = isFull ? nil : try? folder.entry(named: nil)
         let (name, path) = try folder.begin(atMs: SystemClock.wallMs)
         let (writer, progress) = (PartWriter(path: path, previous: previous), BackupProgress())
-        let outcome: BackupAttempts.Outcome
+        var outcome: BackupAttempts.Outcome
         do {
             outcome = try await progress.show("saving") {
                 try await BackupAttempts(
                     client: client, cluster: cluster, writer: writer, previous: previous?.manifest, progress: progress
                 ).run()
             }
+            outcome.manifest.leads = client.leads
             if verifies { try await BackupFolder.Entry(name: name, path: path, manifest: outcome.manifest).verify() }
             try folder.finish(name, outcome.manifest)
         } catch {

@@ -6,7 +6,8 @@ import Wire
 /// `stormo clock`.
 struct ClockCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "clock", abstract: "Set the cluster's time from the hosts' clocks.", subcommands: [Confirm.self])
+        commandName: "clock", abstract: "Set the cluster's time of day from the hosts' clocks.",
+        subcommands: [Confirm.self])
 
     private struct PrintedNode: Encodable, Sendable {
         let name: String
@@ -16,10 +17,10 @@ struct ClockCommand: AsyncParsableCommand {
 
     struct Confirm: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Follow the clocks of most hosts now, without waiting for node.clock-leap-wait.",
+            abstract: "Trust the clocks of most hosts now, without waiting for node.clock-leap-wait.",
             discussion: """
-                Check 'date' on the hosts first. A step forward expires keys and locks, fires timers and deletes records \
-                beyond their retention, and that cannot be undone. Prints each node's time of day afterwards.
+                Check 'date' on the hosts first. Schedules and records whose date has come then fire, and that cannot be undone. \
+                A node that has reached too few others takes its host's time. Prints each node's time of day afterwards.
                 """)
 
         @OptionGroup var flags: ClientFlags
@@ -34,7 +35,7 @@ struct ClockCommand: AsyncParsableCommand {
                     throw ClientError.unreachable("no node of version 0.4.0 or later has responded")
                 }
                 return (client.cluster?.ringMembers ?? []).sorted { $0.name < $1.name }.map { member in
-                    let timeMs = readings[member.id].flatMap { reading in reading.timeMs.map { $0 - reading.leadMs } }
+                    let timeMs = readings[member.id].flatMap { reading in reading.timeMs?.less(reading.leads.leadMs) }
                     return PrintedNode(name: member.name, timeOfDay: timeMs.map { Timestamp.rfc3339(milliseconds: $0) })
                 }
             }

@@ -1,3 +1,4 @@
+import ApplicationKit
 import CommandKit
 import Gateway
 import Logging
@@ -79,7 +80,9 @@ enum ServiceRunner {
             credentials: credentials, role: role, name: name)
         // Agents have their own ways to find out, and cannot wait; callers of a gateway often cannot find out.
         configuration.findsLostWrites = role == .gateway
-        return StormoClient(configuration: configuration, logger: logger)
+        let client = StormoClient(configuration: configuration, logger: logger)
+        ApplicationClock.follow(client)
+        return client
     }
 
     /// What the cluster is shown, and the service that replaces it when its files change. Warns when others may read a secret.

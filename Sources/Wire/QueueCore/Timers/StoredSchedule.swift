@@ -55,8 +55,10 @@ package struct StoredSchedule: Sendable {
         doneMs = old.cron.text == cron.text && old.zoneName == zoneName ? old.doneMs : max(doneMs, old.doneMs)
     }
 
-    /// Whether it was stored or has fired under clocks that were ahead, so that it would pause until their time.
-    package func isAhead(ofMs nowMs: UInt64) -> Bool { doneMs > nowMs + Self.graceMs }
+    /// Whether it was stored under clocks that were ahead and has not fired since, so that it can begin earlier without repeating a time.
+    package func mayRewind(toMs nowMs: UInt64) -> Bool {
+        doneMs > nowMs + Self.graceMs && cron.next(after: doneMs - 1, in: zone) != doneMs
+    }
 
     /// Whether both publish the same records at the same times. A record's own timestamp is never published.
     package func hasDefinition(of other: StoredSchedule) -> Bool {
@@ -119,7 +121,7 @@ package struct StoredSchedule: Sendable {
             guard doneMs < 1 << 47 else { throw .invalid(field: "time", found: "\(doneMs)", expected: "47 bits") }
             let (topic, cron, zone) = try (reader.text("topic"), reader.text("cron"), reader.text("time zone"))
             let file = try reader.blob("zone file", max: Self.zoneBytesMax)
-            let (missed, record) = try (reader.raw("missed", Missed.self), reader.batchOfOne())
+            let (missed, record) = try (reader.raw("missed", Missed.self), RecordBatch(from: &reader).onlyRecord())
             do throws(ScheduleFault) {
                 return try StoredSchedule(
                     topic: topic, cron: cron, zoneName: zone, zoneFile: file, missed: missed, record: record,

@@ -19,6 +19,14 @@ package struct TimerID: Hashable, Sendable {
         self.init(topic: topic, "\(Hex.fixed(dueMs).suffix(12))-\(Hex.fixed(nonce))")
     }
 
+    /// Nil for a key that is no pointer.
+    package init?(pointer key: Key) {
+        let name = key.bytes.dropFirst(Self.prefix.count)
+        guard key.bytes.starts(with: Self.prefix), let end = name.firstIndex(of: UInt8(ascii: "#")) else { return nil }
+        self.init(
+            topic: String(decoding: name[..<end], as: UTF8.self), String(decoding: name[(end + 1)...], as: UTF8.self))
+    }
+
     package var pointer: Key { Key(Self.prefix + "\(topic)#\(text)".utf8) }
 
     /// The record's key if the id was generated, and no client has used it as its own since.

@@ -3,6 +3,8 @@ package enum TimerMutation: String, CaseIterable, Sendable {
     // A record is appended once, on time, and not after it was cancelled or replaced.
     case moveUnchecked, timerFiresEarly, cancelUnchecked, moveIgnoresPointer
     case laneNeverRewinds, noTimerSearch, noTimerTakeover
+    // A delay ignores the time of day.
+    case delayFollowsDate
     // Retention begins at the append.
     case retentionCountsDelay
     // A topic that takes no records delays no other.

@@ -78,7 +78,7 @@ extension StormoClient {
                 return nil
             }
             expiry = .target(
-                storedMs: storedMs, writtenMs: timeOfDayMs(ofClusterMs: stored.version.time.milliseconds),
+                storedMs: storedMs, writtenMs: stored.version.time.milliseconds.less(leads.leadMs),
                 remembered: expiry,
                 driftMs: configuration.clockDriftMaxMs)
             return expiry?.step(storedMs: storedMs, nowMs: nowMs)

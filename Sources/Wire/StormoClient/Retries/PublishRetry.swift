@@ -66,7 +66,8 @@ struct PublishRetry {
 
     private mutating func search(_ partitions: [UInt32]) async throws(ClientError) {
         for partition in partitions where !publish.isComplete {
-            let log = try await router.find(topic.name, partition: partition, .time(sinceMs), incarnation: topic.id)
+            let log = try await router.fetcher.find(
+                topic.name, partition: partition, .time(sinceMs), incarnation: topic.id)
             if LostPublish.mayBeTrimmed(log), !mayHaveExpired {
                 let memory = try await router.find(
                     topic.name, partition: partition, LostPublish.forgottenQuery, incarnation: topic.id)

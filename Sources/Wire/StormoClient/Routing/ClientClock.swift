@@ -40,10 +40,14 @@ final class ClientClock: Sendable {
     }
 
     private let state: Mutex<State>
-    private let lead = Atomic<UInt64>(0)
+    private let history = Mutex(LeadHistory())
+    /// That of `history`, for the path of every response.
+    private let lead = Atomic<Int64>(0)
+
+    var leads: LeadHistory { history.withLock { $0 } }
 
     /// How far the cluster's time is ahead of the time of day, in milliseconds.
-    var leadMs: UInt64 { lead.load(ordering: .relaxed) }
+    var leadMs: Int64 { lead.load(ordering: .relaxed) }
 
     /// A clock that refuses stamps further ahead than `driftMaxMs`.
     init(driftMaxMs: UInt64) {
@@ -77,11 +81,12 @@ final class ClientClock: Sendable {
     }
 
     /// Moves the time by as little as a reading demands, so that a slow round trip adds no error.
-    func record(_ reading: ClockReading, sentMs: UInt64) {
+    func record(_ reading: TimeReading, sentMs: UInt64) {
         guard let timeMs = reading.timeMs else { return }
         let now = Self.now
         let bounds = ClockBounds(timeMs, sentMs: sentMs, receivedMs: UInt64(now.monotonicMs))
-        lead.store(reading.leadMs, ordering: .relaxed)
+        history.withLock { $0 = reading.leads }
+        lead.store(reading.leads.leadMs, ordering: .relaxed)
         state.withLock { state in
             let presentMs = Int64(state.physicalMs(now)) - now.monotonicMs
             state.measuredMs = bounds.nearest(to: presentMs)

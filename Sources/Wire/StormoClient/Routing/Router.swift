@@ -16,7 +16,7 @@ final class Router: Sendable {
     let permits = FormatPermits()
     let executor: LoopExecutor
     let publisher: Publisher
-    private let fetcher: Fetcher
+    let fetcher: Fetcher
 
     init(configuration: ClientConfiguration, logger: Logger) {
         engine = RouterEngine(
@@ -85,10 +85,13 @@ final class Router: Sendable {
 
     func deleteTopic(_ name: String) async throws(ClientError) { try await topicDirectory.delete(name) }
 
+    /// Takes a time in the query as a time of day. The times of the response are the cluster's.
     func find(
         _ topic: String, partition: UInt32, _ query: OffsetQuery, incarnation: TopicID? = nil
     ) async throws(ClientError) -> OffsetAnswer {
-        try await fetcher.find(topic, partition: partition, query, incarnation: incarnation)
+        var query = query
+        if case .time(let dayMs) = query { query = .time(engine.clock.leads.clusterMs(ofTimeOfDayMs: dayMs)) }
+        return try await fetcher.find(topic, partition: partition, query, incarnation: incarnation)
     }
 
     func fetch(

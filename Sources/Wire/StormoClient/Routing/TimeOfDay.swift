@@ -4,17 +4,20 @@ import WireTransport
 
 extension StormoClient {
     /// The cluster's time of day in milliseconds since 1970, whatever this host's clock shows. Expiries and due times are on its scale.
-    package var timeOfDayMs: UInt64 { timeOfDayMs(ofClusterMs: router.nowMs) }
+    package var timeOfDayMs: UInt64 { router.nowMs.less(router.engine.clock.leadMs) }
+
+    /// How the cluster's time has related to the time of day.
+    package var leads: LeadHistory { router.engine.clock.leads }
 
     /// Converts a time of the cluster, such as that of a version.
-    package func timeOfDayMs(ofClusterMs timeMs: UInt64) -> UInt64 { timeMs - min(timeMs, router.engine.clock.leadMs) }
+    package func timeOfDayMs(ofClusterMs timeMs: UInt64) -> UInt64 { leads.timeOfDayMs(ofClusterMs: timeMs) }
 
-    /// Makes a node accept the clocks of the hosts at once. Returns its clocks afterwards.
-    package func confirmClocks(at node: NodeID) async throws(ClientError) -> ClockReading {
-        guard
-            case .clockReading(let reading) = try await router.send(
-                .confirmClocks, to: .node(node), safety: .repeatable)
-        else { throw Router.unexpectedAnswer }
+    /// Makes a node trust the clocks of the hosts at once. Returns its clocks afterwards.
+    package func confirmClocks(at node: NodeID) async throws(ClientError) -> TimeReading {
+        var response = try await router.send(.confirmClocks, to: .node(node), safety: .repeatable)
+        // That response cannot show a negative lead. A node of an earlier release has none, and refuses this request.
+        if let exact = try? await router.send(.timeRequest, to: .node(node), safety: .repeatable) { response = exact }
+        guard let reading = TimeReading(response) else { throw Router.unexpectedAnswer }
         return reading
     }
 }
@@ -28,15 +31,15 @@ struct ClockProbe {
 
     /// Returns false if the node still owes a response, or runs an earlier release.
     mutating func send(on connection: Connection) -> Bool {
-        guard sentMs == nil, connection.features.contains(.fourthRelease) else { return false }
+        guard sentMs == nil, let request = connection.features.timeRequest else { return false }
         sentMs = SystemClock.monotonicMs
-        connection.send(.clockRequest, requestID: Self.requestID, answer: false)
+        connection.send(request, requestID: Self.requestID, answer: false)
         return true
     }
 
     /// Returns false if the frame is not the response.
     mutating func receive(_ frame: Frame, correcting clock: ClientClock) -> Bool {
-        guard frame.header.requestID == Self.requestID, case .clockReading(let reading) = frame.message,
+        guard frame.header.requestID == Self.requestID, let reading = TimeReading(frame.message),
             let sentMs = sentMs.take()
         else { return false }
         clock.record(reading, sentMs: sentMs)
@@ -46,8 +49,8 @@ struct ClockProbe {
 
 extension Message {
     /// Turns the expiries in a response from the cluster's time into times of day.
-    func withExpiries(earlierByMs leadMs: UInt64) -> Message {
-        func shifted(_ ms: UInt64?) -> UInt64? { ms.map { $0 - min($0, leadMs) } }
+    func withExpiries(earlierByMs leadMs: Int64) -> Message {
+        func shifted(_ ms: UInt64?) -> UInt64? { ms?.less(leadMs) }
         func shifted(_ cell: Cell) -> Cell {
             var cell = cell
             cell.expiryMs = shifted(cell.expiryMs)

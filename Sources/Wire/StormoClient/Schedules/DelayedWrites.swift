@@ -23,13 +23,16 @@ struct DelayedWrites {
     /// The registers of the records' topics. No primary sees these records, so none would report that a cached topic is gone.
     var topicKeys: [Key] { Set(entries.map(\.publish.topic)).map { .system("topic/\($0)") } }
 
-    func writes(nowMs: UInt64, pointers: [Key: [UInt8]]) throws(WireError) -> [Transact.Write] {
+    /// `nowMs` is the cluster's time. A date that has come waits for the present of dated timers.
+    func writes(nowMs: UInt64, leads: LeadHistory, pointers: [Key: [UInt8]]) throws(WireError) -> [Transact.Write] {
         var (puts, others) = ([Transact.Write](), [Transact.Write]())
         for (index, (publish, due)) in entries.enumerated() {
-            let dueMs = nowMs + due.delayMs(from: nowMs)
+            let fromMs = due.basis == .delay ? nowMs : nowMs.less(leads.settledLeadMs(atMs: nowMs))
+            let dueMs = fromMs + due.delayMs(from: fromMs)
             let id = id(at: index, dueMs: dueMs)
             let waiting = WaitingRecord(
-                publish.record.traced(trace), partition: publish.partition, hasPointer: publish.id != nil)
+                publish.record.traced(trace), partition: publish.partition, hasPointer: publish.id != nil,
+                basis: due.basis)
             puts.append(.init(key: id.key(dueMs: dueMs), kind: .put, value: try waiting.encoded()))
             guard waiting.hasPointer else { continue }
             others += id.repointing(to: dueMs, from: try pointers[id.pointer].map(id.key(pointedTo:)))
@@ -38,15 +41,24 @@ struct DelayedWrites {
     }
 
     /// Takes the results of `writes`.
-    func scheduled(_ results: ArraySlice<Transacted.Write>) -> [ScheduledRecord] {
+    func scheduled(_ results: ArraySlice<Transacted.Write>, leadMs: Int64) -> [ScheduledRecord] {
         zip(entries.indices, results.compactMap(\.number)).map { index, dueMs in
-            ScheduledRecord(id: id(at: index, dueMs: dueMs).text, dueMs: dueMs, record: entries[index].publish.record)
+            ScheduledRecord(
+                id: id(at: index, dueMs: dueMs).text,
+                dueMs: dueMs.less(entries[index].due.basis == .delay ? leadMs : 0),
+                record: entries[index].publish.record)
         }
     }
 
     private func id(at index: Int, dueMs: UInt64) -> TimerID {
         let publish = entries[index].publish
         return publish.timerID ?? TimerID(topic: publish.topic, dueMs: dueMs, nonce: nonce &+ UInt64(index))
+    }
+}
+
+extension DueTime {
+    fileprivate var basis: WaitingRecord.Basis {
+        if case .after = self { .delay } else { .date }
     }
 }
 

@@ -47,16 +47,18 @@ extension StormoClient {
         let start = after.isEmpty ? Array(Hex.fixed(await earliestTimerMs()).utf8) : after
         let page = try await scan(
             prefix: lane, after: Array((lane + start).prefix(WireLimits.keyBytesMax)), limit: limit)
-        var found: [(scheduled: ScheduledRecord, pointer: Key?)] = []
+        var found: [(scheduled: ScheduledRecord, pointer: Key?, keyMs: UInt64)] = []
+        let leadMs = leads.leadMs
         for item in page.items {
-            guard case .record(_, let dueMs, let id)? = TimerKey(item.key) else { continue }
+            guard case .record(_, let keyMs, let id)? = TimerKey(item.key) else { continue }
             let waiting = try Self.coding { () throws(WireError) in try WaitingRecord(item.cell.value(atMs: 0) ?? []) }
             let pointer = waiting.hasPointer ? TimerID(topic: topic, id).pointer : nil
-            found.append((ScheduledRecord(id: id, dueMs: dueMs, record: waiting.record), pointer))
+            let dueMs = keyMs.less(waiting.isDelay(underLeadMs: leadMs) ? leadMs : 0)
+            found.append((ScheduledRecord(id: id, dueMs: dueMs, record: waiting.record), pointer, keyMs))
         }
         let pointers = try await values(ofSystemKeys: found.compactMap(\.pointer))
-        let current = found.filter { scheduled, pointer in
-            pointer.map { pointers[$0] == TimerID.pointerValue(dueMs: scheduled.dueMs) } ?? true
+        let current = found.filter { _, pointer, keyMs in
+            pointer.map { pointers[$0] == TimerID.pointerValue(dueMs: keyMs) } ?? true
         }
         return (current.map(\.scheduled), page.resumeAfter.map { Array($0.dropFirst(lane.count)) })
     }

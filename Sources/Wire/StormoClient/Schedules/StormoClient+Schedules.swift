@@ -22,7 +22,7 @@ extension StormoClient {
             (stored, isNew) = (fresh, found == nil)
             if let found {
                 let present = try Self.decode(found.value)
-                if !present.isAhead(ofMs: fresh.doneMs) {
+                if !present.mayRewind(toMs: fresh.doneMs) {
                     stored.succeed(present)
                     if stored.hasDefinition(of: present) { return nil }
                 }

@@ -55,7 +55,7 @@ extension StormoClient {
         }
         var result = TransactionResult(outcome)
         if !delayed.isEmpty || !transaction.cancels.isEmpty {
-            result.scheduled = delayed.scheduled(outcome.writes.dropFirst(counts.writes))
+            result.scheduled = delayed.scheduled(outcome.writes.dropFirst(counts.writes), leadMs: leads.leadMs)
             result.writes = Array(result.writes.prefix(counts.writes))
         }
         return result
@@ -85,7 +85,7 @@ extension StormoClient {
                 let found = try await values(ofSystemKeys: delayed.pointers + delayed.topicKeys)
                 mayUseCache = delayed.topicKeys.allSatisfy(found.keys.contains)
                 request.writes += try Self.coding { () throws(WireError) in
-                    try delayed.writes(nowMs: timeOfDayMs, pointers: found)
+                    try delayed.writes(nowMs: router.nowMs, leads: leads, pointers: found)
                 }
             } catch { throw .cluster(error) }
         }

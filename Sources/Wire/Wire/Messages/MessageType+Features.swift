@@ -17,6 +17,7 @@ extension MessageType {
         case .diskProbe, .diskProbed: .diskProbes
         case .featuresRequest, .featureReport: .featureReports
         case .clockRequest, .clockReading, .confirmClocks: .fourthRelease
+        case .timeRequest, .timeReading: .fifthRelease
         case .extentsRequest, .extents: .fourthRelease
         case .changeInterests, .signalRequest, .signals, .deleteIncarnation: .fourthRelease
         case .compactRequest: .storageCompaction

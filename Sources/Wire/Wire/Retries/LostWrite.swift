@@ -20,7 +20,7 @@ package struct LostWrite: Sendable {
     private let sentAt: HybridTime
     private let begunBy: HybridTime
     private let driftMaxMs: UInt64
-    private let leadMs: UInt64
+    private let leadMs: Int64
 
     /// Nil for anything but a plain overwrite by a majority, the usual way to write.
     /// - Parameters:
@@ -29,7 +29,7 @@ package struct LostWrite: Sendable {
     ///   - driftMaxMs: how far any two clocks may be apart, in milliseconds.
     ///   - leadMs: how far versions are ahead of the time of day, which expiries are given in.
     package init?(
-        _ message: Message, sentAt: HybridTime, begunBy: HybridTime? = nil, driftMaxMs: UInt64, leadMs: UInt64 = 0
+        _ message: Message, sentAt: HybridTime, begunBy: HybridTime? = nil, driftMaxMs: UInt64, leadMs: Int64 = 0
     ) {
         guard let request = Self.overwrite(in: message) else { return nil }
         key = request.key
@@ -89,7 +89,7 @@ package struct LostWrite: Sendable {
             guard value == found else { return false }
             guard let ttlMs, let expiryMs = cell.expiryMs else { return ttlMs == nil && cell.expiryMs == nil }
             // The time to live is counted from when a node took the write, which is its version's time or a little later.
-            let dueMs = max(cell.version.time.milliseconds, leadMs) - leadMs + ttlMs
+            let dueMs = cell.version.time.milliseconds.less(leadMs) + ttlMs
             return expiryMs >= dueMs - min(dueMs, driftMaxMs) && expiryMs <= dueMs + driftMaxMs
         case (.delete, .tombstone): return true
         default: return false

@@ -4,13 +4,16 @@ extension Statistic {
         "clock_correction_ms", "By how much the cluster's time of day differs from the clock of the node's host.")
     /// Zero without a leap.
     package static let clockLeap = Statistic(
-        "clock_leap_ms", "By how much most hosts' clocks have leapt, while the cluster does not follow them.")
+        "clock_leap_ms", "By how much most hosts' clocks have leapt ahead, while dated timers do not follow them.")
     /// Meaningful only beside `clockLeap`.
     package static let clockLeapWait = Statistic(
-        "clock_leap_wait_ms", "Time until the cluster follows the leap of the hosts' clocks.")
+        "clock_leap_wait_ms", "Time until dated timers follow the leap of the hosts' clocks.")
     /// The same on all nodes.
     package static let clockLead = Statistic(
         "clock_lead_ms", "By how much versions are ahead of the time of day, because the clocks once were.")
+    /// Zero while `clockLead` is not.
+    package static let clockLag = Statistic(
+        "clock_lag_ms", "By how much versions are behind the time of day, because the clocks once were.")
     /// Zero during the first seconds of a start.
     package static let clockUnknown = Statistic(
         "clock_unknown", "1 while the node has not heard enough others to know the cluster's time.")
@@ -22,6 +25,6 @@ extension Statistic {
         "peer_round_trip_ms", "The round trip within which half of the other nodes have answered lately.")
 
     static let ofClocks = [
-        clockCorrection, clockLeap, clockLeapWait, clockLead, clockUnknown, clockAheadAlone, peerRoundTrip,
+        clockCorrection, clockLeap, clockLeapWait, clockLead, clockLag, clockUnknown, clockAheadAlone, peerRoundTrip,
     ]
 }

@@ -17,13 +17,3 @@ package struct ClockBounds: Hashable, Sendable {
     /// Returns the offset within the bounds that is nearest to an estimate.
     package func nearest(to offsetMs: Int64) -> Int64 { min(max(offsetMs, lower), upper) }
 }
-
-extension ClockReading {
-    /// The lead shrinks by a millisecond per second, by the same rule on every node and client.
-    package static func leadMs(_ decidedLeadMs: UInt64, decidedMs: UInt64, atMs timeMs: UInt64) -> UInt64 {
-        min(timeMs, decidedLeadMs - min(decidedLeadMs, (max(timeMs, decidedMs) - decidedMs) / 1_000))
-    }
-
-    /// How far the cluster's time was ahead of the time of day at this reading.
-    package var leadMs: UInt64 { Self.leadMs(decidedLeadMs, decidedMs: decidedMs, atMs: timeMs ?? 0) }
-}

@@ -185,8 +185,12 @@ public enum Message: Hashable, Sendable {
     case clockRequest
     /// A node's clocks.
     indirect case clockReading(ClockReading)
-    /// Makes a node follow the clocks of most hosts at once.
+    /// Makes a node trust the clocks of most hosts at once.
     case confirmClocks
+    /// Replaces `clockRequest` under the feature `fifthRelease`.
+    case timeRequest
+    /// A node's clocks, with a time of day that may lie before or after the cluster's time.
+    indirect case timeReading(TimeReading)
     /// Asks for the registers of a range.
     indirect case rangeRequest(RangeRequest)
     /// A page of a replica's registers with their promises.
@@ -335,6 +339,8 @@ public enum Message: Hashable, Sendable {
         case .clockRequest: .clockRequest
         case .clockReading: .clockReading
         case .confirmClocks: .confirmClocks
+        case .timeRequest: .timeRequest
+        case .timeReading: .timeReading
         case .rangeRequest: .rangeRequest
         case .rangePage: .rangePage
         case .treeRequest: .treeRequest
@@ -456,6 +462,8 @@ public enum Message: Hashable, Sendable {
         case .clockRequest: break
         case .clockReading(let body): body.encode(into: &writer)
         case .confirmClocks: break
+        case .timeRequest: break
+        case .timeReading(let body): body.encode(into: &writer)
         case .rangeRequest(let body): body.encode(into: &writer)
         case .rangePage(let body): body.encode(into: &writer)
         case .treeRequest(let body): body.encode(into: &writer)
@@ -577,6 +585,8 @@ public enum Message: Hashable, Sendable {
         case .clockRequest: self = .clockRequest
         case .clockReading: self = .clockReading(try ClockReading(from: &reader))
         case .confirmClocks: self = .confirmClocks
+        case .timeRequest: self = .timeRequest
+        case .timeReading: self = .timeReading(try TimeReading(from: &reader))
         case .rangeRequest: self = .rangeRequest(try RangeRequest(from: &reader))
         case .rangePage: self = .rangePage(try RangePage(from: &reader))
         case .treeRequest: self = .treeRequest(try TreeRequest(from: &reader))
