@@ -38,10 +38,13 @@ extension ProcessTests {
             ms.map { max($0, expectedMs) - min($0, expectedMs) < 10_000 } ?? false
         }
 
-        @Test func `a leap of all clocks ends nothing until an operator confirms it`() async throws {
+        @Test func `a leap of all clocks ends nothing, and dates come once an operator confirms it`() async throws {
             try await withCluster(faking: 3) { cluster, client, clock in
                 try await client.put("session", "1", ttlMs: 168 * Self.hourMs)
                 try await cluster.expect("topic publish t later --delay 14d")
+                try await cluster.expect(
+                    "topic publish t dated --at \(Timestamp.rfc3339(milliseconds: SystemClock.wallMs + 336 * Self.hourMs))"
+                )
                 #expect(try await client.acquire("lock", owner: "first", ttlMs: 600_000).applied)
                 try clock.set(aheadBySeconds: Self.month)
                 try await cluster.expectStatus(1, "have leapt by 30d", "stormo clock confirm")
@@ -55,11 +58,60 @@ extension ProcessTests {
                 try clock.set(aheadBySeconds: Self.month)
                 try await cluster.expectStatus(1, "have leapt")
                 try await cluster.expect("clock confirm", says: "n3  20")
-                try await eventually("the key expires and the timer fires", cluster.running) {
-                    guard try await client.get("session") == nil else { return false }
-                    return try await client.fetch("t", partition: 0, offset: 1).records.count == 1
+                try await eventually("the date has come", cluster.running) {
+                    try await records(client) == ["first", "dated"]
                 }
+                #expect(try await client.get("session") != nil)
+                #expect(try await !client.acquire("lock", owner: "second", ttlMs: 600_000).applied)
             }
+        }
+
+        @Test func `after a boot behind, everything lasts as long as it was told to, also in a restored cluster`()
+            async throws
+        {
+            let store = try TestDirectory()
+            let backups = "\(store.path)/backups"
+            var (id, dueMs, correctedMs) = ("", UInt64(0), UInt64(0))
+            func expectTimes(_ client: StormoClient) async throws {
+                #expect(isNear(try await client.get("session")?.expiryMs, dueMs))
+                let waiting = try await client.scheduledRecords("t").records
+                #expect(waiting.map(\.id) == [id] && isNear(waiting.first?.dueMs, dueMs))
+                let found = try await client.find("t", partition: 0, .time(correctedMs - 24 * Self.hourMs))
+                #expect(found.offset == 1 && isNear(found.appendedMs, correctedMs))
+            }
+            try await withCluster(faking: 3, aheadBySeconds: -Self.month) { cluster, client, clock in
+                try await client.put("session", "1", ttlMs: Self.hourMs)
+                #expect(try await client.acquire("lock", owner: "first", ttlMs: 600_000).applied)
+                let record = Record(key: nil, value: [1], timestampMs: 1)
+                id = try await client.publish("t", delayed: [.init(record, due: .after(ms: Self.hourMs))])[0].id
+                dueMs = SystemClock.wallMs + Self.hourMs
+                try clock.set(aheadBySeconds: 0)
+                try await eventually("the date is right", cluster.running) {
+                    isNear(client.timeOfDayMs, SystemClock.wallMs)
+                }
+                correctedMs = SystemClock.wallMs
+                try await cluster.expect("topic publish t soon --delay 1s")
+                try await eventually("the short delay ends", cluster.running) {
+                    try await records(client) == ["first", "soon"]
+                }
+                try await cluster.expect("clock confirm")
+                try await cluster.expectStatus(0, "behind the time of day")
+                for process in cluster.running { try await process.killNow() }
+                for index in 0..<3 { try cluster.start(index) }
+                try await eventually("the records are there", cluster.running) {
+                    try await records(client) == ["first", "soon"]
+                }
+                #expect(try await !client.acquire("lock", owner: "second", ttlMs: 600_000).applied)
+                try await expectTimes(client)
+                try await cluster.expect("backup save \(backups)")
+            }
+            try await TestCluster.with(nodes: 3) { cluster, client in
+                try await cluster.waitUntilReady(client)
+                try await cluster.expect("backup restore \(backups)")
+                try await expectTimes(client)
+                #expect(try await client.cancelScheduled("t", id: id))
+            }
+            withExtendedLifetime(store) {}
         }
 
         @Test func `a node that starts alone and ahead moves no time, but a cluster that was off does`() async throws {

@@ -191,7 +191,7 @@ def read_batched(gateway, keys):
 
 
 def expect_lead_of_backup(expected, stored, is_salvaged):
-    """A backup does not record the lead, so the deadlines of queues end that much later, as do a salvage's expiries
+    """Release 0.4.0 does not record the lead, so the deadlines of queues end that much later, as do a salvage's expiries
     (docs/operations/backup.md). The test pins the amount."""
 
     def postpone(items, field):

@@ -4,7 +4,6 @@ import asyncio
 import contextlib
 import random
 import shutil
-import time
 from dataclasses import dataclass
 
 from cluster import GATEWAYS, NODES, CommandFailed
@@ -12,8 +11,7 @@ from evidence import OUTAGES, PATIENCE_SECONDS
 from loads.fragile import FRAGILE_TOPIC
 
 DAY = 86_400
-# For so long after all nodes have started, they take a leap back for the correction of clocks that booted ahead.
-CLOCK_SETTLING_SECONDS = 60
+
 
 
 class Fault:
@@ -153,15 +151,11 @@ class WrongClock(Fault):
 
 
 class ClockLeap(WrongClock):
-    """A round ends long before running nodes follow a leap of most clocks."""
+    """A round ends long before dated timers follow a leap of most clocks."""
 
     def __init__(self, draw, victim):
         self._names = draw.choice((draw.sample(NODES, 2), (*NODES, *GATEWAYS)))
         self._seconds = draw.choice((120, 7_200, 30 * DAY, -7_200))
-
-    async def prepare(self, run):
-        if self._seconds < 0:
-            await asyncio.sleep(run.cold_start + CLOCK_SETTLING_SECONDS - time.monotonic())
 
 
 class Replace(Fault):

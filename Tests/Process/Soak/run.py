@@ -53,7 +53,6 @@ class Run:
         self.disturbances = []
         self.is_disturbed = False
         # The monotonic time at which the cluster was in order after all of its nodes had been down.
-        self.cold_start = 0
         # While it is set the loads do not pause, so that a fault meets requests in flight.
         self.burst = asyncio.Event()
         self._loads = {name: load(self) for name, load in LOADS.items() if name in options.loads}
@@ -101,7 +100,6 @@ class Run:
         cluster.start_nodes()
         cluster.start_gateways()
         await self._require_or_abort("start", self._status_problems)
-        self.cold_start = time.monotonic()
         await self.patient_client.create_topic(FRAGILE_TOPIC, partitions=1, replication_factor=2)
         for load in self._loads.values():
             await load.start(self.patient_client)
@@ -132,8 +130,6 @@ class Run:
         for fault in faults.faults:
             await fault.finish(self.cluster)
         await self._require_or_abort(f"after {title}", self._status_problems)
-        if faults.impaired >= set(NODES):
-            self.cold_start = time.monotonic()
         self.disturbances.append((began, time.time()))
         self.is_disturbed = False
         await self._require_or_abort(f"after {title}", functools.partial(self._stalled_work, healed))

@@ -20,6 +20,13 @@ struct ScheduleTests {
     }
 
     /// The first time of a row is the start, and all are in UTC.
+    @Test func `a schedule from clocks that were ahead may begin earlier only until it has fired`() throws {
+        var hourly = try schedule("@hourly", from: 36_000_500)
+        #expect(hourly.mayRewind(toMs: 30_000_000) && !hourly.mayRewind(toMs: 35_990_000))
+        #expect(hourly.fire(atMs: 39_600_100).records.count == 1)
+        #expect(!hourly.mayRewind(toMs: 30_000_000))
+    }
+
     @Test(arguments: [
         ("*/20 9-17/8 * * MON-fri", "UTC", "2026-01-02T17:20 2026-01-02T17:40 2026-01-05T09:00"),
         ("0 0 13 * 5", "UTC", "2026-01-08T00:00 2026-01-09T00:00 2026-01-13T00:00 2026-01-16T00:00"),
@@ -84,6 +91,9 @@ struct ScheduleTests {
         #expect(try WaitingRecord(waiting) == expected && WaitingRecord(expected.encoded()) == expected)
         #expect(try StoredSchedule(cron).encoded() == schedule("@daily", .all, from: 6).encoded())
         for count in 0..<cron.count { #expect(throws: WireError.self) { try StoredSchedule(Array(cron[..<count])) } }
+        var delay = waiting
+        delay[15] = 2
+        #expect(try WaitingRecord(delay) == WaitingRecord(record, partition: 5, hasPointer: true, basis: .delay))
         #expect(throws: WireError.self) { try WaitingRecord([2] + waiting.dropFirst()) }
         let id = TimerID(topic: "t", "a#/b")
         let key = try id.key(pointedTo: [1, 2, 1, 0, 0, 0, 0, 0, 0])

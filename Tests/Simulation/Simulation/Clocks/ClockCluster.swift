@@ -17,6 +17,7 @@ final class ClockCluster {
         var floorMs: UInt64 = 0
         /// A floor that an earlier release has left.
         var oldFloorMs: UInt64?
+        var leads = LeadHistory()
     }
 
     static let stepMs: UInt64 = 100
@@ -26,6 +27,8 @@ final class ClockCluster {
     var trueMs: UInt64 = VirtualCluster.wallOffsetMs
     private(set) var limits = CoreLimits()
     private(set) var failures: [Failure] = []
+    /// The least by which the cluster's time has been ahead of the true one. What was written then ends early by any rise.
+    private var leastAheadMs: Int64?
     private var network: Dice
 
     init(count: Int, seed: UInt64) {
@@ -40,7 +43,7 @@ final class ClockCluster {
             let host = hosts[index]
             var clock = ClusterClock(
                 of: id(index), limits: limits, floorMs: host.oldFloorMs ?? host.floorMs,
-                isFloorAgreed: host.oldFloorMs == nil, at: clocks(of: index))
+                isFloorAgreed: host.oldFloorMs == nil, leads: host.leads, at: clocks(of: index))
             clock.set(members: hosts.indices.map(id), nowMs: host.monotonicMs)
             (hosts[index].clock, hosts[index].nextPollMs) = (clock, 0)
         }
@@ -57,8 +60,12 @@ final class ClockCluster {
         hosts[index].clock?.review(at: clocks, isConfirmed: true)
     }
 
-    /// Lets time pass. Meanwhile the cluster's time must stay within `aheadMs` of the true one on every node that knows it.
-    func run(forMs: UInt64, _ check: String = "", aheadMs: ClosedRange<Int64> = .min ... .max) {
+    /// Gives up what has been written so far: hosts that all boot ahead look like an outage.
+    func forgetDurations() { leastAheadMs = nil }
+
+    /// Lets time pass. Meanwhile, on every node that knows them, the cluster's time must stay within `aheadMs` of the true one, dated
+    /// timers must be at most `earlyMs` early, and no duration may end early.
+    func run(forMs: UInt64, _ check: String = "", aheadMs: ClosedRange<Int64> = .min ... .max, earlyMs: Int64 = .max) {
         for _ in 0..<forMs / Self.stepMs {
             trueMs += Self.stepMs
             for index in hosts.indices { hosts[index].monotonicMs += Self.stepMs + hosts[index].gainMs }
@@ -66,22 +73,33 @@ final class ClockCluster {
                 guard let time = step(index), time.standing.isKnown else { continue }
                 let errorMs = Int64(time.wallMs) - Int64(trueMs)
                 require(aheadMs.contains(errorMs), check, "n\(index + 1) is \(errorMs) ms ahead, outside \(aheadMs)")
+                require(
+                    errorMs - time.settledLeadMs <= earlyMs, check,
+                    "dates come \(errorMs - time.settledLeadMs) ms early on n\(index + 1)")
                 guard time.standing == .agreed else { continue }
+                hosts[index].leads = hosts[index].clock?.leads ?? LeadHistory()
+                require(
+                    errorMs - (leastAheadMs ?? errorMs) <= 1_000, "duration",
+                    "n\(index + 1) has skipped ahead to \(errorMs) ms")
+                // A node that was paused is behind until it has heard of the others, and so is one that waits for the hosts.
+                if hosts[index].clock?.hostErrorMs == nil { leastAheadMs = min(leastAheadMs ?? errorMs, errorMs) }
                 require(time.wallMs >= hosts[index].floorMs, "order", "the time of n\(index + 1) has gone back")
                 (hosts[index].floorMs, hosts[index].oldFloorMs) = (time.wallMs, nil)
             }
         }
     }
 
-    /// Requires that all running nodes have one time, and that their time of day is so far ahead of the true one.
-    func requireTimeOfDay(aheadByMs: Int64, _ check: String) {
+    /// Requires that all running nodes have one time, and that their time of day is so far ahead of the true one. With
+    /// `isSettled`, that is the time of day of dated timers.
+    func requireTimeOfDay(aheadByMs: Int64, _ check: String, isSettled: Bool = true) {
         let times = hosts.indices.compactMap(time)
         let driftMs = limits.clockDriftMaxMs
         require(times.allSatisfy(\.standing.isKnown), "service", "a node does not know the time")
         require(
             times.allSatisfy { one in times.allSatisfy { one.wallMs <= $0.wallMs + driftMs / 2 } }, "agreement",
             "the nodes are at \(times.map(\.wallMs))")
-        let errorsMs = times.map { Int64($0.wallMs - $0.leadMs) - Int64(trueMs) - aheadByMs }
+        let leadsMs = isSettled ? times.map(\.settledLeadMs) : hosts.compactMap { $0.clock?.leads.leadMs }
+        let errorsMs = zip(times, leadsMs).map { Int64($0.wallMs) - $1 - Int64(trueMs) - aheadByMs }
         require(errorsMs.allSatisfy { $0.magnitude <= driftMs }, check, "the times of day are off by \(errorsMs) ms")
     }
 

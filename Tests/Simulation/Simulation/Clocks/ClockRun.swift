@@ -3,6 +3,8 @@ import NodeCore
 /// The clocks of one, most or all hosts leap, under running nodes and at a start. The seed chooses the story and its numbers.
 final class ClockRun {
     private static let right: ClosedRange<Int64> = -250...250
+    /// The drift that nodes allow.
+    private static let earlyMsMax: Int64 = 500
     private static let yearMs: UInt64 = 365 * 86_400_000
 
     private let seed: UInt64
@@ -69,27 +71,46 @@ final class ClockRun {
 
     /// All nodes but one may restart meanwhile.
     private func leapBriefly() {
-        let isEstablished = dice.chance(0.5)
-        if isEstablished { cluster.run(forMs: 60_000) }
         for _ in 0..<3 {
-            let isAhead = dice.chance(0.7)
-            cluster.setClocks(of: most, aheadByMs: isAhead ? leapMs() : -leapMs())
+            let aheadMs = dice.chance(0.7) ? leapMs() : -leapMs()
+            cluster.setClocks(of: most, aheadByMs: aheadMs)
             if dice.chance(0.5) { cluster.start(all.dropLast()) }
-            cluster.run(forMs: dice.pick(500...waitMs - 3_000), "brief leap", aheadMs: Self.right)
-            if isAhead || isEstablished { cluster.requireTimeOfDay(aheadByMs: 0, "brief leap") }
+            let lastsMs: UInt64 = dice.pick(500...waitMs - 6_000)
+            cluster.run(forMs: lastsMs, "brief leap", aheadMs: Self.right, earlyMs: Self.earlyMsMax)
+            if lastsMs > 8_000 { cluster.requireTimeOfDay(aheadByMs: aheadMs, "time of day", isSettled: false) }
             cluster.setClocks(of: most, aheadByMs: 0)
-            cluster.run(forMs: 12_000, "brief leap", aheadMs: Self.right)
+            cluster.run(forMs: 8_000, "brief leap", aheadMs: Self.right, earlyMs: Self.earlyMsMax)
             cluster.requireTimeOfDay(aheadByMs: 0, "brief leap")
         }
+        bootBehind()
     }
 
     private func leapForGood() {
         let aheadMs = leapMs()
         cluster.setClocks(of: most, aheadByMs: aheadMs)
-        cluster.run(forMs: 2_000, "brief leap", aheadMs: Self.right)
+        cluster.run(forMs: 2_000, "brief leap", aheadMs: Self.right, earlyMs: Self.earlyMsMax)
         if dice.chance(0.5) { cluster.confirm(at: all.upperBound - 1) } else { cluster.run(forMs: waitMs) }
         cluster.run(forMs: 3_000)
         cluster.requireTimeOfDay(aheadByMs: aheadMs, "lasting leap")
+    }
+
+    /// The hosts are off, boot with the time that they had saved or an earlier one, and are set right. Some boots have the right time.
+    private func bootBehind() {
+        for round in 0..<4 {
+            let offMs = leapMs()
+            cluster.stop(all)
+            cluster.trueMs += UInt64(offMs)
+            let behindMs = round == 1 ? 0 : [offMs, offMs + leapMs(), Int64(cluster.trueMs) - 1_000][dice.pick(0...2)]
+            cluster.setClocks(of: all, aheadByMs: -behindMs)
+            cluster.start(all)
+            cluster.run(forMs: dice.pick(3_000...40_000), "boot behind", earlyMs: Self.earlyMsMax)
+            cluster.setClocks(of: all, aheadByMs: 0)
+            cluster.run(forMs: 5_000, "boot behind", earlyMs: Self.earlyMsMax)
+            cluster.requireTimeOfDay(aheadByMs: 0, "boot behind", isSettled: false)
+            guard dice.chance(0.7) else { continue }
+            cluster.run(forMs: waitMs, "boot behind", earlyMs: Self.earlyMsMax)
+            cluster.requireTimeOfDay(aheadByMs: 0, "boot behind")
+        }
     }
 
     /// The hosts boot ahead, under this release or an earlier one, and are set right.
@@ -100,11 +121,11 @@ final class ClockRun {
         } else {
             cluster.setClocks(of: most, aheadByMs: aheadMs)
         }
+        cluster.forgetDurations()
         cluster.start(all)
-        let isEstablished = dice.chance(0.3)
-        cluster.run(forMs: isEstablished ? 65_000 : 3_000)
+        cluster.run(forMs: dice.chance(0.3) ? 65_000 : 3_000)
         cluster.setClocks(of: all, aheadByMs: 0)
-        cluster.run(forMs: 4_000 + (isEstablished ? waitMs : 8_000))
+        cluster.run(forMs: 5_000)
         for _ in 0..<4 {
             cluster.requireTimeOfDay(aheadByMs: 0, "time of day")
             let stopped = dice.chance(0.5) ? Array(all) : all.filter { _ in dice.chance(0.5) }
@@ -124,17 +145,18 @@ final class ClockRun {
     /// The hosts are off, or suspended and aware of it, or paused as virtual machines while the others run on.
     private func sleepForAYear() {
         cluster.trueMs += Self.yearMs
-        var recoveryMs: UInt64 = 12_000
+        var isNoticed = true
         switch dice.pick(0...2 as ClosedRange<Int>) {
         case 0: cluster.start(all)
         case 1: for index in all { cluster.hosts[index].suspendedMs += Self.yearMs }
         default:
             let running = all.filter { _ in dice.chance(0.3) }
             for index in running { cluster.hosts[index].monotonicMs += Self.yearMs }
-            if running.isEmpty { recoveryMs += waitMs }
+            isNoticed = !running.isEmpty
         }
-        cluster.run(forMs: recoveryMs, "long sleep", aheadMs: .min...Self.right.upperBound)
-        cluster.requireTimeOfDay(aheadByMs: 0, "long sleep")
+        cluster.run(forMs: 6_000, "long sleep", aheadMs: .min...Self.right.upperBound)
+        cluster.requireTimeOfDay(aheadByMs: 0, "long sleep", isSettled: isNoticed)
+        bootBehind()
     }
 
     private func stepSlightly() {

@@ -46,6 +46,8 @@ package final class VirtualCluster {
     package let limits: CoreLimits
     /// How the network treats messages.
     package var weather = Weather()
+    /// How far the nodes' time is ahead of the time of day of dated timers.
+    package var leadMs: Int64 = 0
     /// Time of a sync, in milliseconds.
     package var syncMs: ClosedRange<UInt64> = 1...2
     /// Whether a starting node hears of nodes that are down; after a whole cluster has stopped nobody can report it.
@@ -380,7 +382,8 @@ package final class VirtualCluster {
 
     private func time(_ index: Int) -> NodeTime {
         NodeTime(
-            wallMs: UInt64(Int64(nowMs + Self.wallOffsetMs) + virtualNodes[index].skewMs), monotonicMs: nowMs)
+            wallMs: UInt64(Int64(nowMs + Self.wallOffsetMs) + virtualNodes[index].skewMs), monotonicMs: nowMs,
+            settledLeadMs: leadMs)
     }
 
     /// Something happens to a node that is up.

@@ -83,6 +83,30 @@ final class TimerRun {
         let times = log(of: "ticks").map(\.record.timestampMs).sorted()
         let expected = (1...4).map { (scheduledFromMs / Self.minuteMs + $0) * Self.minuteMs }
         require(times == expected, "schedule", "it fired for \(times.prefix(9)) instead of \(expected)")
+        if kind == .healthy { try checkLeaps() }
+    }
+
+    /// Delays, dates and records of an earlier release share a lane while the time of day leaps. Each must fire by its own clock.
+    private func checkLeaps() throws {
+        var waiting: [(number: Int, record: WaitingRecord, dueMs: UInt64)] = []
+        for step in 0..<30 {
+            let basis = [.delay, .date, .unknown][dice.pick(0...2)] as WaitingRecord.Basis
+            let fromMs = cluster.wallMs.less(basis == .date ? cluster.leadMs : 0)
+            let (number, dueMs) = (1_000_000 + step, fromMs + dice.pick(0...6_000 as ClosedRange<UInt64>))
+            waiting.append((number, WaitingRecord(record(number), hasPointer: false, basis: basis), dueMs))
+            put(TimerID(topic: "jobs", "\(number)").key(dueMs: dueMs), try waiting[waiting.count - 1].record.encoded())
+            cluster.run(forMs: 1_500)
+            let values = Set(log(of: "jobs").map(\.record.value))
+            waiting.removeAll { number, record, dueMs in
+                let nowMs = cluster.wallMs.less(record.isDelay(underLeadMs: cluster.leadMs) ? 0 : cluster.leadMs)
+                let hasFired = values.contains(record.record.value)
+                require(
+                    hasFired ? dueMs <= nowMs : nowMs < dueMs + 1_000, "leap",
+                    "record \(number) is due at \(dueMs), and it is \(nowMs)")
+                return hasFired
+            }
+            if dice.chance(0.3) { cluster.leadMs = [0, -4_000, 4_000, -60_000, 60_000][dice.pick(0...4)] }
+        }
     }
 
     private func checkRetention() throws {
