@@ -113,8 +113,6 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
     case clockRequest = 108
     case clockReading = 109
     case confirmClocks = 110
-    case timeRequest = 126
-    case timeReading = 127
 
     // Copies and comparisons between replicas.
     case rangeRequest = 112
@@ -130,6 +128,10 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
     // Listings.
     case extentsRequest = 121
     case extents = 122
+
+    // Time and dates.
+    case timeRequest = 126
+    case timeReading = 127
 
     // Observation.
     case ping = 128
@@ -158,13 +160,13 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
         case .clusterRequest, .statsRequest, .peersRequest, .featuresRequest, .compactRequest, .pin, .keepPin,
             .unpin, .fetchPin, .offsetRequest, .offsetAnswer, .elected, .subscribed, .signalRequest,
             .reconfigured, .logQuery, .logState, .batchQuery, .spaceReport, .ringRequest, .rangesTransferred,
-            .done, .diskProbe, .diskProbed, .clockRequest, .clockReading, .confirmClocks, .timeRequest,
-            .repairRequest, .repairStatus, .ping, .pong, .reachRequest, .aboutRequest, .eventsRequest,
+            .done, .diskProbe, .diskProbed, .clockRequest, .clockReading, .confirmClocks, .repairRequest,
+            .repairStatus, .timeRequest, .ping, .pong, .reachRequest, .aboutRequest, .eventsRequest,
             .historyRequest, .countRequest, .traceRequest:
             64
         case .hello, .challenge, .proof, .welcome, .error, .scanPin, .watchRequest, .hold, .electPrimary,
-            .subscribe, .deleteIncarnation, .changeRing, .forgetMember, .timeReading, .rangeRequest,
-            .treeRequest, .marks, .tapRequest:
+            .subscribe, .deleteIncarnation, .changeRing, .forgetMember, .rangeRequest, .treeRequest, .marks,
+            .timeReading, .tapRequest:
             4_096
         case .gossip:
             1_048_576

@@ -41,6 +41,8 @@ final class ClockCluster {
     func start(_ indexes: some Sequence<Int>) {
         for index in indexes {
             let host = hosts[index]
+            // A node that has outlived the others brings its time along (ADR 50).
+            leastAheadMs = leastAheadMs.map { max($0, Int64(host.floorMs) - Int64(trueMs)) }
             var clock = ClusterClock(
                 of: id(index), limits: limits, floorMs: host.oldFloorMs ?? host.floorMs,
                 isFloorAgreed: host.oldFloorMs == nil, leads: host.leads, at: clocks(of: index))

@@ -187,10 +187,6 @@ public enum Message: Hashable, Sendable {
     indirect case clockReading(ClockReading)
     /// Makes a node trust the clocks of most hosts at once.
     case confirmClocks
-    /// Replaces `clockRequest` under the feature `fifthRelease`.
-    case timeRequest
-    /// A node's clocks, with a time of day that may lie before or after the cluster's time.
-    indirect case timeReading(TimeReading)
     /// Asks for the registers of a range.
     indirect case rangeRequest(RangeRequest)
     /// A page of a replica's registers with their promises.
@@ -214,6 +210,10 @@ public enum Message: Hashable, Sendable {
     indirect case extentsRequest(ExtentsRequest)
     /// The requested partitions that the node serves.
     indirect case extents(Extents)
+    /// Replaces `clockRequest`.
+    case timeRequest
+    /// A node's clocks, with a time of day that may lie before or after the cluster's time.
+    indirect case timeReading(TimeReading)
     /// Is answered at once.
     case ping
     /// Answers a `ping`.
@@ -339,8 +339,6 @@ public enum Message: Hashable, Sendable {
         case .clockRequest: .clockRequest
         case .clockReading: .clockReading
         case .confirmClocks: .confirmClocks
-        case .timeRequest: .timeRequest
-        case .timeReading: .timeReading
         case .rangeRequest: .rangeRequest
         case .rangePage: .rangePage
         case .treeRequest: .treeRequest
@@ -352,6 +350,8 @@ public enum Message: Hashable, Sendable {
         case .marks: .marks
         case .extentsRequest: .extentsRequest
         case .extents: .extents
+        case .timeRequest: .timeRequest
+        case .timeReading: .timeReading
         case .ping: .ping
         case .pong: .pong
         case .reachRequest: .reachRequest
@@ -462,8 +462,6 @@ public enum Message: Hashable, Sendable {
         case .clockRequest: break
         case .clockReading(let body): body.encode(into: &writer)
         case .confirmClocks: break
-        case .timeRequest: break
-        case .timeReading(let body): body.encode(into: &writer)
         case .rangeRequest(let body): body.encode(into: &writer)
         case .rangePage(let body): body.encode(into: &writer)
         case .treeRequest(let body): body.encode(into: &writer)
@@ -475,6 +473,8 @@ public enum Message: Hashable, Sendable {
         case .marks(let body): body.encode(into: &writer)
         case .extentsRequest(let body): body.encode(into: &writer)
         case .extents(let body): body.encode(into: &writer)
+        case .timeRequest: break
+        case .timeReading(let body): body.encode(into: &writer)
         case .ping: break
         case .pong: break
         case .reachRequest(let body): body.encode(into: &writer)
@@ -585,8 +585,6 @@ public enum Message: Hashable, Sendable {
         case .clockRequest: self = .clockRequest
         case .clockReading: self = .clockReading(try ClockReading(from: &reader))
         case .confirmClocks: self = .confirmClocks
-        case .timeRequest: self = .timeRequest
-        case .timeReading: self = .timeReading(try TimeReading(from: &reader))
         case .rangeRequest: self = .rangeRequest(try RangeRequest(from: &reader))
         case .rangePage: self = .rangePage(try RangePage(from: &reader))
         case .treeRequest: self = .treeRequest(try TreeRequest(from: &reader))
@@ -598,6 +596,8 @@ public enum Message: Hashable, Sendable {
         case .marks: self = .marks(try Marks(from: &reader))
         case .extentsRequest: self = .extentsRequest(try ExtentsRequest(from: &reader))
         case .extents: self = .extents(try Extents(from: &reader))
+        case .timeRequest: self = .timeRequest
+        case .timeReading: self = .timeReading(try TimeReading(from: &reader))
         case .ping: self = .ping
         case .pong: self = .pong
         case .reachRequest: self = .reachRequest(try ReachRequest(from: &reader))

@@ -1,0 +1,105 @@
+// Generated from proto-spec/messages.json by proto-spec/generate.py. Do not edit.
+
+/// A node's clocks, with a time of day that may lie before or after the cluster's time.
+public struct TimeReading: Hashable, Sendable {
+    /// The clock of the node's host.
+    public var hostMs: UInt64
+    /// The cluster's time; 0 (nil in Swift) while the node does not know it.
+    public var timeMs: UInt64?
+    /// The cluster's time at its latest start or change of the lead; 0 while the node does not know it.
+    public var decidedMs: UInt64
+    /// A time that an earlier run of the node has reached.
+    public var floorMs: UInt64
+    /// Whether that run had its time from a majority.
+    public var isFloorAgreed: Bool
+    /// Those of that run while the node does not know the time.
+    public var leads: Leads
+
+    public init(
+        hostMs: UInt64, timeMs: UInt64?, decidedMs: UInt64, floorMs: UInt64, isFloorAgreed: Bool, leads: Leads
+    ) {
+        self.hostMs = hostMs
+        self.timeMs = timeMs
+        self.decidedMs = decidedMs
+        self.floorMs = floorMs
+        self.isFloorAgreed = isFloorAgreed
+        self.leads = leads
+    }
+
+    func encode(into writer: inout ByteWriter) {
+        writer.integer(hostMs)
+        writer.integer(timeMs ?? 0)
+        writer.integer(decidedMs)
+        writer.integer(floorMs)
+        writer.bool(isFloorAgreed)
+        leads.encode(into: &writer)
+    }
+
+    init(from reader: inout ByteReader) throws(WireError) {
+        hostMs = try reader.integer("host ms")
+        timeMs = try reader.nonzeroInteger("time ms")
+        decidedMs = try reader.integer("decided ms")
+        floorMs = try reader.integer("floor ms")
+        isFloorAgreed = try reader.bool("is floor agreed")
+        leads = try TimeReading.Leads(from: &reader)
+    }
+}
+
+extension TimeReading {
+    /// How the cluster's time has related to the time of day. The two were equal before the first period.
+    public struct Leads: Hashable, Sendable {
+        /// The cluster's time at the last change; the later of two histories holds.
+        public var changedMs: UInt64
+        /// Until this time of the cluster, dated timers go by the period before the last if its time of day is earlier.
+        public var settlesMs: UInt64
+        /// Oldest first.
+        public var periods: [Period]
+
+        public init(changedMs: UInt64, settlesMs: UInt64, periods: [Period]) {
+            self.changedMs = changedMs
+            self.settlesMs = settlesMs
+            self.periods = periods
+        }
+
+        /// Appends the fields in the protocol's encoding.
+        package func encode(into writer: inout ByteWriter) {
+            writer.integer(changedMs)
+            writer.integer(settlesMs)
+            writer.list(periods) { $1.encode(into: &$0) }
+        }
+
+        /// Reads the fields, and throws for one that is out of bounds.
+        package init(from reader: inout ByteReader) throws(WireError) {
+            changedMs = try reader.integer("changed ms")
+            settlesMs = try reader.integer("settles ms")
+            periods = try reader.list("periods", max: 64, minBytes: 16) { reader throws(WireError) in
+                try TimeReading.Period(from: &reader)
+            }
+        }
+    }
+}
+
+extension TimeReading {
+    /// A span in which the time of day advances with the cluster's time.
+    public struct Period: Hashable, Sendable {
+        /// The cluster's time at its beginning.
+        public var fromMs: UInt64
+        /// The time of day then.
+        public var dayMs: UInt64
+
+        public init(fromMs: UInt64, dayMs: UInt64) {
+            self.fromMs = fromMs
+            self.dayMs = dayMs
+        }
+
+        func encode(into writer: inout ByteWriter) {
+            writer.integer(fromMs)
+            writer.integer(dayMs)
+        }
+
+        init(from reader: inout ByteReader) throws(WireError) {
+            fromMs = try reader.integer("from ms")
+            dayMs = try reader.integer("day ms")
+        }
+    }
+}
