@@ -95,7 +95,7 @@ extension ProcessTests {
                 let follower = try number(partition.replicas.first { $0 != partition.primary })
                 try await cluster[follower].killNow()
                 try await eventually("the follower has left the in-sync set", within: 60, cluster.running) {
-                    try await client.topic("jobs")?.partitions[0].inSync.count == 1
+                    try await client.topics().first { $0.name == "jobs" }?.partitions[0].inSync.count == 1
                 }
                 try await publish((1...6).map { "old \($0)" }, to: "jobs", by: client)
                 let old = try await receive(5, by: client).map(\.receipt)
