@@ -20,6 +20,8 @@ package enum QueueVerdict: Hashable, Sendable {
     case nack(delayMs: UInt64?, reason: String?)
     /// The worker needs this much time from now.
     case extend(ackWaitMs: UInt64)
+    /// The request of SQS: an extension, or for 0 a nack without a delay. Unlike those, it takes any receipt that an ack takes.
+    case changeVisibility(ms: UInt64)
     /// The message is to become a dead letter.
     case reject(reason: String)
     /// No worker has begun the message, so the attempt does not count.
@@ -99,6 +101,8 @@ package struct QueueClaim: Hashable, Sendable {
     package var ackWaitMs: UInt64
     /// Whether the receiver has messages of other rounds.
     var hasMessages = false
+    /// Whether it takes successive records of one key from an ordered queue that owns its topic.
+    var takesRuns = false
 
     package init(token: UInt64, count: Int, bytes: Int, ackWaitMs: UInt64) {
         self.token = token
@@ -113,4 +117,6 @@ package struct QueueHandout: Hashable, Sendable {
     package var delivery: QueueDelivery
     package var attempt: Int
     package var record: Record
+    /// The cluster's time of the previous delivery if the state has it, and otherwise of this one.
+    package var earliestKnownMs: UInt64
 }

@@ -3,6 +3,9 @@ package import Wire
 /// One pass over a partition's window and its new records, which serves claims in their order.
 ///
 /// Deadlines, delays and retention take effect only here, so a queue needs no timer in the cluster.
+///
+/// Claims get the window's ready messages by offset, then those that keep failing in the order in which they became ready, and then
+/// new records. Each delivery of a failing message admits a new record, so neither kind starves (docs/adr/0073-fair-deals-and-moves.md).
 package struct QueueDeal: Sendable {
     /// Copies that one deal asks for.
     private static let missingCopiesMax = 128
@@ -26,6 +29,12 @@ package struct QueueDeal: Sendable {
     private var bytes = 0
     /// Hashes of the keys that have an unsettled record before the present one, or one with a worker.
     private var busyKeys: Set<UInt32> = []
+    /// The busy keys whose earlier records have all gone to the current claim, which may therefore take the next one too.
+    private var runKeys: Set<UInt32> = []
+    /// The ready messages that keep failing.
+    private var failing: [QueueState.Entry] = []
+    /// New records that enter the window even if no claim is left for them.
+    private var admissionsOwed = 0
     private var window: [QueueState.Entry] = []
 
     /// Whether a claim could have taken more.
@@ -41,19 +50,19 @@ package struct QueueDeal: Sendable {
         guard !claims.isEmpty, !policy.isPaused else { return }
         state.unshelve(from: records.shelves, policy, nowMs: nowMs)
         let wasFull = state.window.count >= policy.windowMax
-        // A redriven message comes before the later record of its key that a worker may have.
-        if policy.isOrdered, state.lastShelfID != 0 {
+        // A worker may have a later record of a ready message's key: the rest of its run, or one that a redrive has come before.
+        if policy.isOrdered, state.lastShelfID != 0 || policy.ownsTopic && !QueueMutation.queueRunFreesKey.isOn {
             busyKeys = Set(state.window.lazy.filter { $0.isHeld(atMs: nowMs) }.map(\.keyHash))
         }
         window.reserveCapacity(state.window.count + claims[0].count)
         for entry in state.window { revisit(entry, &state, records) }
+        serveFailing(&state, records)
         admitNewRecords(&state, records)
         for shelf in state.shelves where shelf.dueMs > nowMs || wasFull && window.count < policy.windowMax {
             nextDueMs = min(nextDueMs ?? .max, shelf.dueMs)
         }
         state.window = window
-        window = []
-        busyKeys = []
+        (window, failing, busyKeys, runKeys) = ([], [], [], [])
     }
 
     private mutating func revisit(_ entry: QueueState.Entry, _ state: inout QueueState, _ records: QueueRecords) {
@@ -73,13 +82,61 @@ package struct QueueDeal: Sendable {
                 ? "the last attempt ran longer than max_run_sec"
                 : "the last attempt was not acknowledged before its deadline"
             letters.append(state.condemn(&entry, reason: reason, policy, nowMs: nowMs))
-        } else if hasRoom, entry.phase != .delayed || entry.dueMs <= nowMs, !isBlocked(entry, state, records),
-            let item = firstRecord(of: &entry, &state, records), findClaim(for: entry)
-        {
-            lease(item, as: entry)
-            _ = entry.dropRecords(before: item.offset + 1)
+            return keep(entry)
+        }
+        while hasRoom, entry.count > 0, isDue(entry), !isBlocked(entry, state, records) {
+            if entry.keepsFailing, !runKeys.contains(entry.keyHash) {
+                failing.append(entry)
+                break
+            }
+            guard let leased = leaseFirstRecord(of: &entry, &state, records) else { break }
+            append(leased)
         }
         keep(entry)
+    }
+
+    /// Whether an entry that no worker holds waits for neither a delay nor its dead letter.
+    private func isDue(_ entry: QueueState.Entry) -> Bool {
+        entry.phase != .dying && (entry.phase != .delayed || entry.dueMs <= nowMs)
+    }
+
+    private mutating func serveFailing(_ state: inout QueueState, _ records: QueueRecords) {
+        guard hasRoom, !failing.isEmpty else { return }
+        let ignoresTime = QueueMutation.queueRepeatsOldestFirst.isOn
+        let line = failing.map { ignoresTime ? (0, 0, $0.offset) : ($0.readyMs(nowMs: nowMs), $0.attempt, $0.offset) }
+        for (_, _, offset) in line.sorted(by: <) where hasRoom {
+            serveRun(from: window.partitionPoint { $0.offset >= offset }, &state, records)
+        }
+    }
+
+    /// Leases an entry of the new window in place, and the later ones of its key if the claim takes runs.
+    private mutating func serveRun(from start: Int, _ state: inout QueueState, _ records: QueueRecords) {
+        let key = window[start].keyHash
+        var next: Int? = start
+        while let index = next {
+            var entry = window[index]
+            let mayLease = index == start || isDue(entry) && !isBlocked(entry, state, records)
+            let leased = mayLease ? leaseFirstRecord(of: &entry, &state, records) : nil
+            window.replaceSubrange(index...index, with: [leased, entry.count > 0 ? entry : nil].compactMap(\.self))
+            guard let leased else {
+                // The record is gone, so the next deal may find its key free.
+                if entry.count == 0 { nextDueMs = nowMs }
+                runKeys.remove(key)
+                return
+            }
+            if leased.dueMs > nowMs { nextDueMs = min(nextDueMs ?? .max, leased.dueMs) }
+            next = runKeys.contains(key) ? window[(index + 1)...].firstIndex { $0.keyHash == key } : nil
+        }
+    }
+
+    /// Removes an entry's first record and returns it as leased; nil if it is not at hand, or no claim is left for it.
+    private mutating func leaseFirstRecord(
+        of entry: inout QueueState.Entry, _ state: inout QueueState, _ records: QueueRecords
+    ) -> QueueState.Entry? {
+        guard let item = firstRecord(of: &entry, &state, records), findClaim(for: entry) else { return nil }
+        let leased = lease(item, as: entry)
+        _ = entry.dropRecords(before: item.offset + 1)
+        return leased
     }
 
     /// Drops an entry's offsets up to its first record, and returns that if it is at hand.
@@ -121,7 +178,7 @@ package struct QueueDeal: Sendable {
         entry.isSuspect(policy) && !QueueMutation.queueSuspectSharesBatch.isOn
     }
 
-    private mutating func endClaim() { (current, bytes) = (current + 1, 0) }
+    private mutating func endClaim() { (current, bytes, runKeys) = (current + 1, 0, []) }
 
     private mutating func admitNewRecords(_ state: inout QueueState, _ records: QueueRecords) {
         if state.next < records.firstOffset {
@@ -143,21 +200,25 @@ package struct QueueDeal: Sendable {
         }
     }
 
-    private var canAdmit: Bool { hasRoom && window.count < policy.windowMax }
+    private var canAdmit: Bool { (hasRoom || admissionsOwed > 0) && window.count < policy.windowMax }
 
     private mutating func admit(_ item: QueueRecords.Item, _ state: QueueState, _ records: QueueRecords) {
         let entry = QueueState.Entry(offset: item.offset, keyHash: policy.hash(of: item.record.key), phase: .blocked)
-        guard isBlocked(entry, state, records) else { return lease(item, as: entry) }
-        if window.last?.isContinued(by: entry) == true { window[window.count - 1].count += 1 } else { keep(entry) }
+        admissionsOwed -= 1
+        if hasRoom, !isBlocked(entry, state, records) { return append(lease(item, as: entry)) }
+        // Version 0.4.0 takes one record of a run in each deal, which suits only records of one key.
+        guard entry.keyHash != 0, window.last?.isContinued(by: entry) == true else { return keep(entry) }
+        window[window.count - 1].count += 1
     }
 
     private func isBlocked(_ entry: QueueState.Entry, _ state: QueueState, _ records: QueueRecords) -> Bool {
         guard entry.keyHash != 0 else { return false }
-        return busyKeys.contains(entry.keyHash) || records.shelves.predecessor(of: entry, in: state) != nil
+        return busyKeys.contains(entry.keyHash) && !runKeys.contains(entry.keyHash)
+            || records.shelves.predecessor(of: entry, in: state) != nil
     }
 
-    /// Gives an entry's first record to the current claim.
-    private mutating func lease(_ item: QueueRecords.Item, as entry: QueueState.Entry) {
+    /// Gives an entry's first record to the current claim, and returns its entry for the window.
+    private mutating func lease(_ item: QueueRecords.Item, as entry: QueueState.Entry) -> QueueState.Entry {
         let (claim, isAlone) = (claims[current], goesAlone(entry))
         var leased = entry
         (leased.phase, leased.count, leased.attempt) = (
@@ -168,16 +229,28 @@ package struct QueueDeal: Sendable {
         leased.dueMs = nowMs + min(claim.ackWaitMs, policy.runMsMax ?? .max)
         // Without an ack wait the message is ready at once, also for a client whose clock is behind.
         if claim.ackWaitMs == 0 { (leased.dueMs, nextDueMs) = (0, nowMs) }
-        keep(leased)
+        if entry.keepsFailing, !QueueMutation.queueRepeatsStarveNewRecords.isOn { admissionsOwed += 1 }
+        if claim.takesRuns, policy.ownsTopic, entry.keyHash != 0 { runKeys.insert(entry.keyHash) }
         while handouts.count <= current { handouts.append([]) }
         let delivery = QueueDelivery(offset: item.offset, token: leased.token)
-        handouts[current].append(QueueHandout(delivery: delivery, attempt: Int(leased.attempt), record: item.record))
+        let earlierMs = entry.attempt > 0 ? QueueToken.deliveredMs(entry.token, nowMs: nowMs) : nil
+        handouts[current].append(
+            QueueHandout(
+                delivery: delivery, attempt: Int(leased.attempt), record: item.record,
+                earliestKnownMs: earlierMs ?? QueueToken.deliveredMs(leased.token, nowMs: nowMs) ?? nowMs))
         bytes += item.bytes
         if isAlone || handouts[current].count >= claim.count || bytes >= claim.bytes { endClaim() }
+        return leased
     }
 
+    /// Keeps an entry that this deal has not leased, which ends the run of its key.
     private mutating func keep(_ entry: QueueState.Entry) {
         guard entry.count > 0 else { return }
+        if !runKeys.isEmpty { runKeys.remove(entry.keyHash) }
+        append(entry)
+    }
+
+    private mutating func append(_ entry: QueueState.Entry) {
         window.append(entry)
         if entry.dueMs > nowMs { nextDueMs = min(nextDueMs ?? .max, entry.dueMs) }
         if entry.keyHash != 0, !(QueueMutation.queueDelayFreesKey.isOn && entry.phase == .delayed) {

@@ -64,6 +64,14 @@ package enum QueueMutation: String, CaseIterable, Sendable {
     case queueSleepsThroughRecord
     /// A waiting receive is not woken when another client returns a message.
     case queueSleepsThroughNack
+    /// No new record is admitted while messages that keep failing fill every receive.
+    case queueRepeatsStarveNewRecords
+    /// Of the messages that keep failing, the one with the lowest offset is always delivered.
+    case queueRepeatsOldestFirst
+    /// A client whose receives are all filled never looks for new records.
+    case queueBusyClientNeverLooks
+    /// The first message of a run is delivered again while a worker has the rest.
+    case queueRunFreesKey
 
     #if MUTANTS
         /// The rule that is broken in this task and those that it starts; nil for none.

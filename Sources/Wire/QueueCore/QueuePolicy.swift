@@ -6,6 +6,8 @@ package struct QueuePolicy: Hashable, Sendable {
     package static let windowMax = 4_096
     /// Shelves of a partition at which it admits no further record: at least a million delayed messages.
     static let shelvesMax = 2_048
+    /// Deliveries of a message for which it goes before all later ones. Amazon's SQS has the same number.
+    static let promptAttemptsMax: UInt16 = 3
     /// A nack's reason costs a write, so it is kept only for a delay in which an operator can look at it.
     static let reasonAfterMs: UInt64 = 5_000
     /// The `attemptsMax` that no message reaches, because its count stops one below.
@@ -63,7 +65,7 @@ package struct QueuePolicy: Hashable, Sendable {
         return ((dueMs + copyKeptMs) / stepMs + 1) * stepMs
     }
 
-    /// Whether the receipt of any delivery acknowledges a message.
+    /// Whether the receipt of any delivery acknowledges a message, or changes its visibility.
     var acceptsEarlierReceipts: Bool {
         ownsTopic && (!isOrdered || QueueMutation.queueEarlierReceiptFreesKey.isOn)
             && !QueueMutation.queueRefusesEarlierReceipt.isOn

@@ -3,7 +3,7 @@ package import Wire
 /// A queue follows the unclean elections of its topic (docs/adr/0070-a-queue-follows-the-cuts-of-its-log.md).
 extension QueueState {
     /// How far the clocks of two clients may differ, in milliseconds.
-    private static let clockMarginMs: UInt64 = 2_000
+    static let clockMarginMs: UInt64 = 2_000
 
     /// Moves back to where the log was cut since the state last followed it. New records have the offsets from there on.
     package mutating func follow(_ cuts: LogCuts, nowMs: UInt64) {

@@ -47,9 +47,14 @@ extension QueueState {
     /// Applies a verdict to each delivery whose token is still the message's. A deadline that has passed does not matter until
     /// another worker has received the message.
     private mutating func settle(
-        _ deliveries: [QueueDelivery], as verdict: QueueVerdict, _ policy: QueuePolicy, records: QueueRecords,
+        _ deliveries: [QueueDelivery], as requested: QueueVerdict, _ policy: QueuePolicy, records: QueueRecords,
         nowMs: UInt64
     ) -> QueueCommandResult {
+        var verdict = requested
+        if case .changeVisibility(let ms) = requested {
+            verdict = ms == 0 ? .nack(delayMs: 0, reason: nil) : .extend(ackWaitMs: ms)
+        }
+        let takesEarlierReceipts = policy.acceptsEarlierReceipts && (verdict == .ack || verdict != requested)
         var result = QueueCommandResult()
         for (place, delivery) in deliveries.enumerated() {
             let index = firstEntry(endingAfter: delivery.offset)
@@ -66,7 +71,7 @@ extension QueueState {
                 && (entry.token == delivery.token || QueueMutation.queueTokenUnchecked.isOn)
             guard
                 isCurrent
-                    || verdict == .ack && policy.acceptsEarlierReceipts
+                    || takesEarlierReceipts && (verdict == .ack || entry.attempt > 0)
                         && isOfPresentLog(delivery.token, policy, nowMs: nowMs),
                 Self.permits(verdict, in: entry.phase)
             else {
@@ -119,6 +124,7 @@ extension QueueState {
         case .nack, .reject: true
         case .extend, .release: phase == .leased
         case .letterPublished, .recordGone: phase == .dying
+        case .changeVisibility: false
         }
     }
 
@@ -139,6 +145,7 @@ extension QueueState {
             entry.dueMs = min(nowMs + ackWaitMs, endMs)
         case .reject(let reason): return condemn(&entry, reason: reason, policy, nowMs: nowMs)
         case .release: Self.release(&entry)
+        case .changeVisibility: preconditionFailure("a change of visibility is applied as a nack or an extension")
         // The record was copied after that letter was planned, so the next takeover finds it.
         case .recordGone(let copyExpiryMs) where copyExpiryMs != entry.copyExpiryMs: break
         case .letterPublished, .recordGone:

@@ -6,7 +6,7 @@ package import Wire
 package struct QueueState: Hashable, Sendable {
     /// The raw values are stored.
     enum Phase: UInt8 {
-        /// Never delivered, because an earlier record of its key was unsettled.
+        /// Never delivered, because an earlier record of its key was unsettled, or no claim was left.
         case blocked = 0
         /// Ready from `dueMs` on.
         case delayed = 1
@@ -47,6 +47,16 @@ package struct QueueState: Hashable, Sendable {
                 Int(attempt) + 1 >= policy.attemptsMax && !QueueMutation.queueLastAttemptSharesBatch.isOn
             return QueueToken.isAlone(token)
                 || crashes >= (isLastAttempt || QueueMutation.queueIsolatesAtOnce.isOn ? 1 : 2)
+        }
+
+        /// Whether it has had so many deliveries that it takes turns with the other messages.
+        var keepsFailing: Bool { attempt >= QueuePolicy.promptAttemptsMax }
+
+        /// When it became ready, given that it is. Without a deadline or a delay, the time of its last delivery stands in.
+        func readyMs(nowMs: UInt64) -> UInt64 {
+            guard dueMs == 0, let deliveredMs = QueueToken.deliveredMs(token, nowMs: nowMs) else { return dueMs }
+            // A token has only the low bits of its time, so a very old one can seem to lie ahead.
+            return deliveredMs > nowMs + QueueState.clockMarginMs ? 0 : deliveredMs
         }
 
         /// Whether it must become a dead letter, given that it is not held.

@@ -13,7 +13,7 @@ import Testing
         #expect(statistics.count(.faults, "gateways crashed") > 0)
         let outcomes = [
             "dead letters", "receipts stale", "rounds of queues in doubt", "messages lost to retention",
-            "records copied", "shelves written", "messages redriven",
+            "records copied", "shelves written", "messages redriven", "fair deals",
         ]
         for outcome in outcomes {
             #expect(statistics.count(.outcomes, outcome) > 0, "no scenario has \(outcome)")

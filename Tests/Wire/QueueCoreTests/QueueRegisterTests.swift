@@ -12,6 +12,7 @@ import Wire
         var nowMs: UInt64 = 1_000
         var token: UInt64 = 0
         var letters: [QueueLetter] = []
+        var takesRuns = false
 
         /// Each character is the key of a record; `-` is a record without a key, and a space is a gap of compaction.
         init(_ log: String, attemptsMax: UInt16 = 3, isOrdered: Bool = false) {
@@ -25,7 +26,9 @@ import Wire
 
         mutating func plan(_ commands: [QueueCommand] = [], counts: [Int] = []) -> QueueRound {
             let claims = counts.enumerated().map {
-                QueueClaim(token: token + 1 + UInt64($0), count: $1, bytes: 1 << 20, ackWaitMs: 100)
+                var claim = QueueClaim(token: token + 1 + UInt64($0), count: $1, bytes: 1 << 20, ackWaitMs: 100)
+                claim.takesRuns = takesRuns
+                return claim
             }
             token += UInt64(counts.count)
             return register.plan(commands, claims, records: records, policy: policy, nowMs: nowMs)
@@ -156,6 +159,74 @@ import Wire
         #expect(try partition.receive() == ["10003#1"])
         try partition.settle(.ack, 0, token: 1)
         #expect(try partition.receive() == ["1#1"])
+    }
+
+    @Test func `messages that keep failing take turns with each other and with new records`() throws {
+        var partition = Partition("-----", attemptsMax: 99)
+        partition.policy.ownsTopic = true
+        var delivered: [String] = []
+        for _ in 0..<15 {
+            delivered += try partition.receive(1)
+            partition.nowMs += 100
+            let entry = try #require(partition.register.state.window.first { $0.dueMs == partition.nowMs })
+            if entry.offset >= 2 { try partition.settle(.ack, entry.offset, token: entry.token) }
+        }
+        #expect(delivered.joined(separator: " ") == "0#1 0#2 0#3 0#4 1#1 1#2 1#3 0#5 2#1 1#4 3#1 0#6 4#1 1#5 0#7")
+    }
+
+    @Test func `a receive takes a run of a key, which stays blocked until none of the run is in flight`() throws {
+        var partition = Partition("aabaaa", attemptsMax: 99, isOrdered: true)
+        (partition.policy.ownsTopic, partition.takesRuns) = (true, true)
+        #expect(partition.plan(counts: [2, 9]).deal.handouts.map { $0.map(\.delivery.offset) } == [[0, 1], [2]])
+        #expect(try partition.receive(4) == ["0#1", "1#1", "2#1", "3#1"])
+        try partition.settle(.changeVisibility(ms: 0), 0, token: 3)
+        try partition.settle(.ack, 1, token: 3)
+        try partition.settle(.ack, 2, token: 3)
+        #expect(try partition.receive() == [])
+        for attempt in 2...6 {
+            partition.nowMs += 100
+            #expect(
+                try partition.receive() == ["0#\(attempt)", "3#\(attempt)", "4#\(attempt - 1)", "5#\(attempt - 1)"])
+        }
+        partition.nowMs += 100
+        partition.takesRuns = false
+        #expect(try partition.receive() == ["0#7"])
+    }
+
+    @Test(arguments: 1...40) func `random workers keep each key in order, and every message gets its turn`(seed: UInt64)
+        throws
+    {
+        var random = SplitMix64(seed: seed)
+        let keys = (0..<40).map { _ in Array("abcd--")[Int(random.next() % 6)] }
+        var partition = Partition(String(keys), attemptsMax: .max, isOrdered: true)
+        partition.policy.ownsTopic = true
+        var (open, seen) = (Array(Offset(0)..<40), Set<Offset>())
+        for _ in 0..<600 {
+            partition.takesRuns = random.next().isMultiple(of: 2)
+            let before = partition.register.state.window.filter { $0.isHeld(atMs: partition.nowMs) }.map(\.offset)
+            let round = partition.plan(counts: [1 + Int(random.next() % 4), 1])
+            try partition.confirm(round)
+            #expect(try QueueState(round.state.encoded) == round.state)
+            for batch in round.deal.handouts.map({ $0.map(\.delivery.offset) }) {
+                for (place, offset) in batch.enumerated() where keys[Int(offset)] != "-" {
+                    let sameKey = open.filter { keys[Int($0)] == keys[Int(offset)] }
+                    let earlier = sameKey.filter { $0 < offset }
+                    #expect(
+                        earlier == batch[..<place].filter(sameKey.contains) && !before.contains(where: sameKey.contains)
+                    )
+                    #expect(partition.takesRuns || earlier.isEmpty)
+                }
+                seen.formUnion(batch)
+            }
+            // Messages without a key never succeed.
+            for delivery in round.deal.handouts.joined().map(\.delivery) {
+                guard keys[Int(delivery.offset)] != "-", random.next().isMultiple(of: 4) else { continue }
+                try partition.settle(.ack, delivery.offset, token: delivery.token)
+                open.removeAll { $0 == delivery.offset }
+            }
+            partition.nowMs += random.next() % 150
+        }
+        #expect(seen.count == 40 && open.allSatisfy { keys[Int($0)] == "-" })
     }
 
     @Test func `a full window admits a record for each settled message`() throws {

@@ -54,7 +54,8 @@ extension QueueState {
     /// can be unsettled twice, and is then kept once.
     private mutating func readmit(_ shelved: Entry) -> Bool {
         var entry = shelved
-        entry.dueMs = 0
+        // A message that keeps failing has its place in line by this time.
+        if !entry.keepsFailing { entry.dueMs = 0 }
         entry.count = min(entry.count, next - min(next, entry.offset))
         guard entry.count > 0 else { return true }
         let same = firstEntry(endingAfter: entry.offset)..<window.partitionPoint { $0.offset >= entry.end }

@@ -44,6 +44,8 @@ struct QueueCache {
     /// The highest version that was signalled since the last read of the state began.
     private var signalled = Ballot.zero
     private var refreshedTicket: UInt64 = 0
+    /// The local time at which the last refresh began.
+    private var refreshedMs: UInt64 = 0
     /// Whether a cut has made the ends of the log unknown.
     private var needsRefresh = false
     private var resumeMs: UInt64 = 0
@@ -157,8 +159,9 @@ struct QueueCache {
     /// While the client `isWriting`, a signalled version is probably its own.
     mutating func nextRead(for demand: QueueContext.Demand, isWriting: Bool, _ context: QueueContext) -> QueueRequest? {
         guard read == nil, context.nowMs >= resumeMs else { return nil }
-        if demand.isHungry, !isLoaded || needsRefresh || fault != nil || isDrained && demand.ticket > refreshedTicket {
-            needsRefresh = false
+        let isWanted = !isLoaded || needsRefresh || fault != nil || isDrained && demand.ticket > refreshedTicket
+        if demand.isHungry && isWanted || isOverlooked(context) {
+            (needsRefresh, refreshedMs) = (false, context.nowMs)
             read = .refresh(ticket: context.lastWaiterID)
             return .readState
         }
@@ -175,6 +178,12 @@ struct QueueCache {
         // The read may miss a version that no quorum has yet. The next replica to accept it signals again.
         (read, signalled) = (.state, .zero)
         return .readState
+    }
+
+    /// Repetitions or another partition may fill every receive, so that no waiter ever asks for this partition's new messages.
+    private func isOverlooked(_ context: QueueContext) -> Bool {
+        context.dealtMs >= refreshedMs + QueueTuning.refreshMs && !QueueMutation.queueBusyClientNeverLooks.isOn
+            && (isExhausted || register.state.next >= records.highWatermark)
     }
 
     private func fetch(from offset: Offset) -> QueueRequest {

@@ -25,6 +25,8 @@ struct QueueContext {
     var time: QueueTime
     var random: SplitMix64
     var outputs: [QueueScheduler.Output] = []
+    /// The local time at which a waiter last got messages.
+    var dealtMs: UInt64 = 0
     /// In order of arrival, and so of id.
     private(set) var waiters: [QueueWaiter] = []
     /// The newest ticket.

@@ -72,11 +72,11 @@ package struct QueueScheduler: Sendable {
 
     private mutating func apply(_ input: Input) {
         switch input {
-        case .receive(let id, let max, let waitMs, let ackWaitMs):
+        case .receive(let id, let max, let waitMs, let ackWaitMs, let takesRuns):
             context.add(
                 QueueWaiter(
                     id: id, needsSweep: !trustsSignals, max: max, waitMs: waitMs, ackWaitMs: ackWaitMs,
-                    nowMs: context.nowMs))
+                    takesRuns: takesRuns, nowMs: context.nowMs))
         case .cancel(let id):
             for batch in context.failWaiter(id, with: .cancelled) {
                 lanes[Int(batch.partition)].release(batch.handouts, &context)
@@ -140,7 +140,10 @@ package struct QueueScheduler: Sendable {
         var fault: QueueFault?
         for step in lanes.indices {
             let index = (first + step) % lanes.count
-            if lanes[index].startWrites(mayDeal: mayDeal, &context), preferred == nil { rotation = index + 1 }
+            if lanes[index].startWrites(mayDeal: mayDeal, &context) {
+                context.dealtMs = nowMs
+                if preferred == nil { rotation = index + 1 }
+            }
             drainedTicket = min(drainedTicket, lanes[index].cache.drainedTicket)
             isDrained = isDrained || lanes[index].cache.isDrained
             fault = fault ?? lanes[index].cache.fault

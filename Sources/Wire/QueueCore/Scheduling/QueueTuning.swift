@@ -20,6 +20,8 @@ package struct QueueTuning: Sendable {
     static let shortWaitMs: UInt64 = 500
     /// How long a receive waits for those reads to fill its batch, so that a slow partition delays it little.
     static let gatherMs: UInt64 = 50
+    /// How often a client that delivers messages reads the partitions in which it knows of no new record.
+    package static let refreshMs: UInt64 = 1_000
     /// Pauses after a partition's register or log has failed.
     static let retryPauseMs: ClosedRange<UInt64> = 20...1_000
 

@@ -11,6 +11,7 @@ struct QueueWaiter {
     private(set) var batches: [QueueBatch] = []
     private let max: Int
     private let ackWaitMs: UInt64?
+    private let takesRuns: Bool
     private let deadlineMs: UInt64
     /// A waiter with a ticket gathers more messages for a moment after its first ones.
     private var gatherEndMs: UInt64 = 0
@@ -21,12 +22,13 @@ struct QueueWaiter {
     /// Why the last round that had messages for this waiter failed.
     private var fault: QueueFault?
 
-    init(id: UInt64, needsSweep: Bool, max: Int, waitMs: UInt64, ackWaitMs: UInt64?, nowMs: UInt64) {
+    init(id: UInt64, needsSweep: Bool, max: Int, waitMs: UInt64, ackWaitMs: UInt64?, takesRuns: Bool, nowMs: UInt64) {
         self.id = id
         isPatient = waitMs >= QueueTuning.shortWaitMs
         ticket = needsSweep || !isPatient ? id : 0
         self.max = max
         self.ackWaitMs = ackWaitMs
+        self.takesRuns = takesRuns
         deadlineMs = nowMs + waitMs
     }
 
@@ -44,7 +46,7 @@ struct QueueWaiter {
         var claim = QueueClaim(
             token: token, count: max - count, bytes: QueueTuning.batchBytesMax - bytes,
             ackWaitMs: ackWaitMs ?? defaultAckWaitMs)
-        claim.hasMessages = count > 0
+        (claim.hasMessages, claim.takesRuns) = (count > 0, takesRuns)
         return claim
     }
 

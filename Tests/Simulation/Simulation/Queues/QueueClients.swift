@@ -110,5 +110,7 @@ struct QueueClients {
     /// The end of the log at the first purge.
     var purgedEnd: Offset = 0
     var endsMs: UInt64 = 0
+    /// Whether the workers leave the queue to a check.
+    var areWorkersStopped = false
     var isOver = false
 }

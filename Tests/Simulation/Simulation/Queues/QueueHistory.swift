@@ -38,6 +38,8 @@ struct QueueHistory {
     var redrives: [Offset: (stamp: UInt64, isDone: Bool)] = [:]
     /// Messages whose record was in the log when a nack with a delay was confirmed.
     var delayed: Set<Offset> = []
+    /// Messages that a receive may take together with the previous one of their key.
+    var runs: Set<Offset> = []
 
     /// Returns the broken promises. `skewMs` is how far the clocks of two gateways may differ. Records from `limitedEnd` on
     /// came after the limit of attempts was lifted.
@@ -80,7 +82,7 @@ struct QueueHistory {
             failures.append(message.failure("redrives", "is not delivered after its redrive"))
         }
         guard plan.policy.isOrdered else { return failures }
-        for (index, message) in messages.enumerated() {
+        for (index, message) in messages.enumerated() where !runs.contains(message.offset) {
             guard let key = log.keys[index], let first = message.deliveries.first?.planned.stamp else { continue }
             for earlier in messages[..<index] where log.keys[Int(earlier.offset)] == key {
                 guard
@@ -188,6 +190,8 @@ struct QueueHistory {
                     guard isStale, let delivery, isHeld(delivery, at: effective) else { return nil }
                     return failure("receipts", "has an ack that is called stale before its deadline")
                 }
+                // `checkEarlierReceipt` covers it.
+                if case .changeVisibility = settlement.verdict { return nil }
                 let current = deliveries.last { $0.planned.stamp < effective.stamp }
                 guard !isStale, current?.id != settlement.id else { return nil }
                 return failure("receipts", "takes \(settlement.verdict) from a worker that does not hold it")

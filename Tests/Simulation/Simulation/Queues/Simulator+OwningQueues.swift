@@ -73,7 +73,7 @@ extension Simulator {
     }
 
     /// Workers do not use it.
-    private func addGateway(_ plan: QueuePlan) -> Int {
+    func addGateway(_ plan: QueuePlan) -> Int {
         queues.gateways.append(SimulatedGateway(skewMs: 0, scheduler: newScheduler(plan)))
         return queues.gateways.count - 1
     }
@@ -94,7 +94,7 @@ extension Simulator {
     }
 
     /// Returns nil if the settlement fails.
-    private func isStale(_ verdict: QueueVerdict, _ delivery: QueueDelivery, through gateway: Int, _ plan: QueuePlan)
+    func isStale(_ verdict: QueueVerdict, _ delivery: QueueDelivery, through gateway: Int, _ plan: QueuePlan)
         -> Bool?
     {
         let place = queues.history.settlements.count

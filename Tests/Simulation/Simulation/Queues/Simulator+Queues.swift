@@ -34,7 +34,7 @@ extension Simulator {
         switch step {
         case .produce: produce(plan)
         case .redrive(let offset, let repeats): startRedrive(of: offset, repeats: repeats, plan)
-        case .work(let worker): work(worker, plan)
+        case .work(let worker): if !queues.areWorkersStopped { work(worker, plan) }
         case .gateway(let index, let run, let step): if queues.gateways[index].run == run { go(step, at: index, plan) }
         case .giveUp(let request): concludeCall(request, nil)
         }
@@ -133,6 +133,7 @@ extension Simulator {
         if failures.isEmpty { checkPurge(plan) }
         if failures.isEmpty { checkLateAck(plan) }
         if failures.isEmpty { checkWakeByNack(plan) }
+        if failures.isEmpty { checkSingleWorker(plan) }
         queues.isOver = true
         statistics.add(.checked, "queues")
         let skewMs = scenario.limits.clockDriftMaxMs
