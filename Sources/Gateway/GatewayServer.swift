@@ -78,6 +78,7 @@ package struct GatewayServer: Service {
                 for stream in services.streams { tasks.addTask { await stream.run() } }
                 if let audit = services.audit { tasks.addTask { await audit.run() } }
                 for work in services.extensions.flatMap(\.background) { tasks.addTask { await work() } }
+                if configuration.servesSQS { tasks.addTask { await services.sqsMoves.run() } }
                 tasks.addTask { await prepareTokens() }
                 tasks.addTask {
                     _ = try? await answer(.debug, "write ids are not offered yet") {

@@ -26,6 +26,7 @@ final class GatewayServices: Sendable {
     /// One slot for each stream that a ticket has opened.
     let ticketStreams: ClientSlots
     let writeIDs: WriteIDOffer
+    let sqsMoves: MoveTaskRunner
     let firstAttempts = FirstAttempts()
     /// Milliseconds of a monotonic clock, by which attempts to sign in are counted.
     let monotonicMs: @Sendable () -> Int64
@@ -52,6 +53,7 @@ final class GatewayServices: Sendable {
             "streams by ticket", capacity: limits.connectionsMax, clientPercent: 100, clientMax: limits.ticketStreamsMax
         ) { context.metrics.count(.streamsRefused) }
         writeIDs = WriteIDOffer(client: client)
+        sqsMoves = MoveTaskRunner(client: client, logger: context.logger)
         clusterView = SharedAnswer(maxAgeMs: 0) { try await ClusterAnswers(from: client, includesGroups: true) }
         health = HealthMonitor(client: client, maxAgeMs: limits.healthMs)
         self.accounts = AccountDirectory(

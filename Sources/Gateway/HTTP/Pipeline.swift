@@ -54,7 +54,7 @@ final class Pipeline: Sendable {
         (writeIDs, ticketStreams) = (services.writeIDs, services.ticketStreams)
         hosts = HostCheck(configuration)
         largeBodies = services.largeBodies
-        sqs = configuration.servesSQS ? SQSService(services.context) : nil
+        sqs = configuration.servesSQS ? SQSService(services.context, moves: services.sqsMoves) : nil
         memory = services.context.memory
         services.context.waits.resize(to: configuration.limits.requestsInFlightMax)
         commonHeaders = ResponseWriter.commonHeaders(

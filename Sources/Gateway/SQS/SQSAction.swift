@@ -18,10 +18,11 @@ enum SQSAction: String, Sendable {
     case setQueueAttributes = "SetQueueAttributes"
     case tagQueue = "TagQueue"
     case untagQueue = "UntagQueue"
+    case startMessageMoveTask = "StartMessageMoveTask"
+    case cancelMessageMoveTask = "CancelMessageMoveTask"
+    case listMessageMoveTasks = "ListMessageMoveTasks"
 
-    private static let unsupported = [
-        "AddPermission", "RemovePermission", "StartMessageMoveTask", "CancelMessageMoveTask", "ListMessageMoveTasks",
-    ]
+    private static let unsupported = ["AddPermission", "RemovePermission"]
 
     init(name: String?) throws(SQSError) {
         guard let name else {
@@ -44,6 +45,8 @@ enum SQSAction: String, Sendable {
         case .getQueueURL, .getQueueAttributes, .listQueueTags, .listDeadLetterSourceQueues: .describe
         case .createQueue, .deleteQueue, .purgeQueue, .setQueueAttributes, .tagQueue, .untagQueue: .manage
         case .listQueues: nil
+        case .startMessageMoveTask, .cancelMessageMoveTask: .manage
+        case .listMessageMoveTasks: .describe
         }
     }
 

@@ -29,6 +29,9 @@ final class SQSRequest: Sendable {
             switch action {
             case .createQueue: try QueueManagement.checked(newName: input.requiredText("QueueName"))
             case .getQueueURL: try input.requiredText("QueueName")
+            case .startMessageMoveTask, .listMessageMoveTasks:
+                SQSText.lastSegment(of: try input.requiredText("SourceArn"))
+            case .cancelMessageMoveTask: try MoveTaskHandle(input.requiredText("TaskHandle")).queue
             default: SQSText.lastSegment(of: try input.text("QueueUrl") ?? String(path))
             }
         guard !name.isEmpty else { throw .missing("QueueUrl") }
@@ -52,8 +55,11 @@ final class SQSRequest: Sendable {
         case .listQueueTags: return try await deadline.run(inquiry.tags)
         case .listQueues: return try await deadline.offLoop.run(inquiry.queues)
         case .listDeadLetterSourceQueues: return try await deadline.offLoop.run(inquiry.deadLetterSources)
+        case .listMessageMoveTasks: return try await deadline.run(MessageMoving(request: self).list)
         // These are not abandoned at the deadline: a purge that went on after its response would drop later messages.
         case .createQueue: return try await deadline.retry(management.create)
+        case .startMessageMoveTask: return try await deadline.retry(MessageMoving(request: self).start)
+        case .cancelMessageMoveTask: return try await deadline.retry(MessageMoving(request: self).cancel)
         case .deleteQueue: try await management.delete()
         case .purgeQueue: try await deadline.retry(management.purge)
         case .setQueueAttributes: try await deadline.retry(management.setAttributes)

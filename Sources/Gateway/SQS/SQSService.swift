@@ -7,10 +7,11 @@ import WireTransport
 final class SQSService: Sendable {
     let context: GatewayContext
     let signatures = SignatureVerifier()
+    let moves: MoveTaskRunner
     private let definitions = Mutex<[String: (queue: QueueDescription, untilMs: UInt64)]>([:])
     private let nextWarningMs = Mutex<UInt64>(0)
 
-    init(_ context: GatewayContext) { self.context = context }
+    init(_ context: GatewayContext, moves: MoveTaskRunner) { (self.context, self.moves) = (context, moves) }
 
     /// A queue's definition, if a read that began at most ``SQSLimits/definitionMs`` ago has found it.
     func cachedQueue(_ name: String) -> QueueDescription? {

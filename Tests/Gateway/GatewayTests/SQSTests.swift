@@ -22,6 +22,20 @@ import Wire
             body: Array(body.utf8))
     }
 
+    @Test func `move tasks of version 1 are read and written`() throws {
+        let text = """
+            01 0100 71 01000000 0100 69 0000 0700 52554e4e494e47 0000
+            0500000000000000 e803000000000000 0800000000000000 0200000000000000 01000000 0100 73
+            12000000 30303030303030303030303030303131 2e39 d007000000000000
+            """
+        let stored = try #require(Hex.bytes(text.filter { !$0.isWhitespace }))
+        let expected = MoveTasks(
+            queue: "q",
+            tasks: [MoveTask(id: "i", destination: nil, perSecondMax: 5, startedMs: 1_000, total: 8, moved: 2)],
+            sources: ["s"], until: try #require(DeadLetterBound("0000000000000011.9")), workedMs: 2_000)
+        #expect(try MoveTasks(stored) == expected && expected.encoded == stored)
+    }
+
     @Test func `a signature must be recent, for SQS, and cover the action`() {
         func refusal(_ header: String, _ date: String = "20260101T120000Z") -> SQSError.Kind? {
             do {

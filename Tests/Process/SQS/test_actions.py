@@ -16,6 +16,7 @@ MISSING, UNSUPPORTED = "AWS.SimpleQueueService.NonExistentQueue", "AWS.SimpleQue
 COUNTS = [f"ApproximateNumberOfMessages{kind}" for kind in ("", "NotVisible", "Delayed")]
 ATTRIBUTES = {
     "b.bytes": {"DataType": "Binary.gif", "BinaryValue": b"\0\xff"},
+    "größe": {"DataType": "Number", "StringValue": "2"},
     "a": {"DataType": "String", "StringValue": "<è>\r"},
     "b.number": {"DataType": "Number", "StringValue": "-1.5"},
 }
@@ -82,10 +83,53 @@ def test_a_message_arrives_as_it_was_sent(sqs, name):
     assert second["Attributes"] == {"ApproximateReceiveCount": "2"}
     assert second["MD5OfMessageAttributes"] == digest({key: ATTRIBUTES[key] for key in ("b.bytes", "b.number")})
     stale = {"QueueUrl": url, "ReceiptHandle": first["ReceiptHandle"]}
-    assert error(sqs.change_message_visibility, **stale, VisibilityTimeout=5) == "InvalidParameterValue"
+    sqs.change_message_visibility(**stale, VisibilityTimeout=0)
+    (third,) = receive(sqs, url, MessageAttributeNames=["ALL"], AttributeNames=["ALL"])
+    assert (third["MessageAttributes"], third["Attributes"]["ApproximateReceiveCount"]) == (ATTRIBUTES, "3")
+    sqs.change_message_visibility(**stale, VisibilityTimeout=600)
     assert [error(sqs.delete_message, **stale) for _ in range(2)] == [None, None]
     assert counts(sqs, url) == [0, 0, 0]
     assert "Messages" not in sqs.receive_message(QueueUrl=url)
+
+
+def test_every_delivery_names_the_first_one_and_the_trace_of_its_request(cluster, sqs, name):
+    url, tracer = create(sqs, name, VisibilityTimeout=0), cluster.connect()
+    tracer.meta.events.register("before-send", lambda request, **_: request.headers.update({"X-Amzn-Trace-Id": "Root=2"}))
+    tracer.send_message(QueueUrl=url, MessageBody="x")
+    deliveries = [receive(sqs, url)[0]["Attributes"] for _ in range(4)]
+    ((first, trace),) = {(found["ApproximateFirstReceiveTimestamp"], found["AWSTraceHeader"]) for found in deliveries}
+    assert abs(int(first) - int(deliveries[0]["SentTimestamp"])) < 60_000
+    assert trace == "Root=2"
+
+
+def test_failing_messages_starve_no_others(sqs, name):
+    url, done = create(sqs, name, VisibilityTimeout=0), set()
+
+    def work():
+        (message,) = receive(sqs, url, AttributeNames=[])
+        if message["Body"] != "bad":
+            sqs.delete_message(QueueUrl=url, ReceiptHandle=message["ReceiptHandle"])
+            done.add(message["Body"])
+        return len(done) == 8
+
+    sqs.send_message_batch(QueueUrl=url, Entries=entries([{"MessageBody": "bad"}] * 4))
+    for _ in range(16):
+        work()
+    for number in range(8):
+        sqs.send_message(QueueUrl=url, MessageBody=str(number))
+    kit.eventually(lambda: any(work() for _ in range(10)))
+
+
+def test_a_fifo_receive_takes_a_run_of_one_group(sqs, name):
+    url = create(sqs, f"{name}.fifo", FifoQueue=True, ContentBasedDeduplication=True, VisibilityTimeout=600)
+    sqs.send_message_batch(QueueUrl=url, Entries=entries({"MessageBody": body, "MessageGroupId": "g"} for body in "abcd"))
+    run = sqs.receive_message(QueueUrl=url, MaxNumberOfMessages=3, WaitTimeSeconds=20)["Messages"]
+    assert [message["Body"] for message in run] == ["a", "b", "c"]
+    sqs.delete_message(QueueUrl=url, ReceiptHandle=run[0]["ReceiptHandle"])
+    for message in run[1:]:
+        assert "Messages" not in sqs.receive_message(QueueUrl=url)
+        sqs.change_message_visibility(QueueUrl=url, ReceiptHandle=message["ReceiptHandle"], VisibilityTimeout=0)
+    assert [message["Body"] for message in receive(sqs, url, 3)] == ["b", "c", "d"]
 
 
 def test_the_largest_message_can_be_delayed(sqs, name):
@@ -206,6 +250,7 @@ def test_a_dead_letter_keeps_its_id_and_attributes(sqs, name):
     assert "Messages" not in sqs.receive_message(QueueUrl=url)
     (letter,) = receive(sqs, dead)
     assert (letter["MessageId"], letter["MessageAttributes"]) == (sent["MessageId"], ATTRIBUTES)
+    assert letter["Attributes"]["ApproximateReceiveCount"] == "3"
     assert letter["Attributes"]["DeadLetterQueueSourceArn"] == attributes(sqs, url)["QueueArn"]
     sqs.set_queue_attributes(QueueUrl=url, Attributes={"RedrivePolicy": ""})
     assert "RedrivePolicy" not in attributes(sqs, url)

@@ -10,6 +10,7 @@ from pathlib import Path
 
 import jobs
 import kit
+from runs import is_in_order
 
 FOLDER = Path(__file__).parent
 OUTAGE_SECONDS = 35
@@ -22,7 +23,7 @@ def events(program, *label):
 
 
 def received(program, kind):
-    return {int(number) for number, _ in events(program, kind, "received")}
+    return {int(number) for number, *_ in events(program, kind, "received")}
 
 
 def are_replicas_in_sync(cluster):
@@ -106,8 +107,8 @@ def test_nothing_is_lost_and_the_worker_outlives_an_outage(cluster, sqs, name, t
         kit.eventually(lambda: all(events(*flow, "total") for flow in flows))
         kit.eventually(lambda: all(received(*flow) == set(range(int(events(*flow, "total")[0][0]))) for flow in flows))
     for program in programs:
-        deliveries = [(int(number), message_id) for number, message_id in events(program, "fifo", "received")]
+        lines = events(program, "fifo", "received")
+        deliveries = [(int(number), message_id) for number, message_id, _ in lines]
         assert len(set(deliveries)) == len(dict(deliveries)), "a repeated send was stored twice"
         for group in range(GROUPS):
-            order = [number for number, _ in deliveries if number % GROUPS == group]
-            assert order == sorted(order)
+            assert is_in_order([(int(batch), int(number)) for number, _, batch in lines if int(number) % GROUPS == group])

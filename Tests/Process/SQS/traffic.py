@@ -41,10 +41,10 @@ def send(kind, url):
 
 
 def receive(kind, url):
-    while True:
+    for batch in itertools.count():
         messages = persist(sqs.receive_message, QueueUrl=url, MaxNumberOfMessages=10, WaitTimeSeconds=5).get("Messages", [])
         for message in messages:
-            log(kind, "received", message["Body"], message["MessageId"])
+            log(kind, "received", message["Body"], message["MessageId"], batch)
         if entries := [{"Id": str(place), "ReceiptHandle": message["ReceiptHandle"]} for place, message in enumerate(messages)]:
             persist(sqs.delete_message_batch, QueueUrl=url, Entries=entries)
 

@@ -42,15 +42,16 @@ struct MessageAttributes: Sendable {
     var output: SQSOutput { .map(element: "MessageAttribute", all.map { ($0.name, $0.output) }) }
 
     mutating func set(_ attribute: Attribute) {
-        all.removeAll { $0.name == attribute.name }
-        all.insert(attribute, at: all.firstIndex { $0.name > attribute.name } ?? all.count)
+        all.removeAll { $0.name.utf8.elementsEqual(attribute.name.utf8) }
+        all.insert(
+            attribute, at: all.firstIndex { attribute.name.utf8.lexicographicallyPrecedes($0.name.utf8) } ?? all.count)
     }
 
     /// Keeps those that a receive asks for: by name, by a prefix before `.*`, or all.
     mutating func select(_ patterns: [String]) {
         all.removeAll { attribute in
             !patterns.contains {
-                ["All", "*", attribute.name].contains($0)
+                ["All", "ALL", "*", attribute.name].contains($0)
                     || $0.hasSuffix(".*") && attribute.name.starts(with: $0.dropLast(2))
             }
         }
@@ -78,13 +79,13 @@ extension MessageAttributes.Attribute {
 
     fileprivate init(_ name: String, _ input: SQSInput) throws(SQSError) {
         guard name.utf8.count <= Self.labelBytesMax,
-            name.split(separator: ".", omittingEmptySubsequences: false).allSatisfy(SQSText.isWord),
+            name.split(separator: ".", omittingEmptySubsequences: false).allSatisfy(SQSText.isInternationalWord),
             !["aws.", "amazon."].contains(where: name.lowercased().hasPrefix)
         else {
             throw .invalid(
                 "An attribute's name",
                 expected:
-                    "up to 256 letters, digits, '-', '_' and single dots between them, without AWS. or Amazon. in front",
+                    "up to 256 bytes of letters, digits, '-', '_' and single dots between them, without AWS. or Amazon. in front",
                 found: name)
         }
         let type = try input.text("DataType") ?? ""

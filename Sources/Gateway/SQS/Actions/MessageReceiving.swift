@@ -5,6 +5,8 @@ import WireTransport
 
 /// `ReceiveMessage`. ``SQSExchange`` turns its transient failures into empty responses.
 struct MessageReceiving: Sendable {
+    private static let firstReceiveName = "ApproximateFirstReceiveTimestamp"
+
     private let request: SQSRequest
     private let max: Int
     private let waitSeconds: Int?
@@ -29,8 +31,13 @@ struct MessageReceiving: Sendable {
         let queue = if let cached { cached } else { try await request.deadline.runOnce(request.readQueue) }
         let messages = try await takeMessages(from: queue)
         guard !messages.isEmpty else { return [] }
+        let firstReceivesMs =
+            wants(Self.firstReceiveName) ? await FirstReceives(request: request, queue: queue).times(of: messages) : []
         let render: @Sendable () throws -> SQSOutput.Members = {
-            [("Messages", .list(element: "Message", try messages.map { try output(of: $0, in: queue) }))]
+            let outputs = try messages.enumerated().map { place, message in
+                try output(of: message, in: queue, firstReceiveMs: firstReceivesMs.dropFirst(place).first)
+            }
+            return [("Messages", .list(element: "Message", outputs))]
         }
         let isSmall = messages.reduce(0) { $0 + $1.record.encodedCount } <= GatewayMemory.smallBytesMax
         // Digests of megabytes would hold up the loop's other connections.
@@ -41,11 +48,12 @@ struct MessageReceiving: Sendable {
         let (client, name) = (request.client, request.queueName)
         let waitMs = UInt64(waitSeconds ?? QueueSettings(queue.configuration).waitSeconds) * 1_000
         let ackWaitMsMin = queue.configuration.ownsTopic ? 0 : QueueLimits.ackWaitMs.lowerBound
-        let demand = try QueueDemand(
+        var demand = try QueueDemand(
             max: max, waitMs: waitMs, ackWaitMs: visibilitySeconds.map { Swift.max(ackWaitMsMin, UInt64($0) * 1_000) })
+        demand.takesRuns = true
         var deadline = request.deadline.offLoop
         deadline.atMs += waitMs
-        let take: @Sendable () async throws -> [QueueMessage] = { [deadline] in
+        let take: @Sendable () async throws -> [QueueMessage] = { [deadline, demand] in
             do {
                 return try await deadline.runOnce { try await client.receive(from: name, demand).messages }
             } catch QueueError.cancelled {
@@ -61,7 +69,9 @@ struct MessageReceiving: Sendable {
         return []
     }
 
-    private func output(of message: QueueMessage, in queue: QueueDescription) throws(SQSError) -> SQSOutput {
+    private func output(of message: QueueMessage, in queue: QueueDescription, firstReceiveMs: UInt64?) throws(SQSError)
+        -> SQSOutput
+    {
         let (record, position) = (message.record, message.position)
         var attributes = MessageAttributes()
         if !attributePatterns.isEmpty, let stored = record[.attributes].flatMap(MessageAttributes.init(header:)) {
@@ -80,7 +90,10 @@ struct MessageReceiving: Sendable {
             ("MD5OfBody", .text(try SQSDigest.md5.text(of: text == nil ? Array(body.utf8) : record.value))),
             ("Body", .text(body)),
         ]
-        let system = systemNames.isEmpty ? [] : systemAttributes(of: message, isOrdered: queue.configuration.isOrdered)
+        let system =
+            systemNames.isEmpty
+            ? []
+            : systemAttributes(of: message, isOrdered: queue.configuration.isOrdered, firstReceiveMs: firstReceiveMs)
         if !system.isEmpty { members.append(("Attributes", .map(element: "Attribute", system))) }
         if !attributes.isEmpty {
             members += [
@@ -90,20 +103,25 @@ struct MessageReceiving: Sendable {
         return .structure(members)
     }
 
-    private func systemAttributes(of message: QueueMessage, isOrdered: Bool) -> SQSOutput.Members {
-        let (record, wantsAll) = (message.record, systemNames.contains("All"))
+    /// Celery spells the name for all attributes in capitals.
+    private func wants(_ name: String) -> Bool { systemNames.contains { $0 == name || $0 == "All" || $0 == "ALL" } }
+
+    private func systemAttributes(of message: QueueMessage, isOrdered: Bool, firstReceiveMs: UInt64?)
+        -> SQSOutput.Members
+    {
+        let (record, origin) = (message.record, DeadLetter(message.record))
         var members: SQSOutput.Members = []
         func add(_ name: String, _ value: @autoclosure () -> String?) {
-            if wantsAll || systemNames.contains(name), let value = value() { members.append((name, .text(value))) }
+            if wants(name), let value = value() { members.append((name, .text(value))) }
         }
         add("SenderId", SQSAddress.account)
         add("SentTimestamp", String(record.timestampMs))
-        add("ApproximateReceiveCount", String(message.attempt))
-        add("ApproximateFirstReceiveTimestamp", String(request.client.timeOfDayMs))
+        add("ApproximateReceiveCount", String(message.attempt + Int(UInt16(clamping: origin?.attempts ?? 0))))
+        add(Self.firstReceiveName, firstReceiveMs.map { String($0) })
         add("MessageGroupId", record.text(of: .group) ?? (isOrdered ? record.key.flatMap(SQSText.text) : nil))
         add("MessageDeduplicationId", record.text(of: .deduplication))
         add("AWSTraceHeader", record.text(of: .trace))
-        add("DeadLetterQueueSourceArn", DeadLetter(record).map { SQSAddress.arn(of: $0.group) })
+        add("DeadLetterQueueSourceArn", origin.map { SQSAddress.arn(of: $0.group) })
         if let place = record.text(of: .place).flatMap({ UInt8($0) }),
             let version = record.text(of: .version).flatMap({ Ballot($0) })
         {

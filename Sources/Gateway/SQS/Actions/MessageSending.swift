@@ -1,5 +1,12 @@
+import HTTPTypes
 import StormoClient
 import Wire
+
+extension StoredFormat {
+    /// An earlier gateway would deliver such a message without any of its attributes.
+    fileprivate static let internationalAttributes = StoredFormat(
+        "SQS attributes whose names have letters beyond ASCII", feature: .fifthRelease, roles: [.gateway])
+}
 
 /// `SendMessage` and `SendMessageBatch`.
 struct MessageSending: Sendable {
@@ -25,6 +32,9 @@ struct MessageSending: Sendable {
         try request.requireWrite(toTopic: topic)
         let entries = try parse(settings)
         let messages = entries.compactMap { try? $0.get() }
+        if messages.contains(where: \.hasInternationalNames) {
+            try await request.client.require(.internationalAttributes)
+        }
         if settings.isFIFO {
             // The other messages would overtake an invalid one that is sent again.
             for entry in entries { _ = try entry.get() }
@@ -36,12 +46,12 @@ struct MessageSending: Sendable {
     }
 
     private func parse(_ settings: QueueSettings) throws(SQSError) -> [Result<OutgoingMessage, SQSError>] {
-        let nowMs = request.client.timeOfDayMs
+        let (nowMs, trace) = (request.client.timeOfDayMs, request.call.header(.amznTraceID))
         var (place, bytes, storedBytes) = (UInt64(0), 0, 0)
         let entries = batch.parse { input throws(SQSError) in
             place += 1
             let message = try OutgoingMessage(
-                input, id: MessageNumbers.id(seed.0, seed.1, place), nowMs: nowMs, settings: settings)
+                input, id: MessageNumbers.id(seed.0, seed.1, place), trace: trace, nowMs: nowMs, settings: settings)
             bytes += message.byteCount
             storedBytes += message.record.encodedCount
             return message

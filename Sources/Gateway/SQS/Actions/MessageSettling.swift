@@ -58,14 +58,13 @@ struct MessageSettling: Sendable {
         return Entry(receipt: receipt, verdict: .hide(seconds: seconds))
     }
 
-    /// Returns the stale receipts. A timeout is an extension, because a nack's delay would invalidate the receipt.
+    /// Returns the stale receipts.
     private func apply(_ verdict: Verdict, to receipts: [QueueReceipt]) async throws -> [QueueReceipt] {
         let (client, queue) = (request.client, request.queueName)
         return switch verdict {
         case .delete: try await client.ack(receipts, in: queue)
-        case .hide(0): try await client.nack(receipts, in: queue, delayMs: 0)
         case .hide(let seconds):
-            try await client.extend(receipts, in: queue, ackWaitMs: seconds.map { UInt64($0) * 1_000 })
+            try await client.changeVisibility(receipts, in: queue, ms: seconds.map { UInt64($0) * 1_000 })
         }
     }
 }

@@ -14,11 +14,14 @@ struct OutgoingMessage: Sendable {
     let delaySeconds: Int
     /// Its size as SQS counts it.
     let byteCount: Int
+    /// Whether an attribute's name has letters beyond ASCII.
+    let hasInternationalNames: Bool
     private(set) var order: Order?
     /// The digests for the response.
     private(set) var digests: SQSOutput.Members
 
-    init(_ input: SQSInput, id: String, nowMs: UInt64, settings: QueueSettings) throws(SQSError) {
+    /// `trace` is the request's trace header, which applies unless the message has its own.
+    init(_ input: SQSInput, id: String, trace: String? = nil, nowMs: UInt64, settings: QueueSettings) throws(SQSError) {
         let body = try input.requiredText("MessageBody")
         guard SQSText.isCarried(body) else {
             throw SQSError(
@@ -27,6 +30,7 @@ struct OutgoingMessage: Sendable {
         }
         let attributes = try MessageAttributes(input.map("MessageAttributes", element: "MessageAttribute"))
         self.id = id
+        hasInternationalNames = attributes.all.contains { $0.name.utf8.contains { $0 >= 0x80 } }
         delaySeconds = try input.integer("DelaySeconds", in: SQSLimits.delaySeconds) ?? settings.delaySeconds
         byteCount = body.utf8.count + attributes.byteCount
         record = Record(key: nil, value: Array(body.utf8), timestampMs: nowMs)
@@ -37,6 +41,10 @@ struct OutgoingMessage: Sendable {
             digests.append(("MD5OfMessageAttributes", .text(try attributes.digest())))
         }
         try addTrace(input)
+        // A proxy may have added the header, so a bad one is no reason to refuse the message.
+        if record[.trace] == nil, let trace, (1...SQSLimits.traceBytesMax).contains(trace.utf8.count) {
+            record.add(.trace, Array(trace.utf8))
+        }
         try addOrder(input, settings)
         guard byteCount <= settings.messageBytesMax, record.encodedCount <= ScheduleLimits.recordBytesMax else {
             let found =

@@ -23,6 +23,7 @@ struct SQSError: Error, Sendable, Equatable {
         case queueNameExists = "QueueNameExists"
         case receiptHandleIsInvalid = "ReceiptHandleIsInvalid"
         case requestThrottled = "RequestThrottled"
+        case resourceNotFound = "ResourceNotFoundException"
         case serviceUnavailable = "ServiceUnavailable"
         case signatureDoesNotMatch = "SignatureDoesNotMatch"
         case tooManyEntriesInBatchRequest = "TooManyEntriesInBatchRequest"
@@ -66,6 +67,7 @@ struct SQSError: Error, Sendable, Equatable {
     var status: Int {
         switch kind {
         case .accessDenied, .invalidClientTokenID, .missingAuthenticationToken, .signatureDoesNotMatch: 403
+        case .resourceNotFound: 404
         case .requestThrottled: 429
         case .internalFailure: 500
         case .serviceUnavailable: 503

@@ -22,6 +22,18 @@ enum SQSLimits {
     static let delaySeconds = 0...900
     static let waitSeconds = 0...20
     static let visibilitySeconds = 0...43_200
+    static let movesPerSecond = 1...500
+    /// The move tasks of a queue that are listed, and for how long after the last change.
+    static let moveTasksMax = 10
+    static let moveTasksKeptMs: UInt64 = 14 * 86_400_000
+    /// The queues to which one task returns messages. It stores their names with each batch.
+    static let moveTargetsMax = 100
+    /// The move tasks that a gateway runs at once. Further ones wait.
+    static let runningMovesMax = 100
+    /// How long the time of a message's first receive is stored: the default retention.
+    static let firstReceiveKeptMs: UInt64 = 4 * 86_400_000
+    /// How long a receive waits for those times, before it returns later ones.
+    static let firstReceiveWaitMs: UInt64 = 500
     static let deduplicationMs: UInt64 = 300_000
     static let clockSkewMs: UInt64 = 900_000
     /// How long an action is retried, which outlasts a failover.

@@ -6,6 +6,7 @@ enum SQSOutput: Sendable {
 
     case text(String)
     case flag(Bool)
+    case number(UInt64)
     case structure(Members)
     /// XML has no element for the list itself, and calls each item `element`.
     case list(element: String, [SQSOutput])
@@ -30,6 +31,7 @@ enum SQSOutput: Sendable {
         switch self {
         case .text(let text): writer.string(text)
         case .flag(let flag): writer.bool(flag)
+        case .number(let number): writer.integer(number)
         case .list(_, let items): writer.array { for item in items { item.write(to: &$0) } }
         case .structure(let members), .map(_, _, let members):
             writer.object {
@@ -50,6 +52,7 @@ enum SQSOutput: Sendable {
         switch self {
         case .text(let text): enclose { Self.escape(text, to: &$0) }
         case .flag(let flag): enclose { $0 += String(flag).utf8 }
+        case .number(let number): enclose { $0 += String(number).utf8 }
         case .structure(let members): enclose { for (name, value) in members { value.writeXML(named: name, to: &$0) } }
         case .list(let element, let items): for item in items { item.writeXML(named: element, to: &bytes) }
         case .map(let element, let key, let members):

@@ -30,6 +30,13 @@ enum SQSText {
             }
     }
 
+    /// The same with the letters of all scripts.
+    static func isInternationalWord(_ text: Substring) -> Bool {
+        isWord(text)
+            || !text.isEmpty
+                && text.unicodeScalars.allSatisfy { $0.properties.isAlphabetic || isWord(Substring(String($0))) }
+    }
+
     /// The part after the last slash or colon, which is all that counts of a queue's URL or ARN.
     static func lastSegment(of address: String) -> String {
         let bytes = address.utf8.dropLast(address.utf8.last == UInt8(ascii: "/") ? 1 : 0)

@@ -74,8 +74,13 @@ extension QueueCommand {
         @Argument(help: "Message ids, as 'stormo queue peek' shows them. Default: all dead letters.") var ids:
             [String] = []
 
-        func close(by action: DeadLetterAction, done: String) async throws {
+        func close(by action: DeadLetterAction, to destination: String? = nil, done: String) async throws {
             let count = try await connect(target.flags) { [queue = target.queue, ids] client in
+                if action == .redrive,
+                    let move = try await LetterMove(of: queue, to: destination, ids: ids, client: client)
+                {
+                    return try await move.run()
+                }
                 var until: DeadLetterBound?
                 var total = 0
                 while true {
@@ -97,12 +102,14 @@ extension QueueCommand {
         static let configuration = CommandConfiguration(
             abstract: "Give dead letters back to their queue, and to no other.",
             discussion:
-                "Each keeps its id, key and headers, and has all its attempts again. Exits with 1 when an id is not found."
+                "Each keeps its id, key and headers, and has all its attempts again. Letters that wait in a dead-letter queue return as new records. Exits with 1 when an id is not found."
         )
 
+        @Option(help: "Move the ready messages of the named queue, which is a dead-letter queue, to this queue.")
+        var to: String?
         @OptionGroup var letters: Letters
 
-        func run() async throws { try await letters.close(by: .redrive, done: "redriven") }
+        func run() async throws { try await letters.close(by: .redrive, to: to, done: "redriven") }
     }
 
     struct Discard: AsyncParsableCommand {

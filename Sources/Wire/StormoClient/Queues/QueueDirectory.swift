@@ -320,7 +320,7 @@ struct QueueDirectory: Sendable {
         }
     }
 
-    private func find(
+    func find(
         _ place: OffsetQuery, in partitions: [UInt32], of topic: TopicInfo
     ) async throws(QueueError) -> [RecordPosition] {
         try await partitions.mapConcurrently { partition throws(QueueError) in

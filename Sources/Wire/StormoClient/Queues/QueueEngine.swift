@@ -72,7 +72,9 @@ actor QueueEngine {
             await withCheckedContinuation { continuation in
                 receives[number] = continuation
                 handle(
-                    .receive(number, max: demand.max, waitMs: demand.waitMs, ackWaitMs: demand.ackWaitMs),
+                    .receive(
+                        number, max: demand.max, waitMs: demand.waitMs, ackWaitMs: demand.ackWaitMs,
+                        takesRuns: demand.takesRuns),
                     with: ack?.input)
             }
         } onCancel: {
@@ -101,7 +103,7 @@ actor QueueEngine {
         guard !receipts.isEmpty else { return [] }
         let verdict = verdict(queue.definition)
         switch verdict {
-        case .nack, .reject: await formatCheck?.value
+        case .nack, .reject, .changeVisibility(0): await formatCheck?.value
         default: break
         }
         return try await submit { .settle($0, receipts.map { ($0.partition, $0.delivery) }, verdict) }.map {

@@ -11,6 +11,8 @@ public struct QueueMessage: Hashable, Sendable {
     public let record: Record
     /// The queue's time limit for this attempt, which counts from the delivery.
     public internal(set) var runMsMax: UInt64?
+    /// The cluster's time of the previous delivery if the queue still has it, and otherwise of this one.
+    var earliestKnownMs: UInt64 = 0
 
     public init(receipt: QueueReceipt, attempt: Int, position: RecordPosition, record: Record) {
         self.receipt = receipt
@@ -31,6 +33,14 @@ public struct QueueMessage: Hashable, Sendable {
             attempt: handout.attempt,
             position: RecordPosition(partition: partition, offset: handout.delivery.offset), record: handout.record)
         self.runMsMax = runMsMax
+        earliestKnownMs = handout.earliestKnownMs
+    }
+}
+
+extension StormoClient {
+    /// The time of day of a message's previous delivery if the queue still has it, and otherwise of this one.
+    package func earliestKnownDeliveryMs(of message: QueueMessage) -> UInt64 {
+        timeOfDayMs(ofClusterMs: message.earliestKnownMs)
     }
 }
 

@@ -200,6 +200,14 @@ extension StormoClient {
         try await settle(receipts, in: queue) { _ in .release }
     }
 
+    /// An extension, or for 0 a nack without a delay, which takes any receipt that an ack takes. Nil stands for the queue's ack wait.
+    package func changeVisibility(
+        _ receipts: [QueueReceipt], in queue: String, ms: UInt64?
+    ) async throws(QueueError) -> [QueueReceipt] {
+        if let ms { try QueueLimits.check(ackWaitMs: ms, ownsTopic: true) }
+        return try await settle(receipts, in: queue) { .changeVisibility(ms: ms ?? $0.ackWaitMs) }
+    }
+
     private func settle(
         _ receipts: [QueueReceipt], in queue: String, as verdict: @Sendable (QueueDefinition) -> QueueVerdict
     ) async throws(QueueError) -> [QueueReceipt] {

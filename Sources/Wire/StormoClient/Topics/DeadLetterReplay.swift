@@ -16,9 +16,16 @@ extension StormoClient {
 
     /// Publishes the dead letters of a topic again, each to the topic that it came from, up to those that are there now. What
     /// was replayed once is not replayed again; a record whose publishing ends with an error is the first of the next replay.
+    /// A topic that a queue owns is refused, because it also has the letters that were acknowledged there.
     public func replayDeadLetters(_ topic: String) async throws(ClientError) -> DeadLetterReplay {
         guard let info = try await self.topic(topic) else {
             throw .refused(.unknownTopic, "topic '\(topic)' does not exist")
+        }
+        if let owner = try await get(TopicRegister.key(topic)).flatMap({ TopicRegister($0.value) })?.owner {
+            throw .refused(
+                .invalid,
+                "topic '\(topic)' belongs to queue '\(owner.queue)', and may hold messages that were deleted there: return the others with 'stormo queue redrive' and the name of their source"
+            )
         }
         var result = DeadLetterReplay()
         for partition in 0..<UInt32(info.partitions.count) {

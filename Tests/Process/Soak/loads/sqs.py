@@ -12,6 +12,7 @@ import botocore.config
 from botocore.exceptions import BotoCoreError, ClientError
 from cluster import CommandFailed
 from evidence import Ledger, Outcome
+from runs import is_in_order
 
 from .load import Load, backlog
 
@@ -71,9 +72,10 @@ class SQS(Load):
     async def _receive(self, queue):
         poll = functools.partial(self._call, self._sqs.receive_message, QueueUrl=queue, MaxNumberOfMessages=10, WaitTimeSeconds=2)
         while messages := (await poll()).get("Messages"):
+            batch = len(self._deliveries[queue])
             for message in messages:
                 number, sent = json.loads(message["Body"])
-                self._deliveries[queue].append((number, message["MessageId"]))
+                self._deliveries[queue].append((number, message["MessageId"], batch))
                 self.progress.mark(queue, sent)
             entries = [{"Id": str(place), "ReceiptHandle": message["ReceiptHandle"]} for place, message in enumerate(messages)]
             await self._call(self._sqs.delete_message_batch, QueueUrl=queue, Entries=entries)
@@ -81,12 +83,12 @@ class SQS(Load):
     async def problems(self):
         for queue, ledger in self._ledgers.items():
             unsettled = await backlog(self.client, queue)
-            stored = [number for number, _ in set(self._deliveries[queue])]
+            stored = [number for number, _ in {delivery[:2] for delivery in self._deliveries[queue]}]
             for problem in (*unsettled, *ledger.discrepancies(stored if queue == FIFO else set(stored))):
                 yield f"{queue}: {problem}"
-        confirmed = [number for number, _ in self._deliveries[FIFO] if self._ledgers[FIFO].outcome(number) is Outcome.DONE]
+        confirmed = [(batch, number) for number, _, batch in self._deliveries[FIFO] if self._ledgers[FIFO].outcome(number) is Outcome.DONE]
         for group in range(GROUPS):
-            if (order := [number for number in confirmed if number % GROUPS == group]) != sorted(order):
+            if not is_in_order([(batch, number) for batch, number in confirmed if number % GROUPS == group]):
                 yield f"{FIFO} delivered group {group} out of order"
 
     def summary(self):
